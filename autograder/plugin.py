@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import argparse
 import functools
+import gc
 import inspect
 import os
 import shlex
@@ -36,9 +37,9 @@ from autograder.selection import name_suites
 from autograder.smallest.search import Tried
 from autograder.smallest.shrinker import Shrinker, told
 from autograder.submission import obstacles_in
+from autograder.suites.seeds import SEEDS, runs_of
 from autograder.verdict import PROPERTY, SANDBOX, TestVerdict, Verdict
 
-SEEDS = 3
 OWN_HOST = "process" if FORKS else "inline"
 
 
@@ -74,6 +75,7 @@ def pytest_load_initial_conftests(
 ) -> None:
     """Replace roots on the command line by suites, so that pytest never looks into a root."""
     name_suites(early_config.known_args_namespace, args)
+    early_config.add_cleanup(gc.unfreeze)  # as the last of all: a notebook's process lives on
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -103,6 +105,11 @@ def pytest_pycollect_makemodule(
         return None
     name = f"{lab.name}/{module_path.name}"
     return pytest.Module.from_parent(parent, path=module_path, nodeid=name)
+
+
+def pytest_collection_finish() -> None:
+    """Spare the garbage collector all that is loaded by now: it stays, and runs collect often."""
+    gc.freeze()
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
@@ -254,7 +261,8 @@ def judge_test(judge: Judge, item: pytest.Function, test: Test) -> list[Outcome]
         return [Outcome(seed, Verdict.FAIL, "; ".join(problems), 0, 0.0, 0.0)]
     if judge.seed is not None and judge.plan is not None:
         return [judge.runner.run_again(test, judge.seed, Chance(judge.seed, judge.plan))]
-    return judge.runner.run(test, seeds_for(item.name, judge.seed, judge.number, judge.secret))
+    number = runs_of(item.path.parent.name, item.name, judge.number)
+    return judge.runner.run(test, seeds_for(item.name, judge.seed, number, judge.secret))
 
 
 def draw_failure(item: pytest.Function, verdict: TestVerdict, outcome: Outcome) -> Path | None:

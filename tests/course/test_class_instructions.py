@@ -16,7 +16,7 @@ import pytest
 from autograder.catalog import REPOSITORY
 from autograder.course.settings import CourseSettings, LabSettings, counted, read_settings
 from autograder.course.terms import TIME_LIMIT
-from autograder.plugin import SEEDS
+from autograder.suites.seeds import SEEDS
 from tests.course.classes import LOCK, SOLVED, environment
 
 PAGE = (REPOSITORY / "docs/instructors.md").read_text(encoding="utf-8")

@@ -1,0 +1,36 @@
+"""How many seeds a test of a suite runs over.
+
+Most get all that are asked for, since their faults are drawn. Those named here get a third: they are long,
+and what they look for is forced, or comes up hundreds of times in one run. None of them may call its
+network unreliable, or a grade would try one kind of `Weather` alone.
+"""
+
+from __future__ import annotations
+
+import math
+
+from autograder.cluster.weather import Weather
+
+SEEDS = 3  # unless another number is asked for
+
+LONG = {
+    "mapreduce": (
+        "test_many_inputs",
+        "test_many_losses",
+        "test_second_worker_has_ten_seconds_too",
+        "test_task_is_reassigned_after_ten_seconds",
+        "test_tasks_that_take_longer",
+    ),
+    "lease": ("test_long_lease",),
+    "gossip": (
+        "test_ids_after_a_crash",
+        "test_ids_differ",
+        "test_kept_through_crashes",
+        "test_up_and_down_through_crashes",
+    ),
+}
+
+
+def runs_of(lab: str, test: str, asked: int) -> int:
+    """The number of runs that a test gets, if so many are asked for each."""
+    return math.ceil(asked / len(Weather)) if test in LONG.get(lab, ()) else asked

@@ -1,0 +1,46 @@
+"""Long tests run over a third of the seeds."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from autograder.catalog import REPOSITORY
+from autograder.cluster.weather import Weather, run_number
+from autograder.grading.tests import suite_of
+from autograder.suites.seeds import LONG, SEEDS, runs_of
+from tests.helpers import runner
+
+SOLUTIONS = REPOSITORY / "solutions"
+COUNTING = """
+from autograder.run import Runner
+
+def pytest_configure():
+    run = Runner.run
+    Runner.run = lambda self, test, seeds: print(test.__name__, len(seeds)) or run(self, test, seeds[:1])
+"""
+
+
+@pytest.mark.parametrize(("asked", "runs"), [(1, 1), (SEEDS, 1), (4, 2), (200, 67)])
+def test_a_long_test_gets_a_third_and_others_all(asked: int, runs: int) -> None:
+    assert runs_of("lease", "test_long_lease", asked) == runs
+    assert runs_of("lease", "test_newcomers", asked) == asked
+
+
+def test_pytest_runs_so_many(tmp_path: Path) -> None:
+    (tmp_path / "counting.py").write_text(COUNTING, encoding="utf-8")
+    options = ["-p", "counting", "-s", "--host", "inline", "-k", "long_lease or newcomers"]
+    command = [sys.executable, "-m", "pytest", str(SOLUTIONS / "lease"), *options]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=120)
+    assert "test_long_lease 1\n" in done.stdout
+    assert "test_newcomers 3\n" in done.stdout
+
+
+@pytest.mark.parametrize(("lab", "name"), [(lab, name) for lab in LONG for name in LONG[lab]])
+def test_a_long_test_has_the_same_network_in_any_weather(lab: str, name: str) -> None:
+    with runner(SOLUTIONS) as right:
+        outcome = right.run_once(suite_of(lab)[name], run_number(1, Weather.QUIET.value))
+    assert (outcome.seen, outcome.is_usual) == ("", True)
