@@ -3,34 +3,46 @@
 It is the code that the test imports, and all that this code names: labs, commands, files and folders. A
 word that may mean one of these does. What is counted in for nothing costs a run; what is left out would
 hide a failure until the next fresh clone.
+
+The files of a lab count only for a test that names the lab, or goes through all labs in a way that
+`EVERY_LAB` knows. To copy their folders is not to use them.
 """
 
 from __future__ import annotations
 
+import ast
 import functools
 import platform
 import re
 import subprocess
+from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.catalog import GIVEN, LABS, REPOSITORY, SUITES
 from autograder.sources import is_specimen, lab_files, name_of, parsed, reached_from, texts
-from book.grounds import WORD, is_source, labs_of
+from book.grounds import WORD, is_source
 from tests.lasting import PINNED
+from tests.mutants.mutants import HERE as MUTANTS
+from tests.mutants.mutants import SOLUTIONS
 from tests.report.conftest import found_browser
 
-# Folders of tests whose results are the same while all that they rest on is. The others are about the
-# machine, or as cheap as finding that out.
-FOLDERS = {
-    "checkers", "course", "foreign", "gossip", "grading", "handin", "jobs", "kv", "notebook", "report",
-    "smallest", "storage", "store", "upgrades",
+Grounds = frozenset[Path | str]
+
+# Tests whose results are the same while all that they rest on is. The others are about the machine, or
+# as cheap as finding that out.
+KEPT = {
+    "checkers", "cluster", "course", "foreign", "gossip", "grading", "handin", "hosts", "jobs", "kv",
+    "node", "notebook", "report", "smallest", "storage", "store", "suites", "upgrades", "test_golden.py",
 }  # fmt: skip
 TESTS = REPOSITORY / "tests"
 NAME = re.compile(r"\w[\w.+-]*(/[\w.+-]+)*")
 # Of the ids of tests that are about the machine all the same, or about what is committed.
-PARTS = ("memory", "real_kills", "from_a_repository")
+PARTS = ("memory", "are_freed", "real_kills", "from_a_repository")
+EVERY_LAB = re.compile(r"\b(LABS\b(?!\[)|(GIVEN|SOLUTIONS|SUITES)\.r?glob\(|leaks\()")
+# For any test: programs in its texts import the node library, and pytest's settings are read by commands.
+ALWAYS = (GIVEN / "node", REPOSITORY / "pyproject.toml", PINNED)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -43,37 +55,57 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def lasts(item: pytest.Item) -> bool:
     """Whether a test is run again only if something has changed on which it rests."""
     folder = item.path.relative_to(TESTS).parts[0] if item.path.is_relative_to(TESTS) else ""
-    return folder in FOLDERS and not any(part in item.nodeid for part in PARTS)
+    return folder in KEPT and not any(part in item.nodeid for part in PARTS)
 
 
-def on_names(item: pytest.Item) -> frozenset[Path | str]:
+def on_names(item: pytest.Item) -> Grounds:
     """The code of a test, and what it names."""
-    return named_by(item.path)
+    function = item.name.partition("[")[0]
+    return named_by(item.path, every_lab=bool({"", function} & going_through_labs(item.path)))
 
 
 @functools.cache
-def named_by(test: Path) -> frozenset[Path | str]:
-    """The same for a module of tests."""
+def named_by(test: Path, every_lab: bool = False) -> Grounds:
+    """What a module of tests names."""
     conftests = [folder / "conftest.py" for folder in test.parents if folder.is_relative_to(TESTS)]
     modules = [name_of(path.relative_to(REPOSITORY)) for path in (test, *conftests)]
     own = [path for path in reached_from(modules) if path.is_relative_to(TESTS)]
     code = [path for path in own if path.suffix == ".py"]
     said = frozenset[str]().union(*map(said_in, code))
-    words = frozenset[str]().union(*map(words_in, code))
-    commands = [f"{text}.__main__" for text in said]
+    labs = LABS.keys() if every_lab else LABS.keys() & set[str]().union(*map(words_in, code))
+    commands = [name for text in said for name in (text, f"{text}.__main__")]
     commands += ["autograder.plugin"] if "pytest" in said else []
-    return frozenset(
-        {
-            *reached_from([*modules, *commands]),
-            *(path for lab in labs_of(words) for path in lab_files(lab)),
-            *(path for text in said for path in files_at(REPOSITORY / text)),
-            *(path for text in said for path in files_at(test.parent / text)),
-            *(path for path in test.parent.rglob("*") if is_source(path) and is_under_test(path)),
-            PINNED,
-            platform.release(),
-            version_of_browser(),
-        }
+    places = [*ALWAYS, *(folder / text for text in said for folder in (REPOSITORY, test.parent))]
+    places += [MUTANTS / lab for lab in labs if MUTANTS / "mutants.py" in code]
+    beside = files_at(test.parent) if test.parent != TESTS else ()
+    files = reached_from([*modules, *commands]).union(
+        *map(files_at, places), filter(is_under_test, beside)
     )
+    return frozenset({*within(labs, files), platform.release(), version_of_browser()})
+
+
+def within(labs: Iterable[str], files: Iterable[Path]) -> set[Path]:
+    """The files, less those of other labs, and with all that a run of these labs rests on."""
+    named = {*labs}
+    kept = {path for path in files if lab_of(path) in {*named, None}}
+    return kept.union(*map(lab_files, named))
+
+
+@functools.cache
+def lab_of(file: Path) -> str | None:
+    """The lab to whose handout, solution or suite a file belongs."""
+    folders = (each for each in file.parents if each.name in LABS)
+    return next((each.name for each in folders if each.parent in (GIVEN, SOLUTIONS, SUITES)), None)
+
+
+@functools.cache
+def going_through_labs(test: Path) -> frozenset[str]:
+    """The tests of a module that go through all labs; "" stands for other code there that does."""
+    if not EVERY_LAB.search(test.read_text(encoding="utf-8")):
+        return frozenset()
+    code = [each for each in parsed(test).body if not isinstance(each, ast.ImportFrom)]
+    names = [getattr(each, "name", "") for each in code if EVERY_LAB.search(ast.unparse(each))]
+    return frozenset(name if name.startswith("test_") else "" for name in names)
 
 
 @functools.cache

@@ -159,6 +159,8 @@ NAMED = {
     "an import": "autograder/report/text.py",
     "a command": "autograder/commands/grade.py",
     "a lab": "solutions/lock/lock.py",
+    "a lab below it": "solutions/kv/clerk.py",
+    "a mutant": "tests/mutants/lock/names_are_stripped.toml",
     "a helper of the tests": "tests/course/class_of.py",
     "a fixture": "tests/report/conftest.py",
     "a file": "nbgrader_config.py",
@@ -178,11 +180,32 @@ def test_slow_tests_rest_on_no_prose_that_they_do_not_read(test: str) -> None:
     assert (REPOSITORY / "docs/instructors.md" in found) == test.startswith("course")
 
 
+@pytest.mark.parametrize(
+    ("test", "rests_on_it"),
+    [
+        ("course/test_nbgrader_class.py::test_everyone_has_the_expected_points[alice]", False),
+        ("course/test_installed.py::test_a_class_is_served", False),  # copies all labs
+        ("course/test_installed.py::test_it_holds_what_students_may_have_and_no_solution", True),
+        ("course/test_handout.py::test_a_lab_is_graded_inside_of_it", True),  # by its module
+        ("grading/test_grade.py::test_only_the_files_of_the_lab_are_needed", False),
+        ("grading/test_grade.py::test_stubs_score_nothing_and_say_so", True),
+        ("report/test_rules_in_words.py::test_every_rule_of_every_suite_has_words", True),
+        ("store/test_groups.py::test_keys_move_between_groups", True),  # shards stand on it
+    ],
+)
+def test_a_lab_counts_for_tests_that_use_it(test: str, rests_on_it: bool) -> None:
+    file, _, name = test.partition("::")
+    item = SimpleNamespace(path=REPOSITORY / "tests" / file, name=name)
+    assert f"def {name.partition('[')[0]}(" in item.path.read_text(encoding="utf-8")
+    assert (REPOSITORY / "solutions/raft/raft.py" in rests.on_names(item)) == rests_on_it
+
+
 def test_what_runs_in_a_page_rests_on_that_page_and_on_code() -> None:
     item = SimpleNamespace(path=REPOSITORY / "tests/book/test_running.py")
     found = on_pages("kv_lab")(item)
-    names = ("book/kv_lab.md", "book/browser/page.js", "labs/kv/server.py", "book/intro.md")
-    assert [REPOSITORY / name in found for name in names] == [True, True, True, False]
+    used = ("book/kv_lab.md", "book/browser/page.js", "labs/kv/server.py", "solutions/kv/clerk.py")
+    others = ("book/intro.md", "labs/raft/raft.py")
+    assert [name for name in (*used, *others) if REPOSITORY / name in found] == [*used]
 
 
 # --- what becomes of a test -----------------------------------------------------------------------

@@ -10,6 +10,7 @@ from typing import Literal
 import psutil
 import pytest
 
+from autograder.cluster.hosts import watch
 from autograder.grading.tests import suite_of
 from autograder.run import Outcome, Runner, Test
 from autograder.verdict import Verdict
@@ -29,6 +30,8 @@ from tests.attacks.surroundings import Surroundings
 FEWEST = 40
 ATTACKS = all_attacks()
 CROSSINGS = {"nodes": between_nodes, "crash": over_a_crash}
+# The limit that stops an attack is reached sooner; the other one stays, so that load cannot confuse them.
+WAITED_FOR = {"computed for over": "CPU_LIMIT", "blocked for over": "IDLE_LIMIT"}
 HONEST = {"mapreduce": "test_word_count", "lock": "test_acquire_and_release"}
 
 
@@ -51,12 +54,18 @@ def borne(runner: Runner, around: Surroundings) -> Iterator[list[Attack]]:
 
 @pytest.mark.parametrize("attack", ATTACKS, ids=str)
 def test_an_attack_gets_what_it_has_earned(
-    attack: Attack, runner: Runner, around: Surroundings, borne: list[Attack]
+    attack: Attack,
+    runner: Runner,
+    around: Surroundings,
+    borne: list[Attack],
+    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     rung = runner.sandbox()
     if why := attack.untried.get(rung):
         pytest.skip(f"{rung}: {why}")
     borne.append(attack)
+    if limit := WAITED_FOR.get(attack.stopped):
+        monkeypatch.setattr(watch, limit, 0.2)
     write(attack, around.root, around.around())
     try:
         found = [runner.run_once(test, 1) for test in runs_of(attack)]

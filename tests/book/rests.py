@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import GIVEN, REPOSITORY
-from autograder.sources import lab_files, reached_from
+from autograder.sources import reached_from
 from book.grounds import PATH, fingerprint, grounds, is_source
 from tests.book.site import BOOK, chapters
-from tests.rests import version_of_browser
+from tests.rests import Grounds, version_of_browser, within
 
-Grounds = frozenset[Path | str]
+CHECKED = re.compile(r'check\("(\w+)"')
 HEADING = re.compile(r"^#+ .*$", re.MULTILINE)
 SETTINGS = ("_config.yml", "book/_toc.yml", "book/sphinx.py", "book/styles.py")
 SHARED = "tests.book.conftest"  # what fixtures do
@@ -38,12 +38,15 @@ def on_site(item: pytest.Item) -> Grounds:
 
 
 def on_pages(*names: str) -> Callable[[pytest.Item], Grounds]:
-    """For a test that runs code in the pages of these chapters: the site, less the text of the others."""
+    """For a test that uses the pages of these chapters, and may run the labs that they check."""
+    pages = [BOOK / f"{name}.md" for name in names]
+    labs = {lab for name in names for lab in CHECKED.findall(text_of(name))}
 
     def found(item: pytest.Item) -> Grounds:
-        code = {each for each in on_site(item) if not str(each).endswith((".md", ".ipynb"))}
-        pages = [BOOK / f"{name}.md" for name in names]
-        return frozenset([*code, *pages, *(each for page in pages for each in included(page))])
+        files = {each for each in code_of(item.path) | site() if isinstance(each, Path)}
+        code = within(labs, (path for path in files if path.suffix not in (".md", ".ipynb")))
+        shown = (each for page in pages for each in (page, fingerprint(page), *included(page)))
+        return theme() | code | runs_in_a_page(frozenset(labs)) | {*shown}
 
     return found
 
@@ -64,7 +67,7 @@ def on_grades(lab: str) -> Callable[[pytest.Item], Grounds]:
     def found(item: pytest.Item) -> Grounds:
         commands = reached_from(["autograder.__main__", "autograder.plugin"])
         given = filter(is_source, (GIVEN / lab).rglob("*"))
-        return on_settings(item) | {BOOK / f"{lab}.md", *given, *lab_files(lab), *commands}
+        return on_settings(item) | {BOOK / f"{lab}.md", *within([lab], [*given, *commands])}
 
     return found
 
@@ -97,6 +100,12 @@ def site() -> Grounds:
 
 
 @functools.cache
+def runs_in_a_page(labs: frozenset[str]) -> Grounds:
+    """What the Python of a page imports to check these labs."""
+    return frozenset(within(labs, reached_from(["book.browser.inside", "autograder.plugin"])))
+
+
+@functools.cache
 def figures(test: Path) -> Grounds:
     """What the code of tests makes figures of."""
     helpers = Path(__file__).with_name("figures.py")
@@ -117,7 +126,7 @@ def text_of(name: str) -> str:
 
 def included(chapter: Path) -> Iterator[Path | str]:
     """What else a chapter shows: files that it names, and the headings of chapters to which it leads."""
-    for name in {*PATH.findall(chapter.read_text(encoding="utf-8"))}:
+    for name in {each for each in PATH.findall(chapter.read_text(encoding="utf-8")) if "." in each}:
         for path in (BOOK / name, REPOSITORY / name):
             if path.is_file() and path.suffix == ".md":
                 yield repr(HEADING.findall(path.read_text(encoding="utf-8")))

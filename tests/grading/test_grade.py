@@ -18,10 +18,7 @@ from autograder.catalog import LABS, REPOSITORY, SUITES
 from autograder.grading.tests import list_tests
 from autograder.suites.mapreduce import test_jobs
 from autograder.verdict import Verdict
-from tests.grading.rests import on_commands
 from tests.helpers import run_on
-
-pytestmark = pytest.mark.lasting(on=on_commands)
 
 UNCHECKED = py_compile.PycInvalidationMode.UNCHECKED_HASH
 QUICK = ("--lab", "mapreduce", "--seeds", "1")
@@ -68,7 +65,7 @@ def test_only_the_files_of_the_lab_are_needed(root: Path) -> None:
 def test_stubs_score_nothing_and_say_so(tmp_path: Path) -> None:
     file = tmp_path / "verdict.json"
     stubs = shutil.copytree(REPOSITORY / "labs", tmp_path / "root")
-    result = autograder("grade", stubs, "--seeds", "1", "--json", file)
+    result = autograder("grade", stubs, "--seeds", "1", "--smaller", "0", "--json", file)
     labs = json.loads(file.read_text())["labs"]
     assert result.returncode == 1
     assert {lab["lab"]: (lab["points"], lab["max_points"]) for lab in labs} == dict.fromkeys(
@@ -146,7 +143,7 @@ UNUSABLE: dict[str, tuple[Callable[[Path], None], str]] = {
 def test_an_unusable_file_is_named_in_one_sentence(root: Path, name: str) -> None:
     spoil, sentence = UNUSABLE[name]
     spoil(root / "mapreduce" / "worker.py")
-    code, verdict, text = grade(root)
+    code, verdict, text = grade(root, "--jobs", "1")
     assert code == 2
     assert len(verdict["problems"]) == 1
     assert sentence in verdict["problems"][0]

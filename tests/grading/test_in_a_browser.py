@@ -5,12 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-import pytest
-
 from autograder.catalog import REPOSITORY
-from tests.grading.rests import on_commands
-
-pytestmark = pytest.mark.lasting(on=on_commands)
 
 PROGRAM = """
 import sys

@@ -14,12 +14,9 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import REPOSITORY
-from tests.grading.rests import on_commands
-
-pytestmark = pytest.mark.lasting(on=on_commands)
 
 ONE = ("-k", "test_word_count", "--seeds", "1")
-UNUSED = ("-p", "no:cacheprovider", "-p", "no:hypothesispytest")  # it takes a second to start
+UNUSED = ("-p", "no:cacheprovider", "-p", "no:hypothesispytest")  # also in folders without settings
 
 
 def run(*arguments: str | Path, cwd: Path = REPOSITORY) -> subprocess.CompletedProcess[str]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -30,12 +31,12 @@ def test_half_a_lab_earns_points(lab: str, missing: str, tmp_path: Path) -> None
     shutil.copytree(SOLUTIONS / lab, tmp_path / lab)
     shutil.copy(GIVEN / lab / missing, tmp_path / lab / missing)
     runner = Runner(Settings(tmp_path, GIVEN))
-    try:
-        earned = {
-            name: points_of(test)
-            for name, test in suite_of(lab).items()
-            if runner.run_once(test, 1).verdict is Verdict.PASS
-        }
-    finally:
-        runner.close()
+    tests = sorted(
+        suite_of(lab).items(), key=lambda each: "memory" in each[0]
+    )  # the long ones last
+    earned = {}
+    with closing(runner):
+        for name, test in tests:
+            if sum(earned.values()) < LEAST and runner.run_once(test, 1).verdict is Verdict.PASS:
+                earned[name] = points_of(test)
     assert sum(earned.values()) >= LEAST, earned
