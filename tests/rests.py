@@ -59,20 +59,23 @@ def lasts(item: pytest.Item) -> bool:
 
 
 def on_names(item: pytest.Item) -> Grounds:
-    """The code of a test, and what it names."""
-    function = item.name.partition("[")[0]
-    return named_by(item.path, every_lab=bool({"", function} & going_through_labs(item.path)))
+    """The code of a test, and what it names; of all labs, the one that is its parameter."""
+    function, _, parameter = item.name.removesuffix("]").partition("[")
+    going = going_through_labs(item.path)
+    if parameter in LABS and "" not in going:
+        return named_by(item.path, frozenset({parameter}))
+    return named_by(item.path, frozenset(LABS if {"", function} & going else ()))
 
 
 @functools.cache
-def named_by(test: Path, every_lab: bool = False) -> Grounds:
-    """What a module of tests names."""
+def named_by(test: Path, more: frozenset[str] = frozenset()) -> Grounds:
+    """What a module of tests names, and the files of some more labs."""
     conftests = [folder / "conftest.py" for folder in test.parents if folder.is_relative_to(TESTS)]
     modules = [name_of(path.relative_to(REPOSITORY)) for path in (test, *conftests)]
     own = [path for path in reached_from(modules) if path.is_relative_to(TESTS)]
     code = [path for path in own if path.suffix == ".py"]
     said = frozenset[str]().union(*map(said_in, code))
-    labs = LABS.keys() if every_lab else LABS.keys() & set[str]().union(*map(words_in, code))
+    labs = LABS.keys() & more.union(*map(words_in, code))
     commands = [name for text in said for name in (text, f"{text}.__main__")]
     commands += ["autograder.plugin"] if "pytest" in said else []
     places = [*ALWAYS, *(folder / text for text in said for folder in (REPOSITORY, test.parent))]

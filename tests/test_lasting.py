@@ -188,7 +188,8 @@ def test_slow_tests_rest_on_no_prose_that_they_do_not_read(test: str) -> None:
         ("course/test_installed.py::test_it_holds_what_students_may_have_and_no_solution", True),
         ("course/test_handout.py::test_a_lab_is_graded_inside_of_it", True),  # by its module
         ("grading/test_grade.py::test_only_the_files_of_the_lab_are_needed", False),
-        ("grading/test_grade.py::test_stubs_score_nothing_and_say_so", True),
+        ("grading/test_grade.py::test_stubs_score_nothing_and_say_so[raft]", True),
+        ("grading/test_grade.py::test_stubs_score_nothing_and_say_so[lease]", False),
         ("report/test_rules_in_words.py::test_every_rule_of_every_suite_has_words", True),
         ("store/test_groups.py::test_keys_move_between_groups", True),  # shards stand on it
     ],

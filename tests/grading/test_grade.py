@@ -62,18 +62,27 @@ def test_only_the_files_of_the_lab_are_needed(root: Path) -> None:
     assert "mapreduce: 100 of 100 points" in text
 
 
-def test_stubs_score_nothing_and_say_so(tmp_path: Path) -> None:
+@pytest.mark.parametrize("name", LABS)
+def test_stubs_score_nothing_and_say_so(name: str, tmp_path: Path) -> None:
     file = tmp_path / "verdict.json"
     stubs = shutil.copytree(REPOSITORY / "labs", tmp_path / "root")
-    result = autograder("grade", stubs, "--seeds", "1", "--smaller", "0", "--json", file)
-    labs = json.loads(file.read_text())["labs"]
-    assert result.returncode == 1
-    assert {lab["lab"]: (lab["points"], lab["max_points"]) for lab in labs} == dict.fromkeys(
-        LABS, (0, 100)
-    )
-    for test in (test for lab in labs for test in lab["tests"]):
+    quick = ("--seeds", "1", "--smaller", "0", "--jobs", "1")
+    result = autograder("grade", stubs, "--lab", name, *quick, "--json", file)
+    (lab,) = json.loads(file.read_text())["labs"]
+    assert (result.returncode, lab["lab"], lab["points"], lab["max_points"]) == (1, name, 0, 100)
+    for test in lab["tests"]:
         assert test["verdict"] == "FAIL"
         assert "NotImplementedError" in test["evidence"].splitlines()[0]
+
+
+def test_all_labs_of_a_root_are_graded_unless_one_is_named(tmp_path: Path) -> None:
+    file, names = tmp_path / "verdict.json", ["mapreduce", "lock"]
+    for name in names:
+        shutil.copytree(REPOSITORY / "labs" / name, tmp_path / "root" / name)
+    autograder("grade", tmp_path / "root", "--seeds", "1", "--smaller", "0", "--json", file)
+    labs = json.loads(file.read_text())["labs"]
+    assert [(lab["lab"], lab["max_points"]) for lab in labs] == [(name, 100) for name in names]
+    assert {test["verdict"] for lab in labs for test in lab["tests"]} == {"FAIL"}
 
 
 def test_a_failure_is_shown_with_its_picture_and_repeated_by_its_command(
