@@ -5,7 +5,8 @@ word that may mean one of these does. What is counted in for nothing costs a run
 hide a failure until the next fresh clone.
 
 The files of a lab count only for a test that names the lab, or goes through all labs in a way that
-`EVERY_LAB` knows. To copy their folders is not to use them.
+`EVERY_LAB` knows. To copy their folders is not to use them, and stubs that are stale stop `make test`
+before any test.
 """
 
 from __future__ import annotations
@@ -21,7 +22,16 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY, SUITES
-from autograder.sources import is_specimen, lab_files, name_of, parsed, reached_from, texts
+from autograder.sources import (
+    is_specimen,
+    lab_files,
+    modules_of,
+    name_of,
+    needs,
+    parsed,
+    reached_from,
+    texts,
+)
 from book.grounds import WORD, is_source
 from tests.lasting import PINNED
 from tests.mutants.mutants import HERE as MUTANTS
@@ -75,7 +85,7 @@ def named_by(test: Path, more: frozenset[str] = frozenset()) -> Grounds:
     own = [path for path in reached_from(modules) if path.is_relative_to(TESTS)]
     code = [path for path in own if path.suffix == ".py"]
     said = frozenset[str]().union(*map(said_in, code))
-    labs = LABS.keys() & more.union(*map(words_in, code))
+    labs = LABS.keys() & more.union(*map(words_in, [*code, *figures_of(test)]))
     commands = [name for text in said for name in (text, f"{text}.__main__")]
     commands += ["autograder.plugin"] if "pytest" in said else []
     places = [*ALWAYS, *(folder / text for text in said for folder in (REPOSITORY, test.parent))]
@@ -85,6 +95,13 @@ def named_by(test: Path, more: frozenset[str] = frozenset()) -> Grounds:
         *map(files_at, places), filter(is_under_test, beside)
     )
     return frozenset({*within(labs, files), platform.release(), version_of_browser()})
+
+
+def figures_of(test: Path) -> list[Path]:
+    """The modules of the book that a test imports: they run labs which the test need not name."""
+    modules = modules_of(REPOSITORY)
+    names = needs(test.relative_to(REPOSITORY), REPOSITORY)
+    return [REPOSITORY / modules[name] for name in names if name.startswith("book.")]
 
 
 def within(labs: Iterable[str], files: Iterable[Path]) -> set[Path]:

@@ -191,6 +191,7 @@ def test_slow_tests_rest_on_no_prose_that_they_do_not_read(test: str) -> None:
         ("grading/test_grade.py::test_stubs_score_nothing_and_say_so[raft]", True),
         ("grading/test_grade.py::test_stubs_score_nothing_and_say_so[lease]", False),
         ("report/test_rules_in_words.py::test_every_rule_of_every_suite_has_words", True),
+        ("report/test_figure_8.py::test_an_applied_entry_is_lost", True),  # by a figure
         ("store/test_groups.py::test_keys_move_between_groups", True),  # shards stand on it
     ],
 )
