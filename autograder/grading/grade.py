@@ -47,7 +47,8 @@ class Order:
         options += [] if self.seeds is None else ["--seeds", str(self.seeds)]
         options += [] if self.figures is None else ["--figures", str(self.figures)]
         options += [] if self.shown is None else ["--shown", self.shown]
-        options += ["-p", "xdist.plugin", "-n", str(self.jobs)] if self.jobs > 1 else []
+        if self.jobs > 1:
+            options += ["-p", "xdist.plugin", "-n", str(self.jobs), "--dist", "worksteal"]
         return options + [str(path) for lab in self.labs for path in lab.suite]
 
 
