@@ -191,4 +191,10 @@ class Machine:
             f"§7: {server} restored a snapshot up to entry {index} after it had applied {self.index}"
         )
         self.index = index
-        self.commands = msgspec.json.decode(snapshot, type=list[Any])
+        try:
+            self.commands = msgspec.json.decode(snapshot, type=list[Any])
+        except msgspec.DecodeError:
+            raise AssertionError(
+                f"§7: {server} restored {short(snapshot)} as a snapshot up to entry {index}, and no "
+                "machine has made such a snapshot"
+            ) from None

@@ -32,9 +32,12 @@ def entries(first: int, last: int, term: int = 1) -> tuple[Entry, ...]:
 
 @points(2)
 async def test_log_stays_small(cluster: Cluster) -> None:
-    """§7: after `compact`, the log has forgotten the entries, in memory and on the disk."""
+    """§7: `log_size` counts the entries; after `compact` they are gone, from memory and from the disk."""
     many, number = 100, 1_500
     stage = await start(cluster, every=many)
+    await stage.append("n2", 1, *[Entry(1, f"{0:010}")] * many)
+    size = await cluster.ask(stage.server, "log_size", type=int)
+    assert size >= many, f"n1 has {many} entries and no snapshot, and log_size says {size} bytes"
     for n in range(0, number, many):
         new = [Entry(1, f"{n:010}")] * many
         await stage.append("n2", 1, *new, after=(n, min(n, 1)), commit=n + many)
@@ -188,6 +191,11 @@ async def test_no_way_back(cluster: Cluster) -> None:
     assert sent.success, "n1 had five entries, and an old snapshot took some of them away"
     await stage.must_apply(1, 2, 3, 4, 5, 6)
     term = await stage.elect()
+    await install(stage, 3, 1)
+    look = await stage.look()
+    assert look == (term, True), (
+        f"n1 led in term {term}, and a snapshot of term 1 came late; n1 says: {look}"
+    )
     await install(stage, 3, 1, term + 10)
     look = await stage.look()
     assert not look.leads or look.term > term + 10, (
@@ -218,9 +226,11 @@ async def test_what_follows_a_snapshot(cluster: Cluster) -> None:
 async def test_entries_overlap_a_snapshot(cluster: Cluster) -> None:
     """§7: of entries that a snapshot holds in part, a follower takes the others."""
     stage = await start(cluster)
-    await install(stage, 10, 1)
-    sent = await stage.append("n2", 1, *entries(8, 12), after=(7, 1), commit=12)
-    assert sent.success, "n1 has a snapshot up to entry 10, and refused entries 8 to 12"
+    await install(stage, 10, 2, term=2)
+    sent = await stage.append("n2", 2, *entries(8, 9), *entries(10, 12, 2), after=(7, 1), commit=12)
+    assert sent.success, (
+        "n1 has a snapshot up to entry 10 of term 2, and refused entries 8 to 12, which begin in term 1"
+    )
     await stage.must_apply(11, 12)
 
 
@@ -257,7 +267,7 @@ async def test_leader_sends_a_snapshot(cluster: Cluster) -> None:
     assert snapshot.last == (20, 1), (
         f"the snapshot of n1 ends with entry 20 of term 1, not {snapshot.last}"
     )
-    assert json.loads(snapshot.data) == [*range(1, 21)], (
+    assert snapshot.data == json.dumps([*range(1, 21)]), (
         "n1 sent another snapshot than its service made"
     )
     await stage.until(lambda: n3.has >= 25, ANSWER, "n3 gets entries 21 to 25")
@@ -347,7 +357,7 @@ def state(stage: Stage) -> list[int]:
     """What the server's machine holds: its last snapshot, and what was applied since."""
     found: list[int] = []
     for words in stage.told():
-        found = json.loads(words[2]) if words[0] == "restored" else [*found, words[3]]
+        found = json.loads(words[2] or "[]") if words[0] == "restored" else [*found, words[3]]
     return found
 
 

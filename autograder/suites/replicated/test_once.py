@@ -68,9 +68,11 @@ async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
         await answer(cluster, both, **append, value="a", number=1)
     found = await answer(cluster, both, **append, value="b", number=3)
     must_be(found["old"], "a", "ann's append of 'b'")
-    for copy in (get, {**append, "value": "a", "number": 1}):
-        with suppress(RPCError):
-            await answer(cluster, both, **copy)
+    with suppress(RPCError):
+        await answer(cluster, both, **get)
+    with suppress(RPCError):
+        found = await answer(cluster, both, **append, value="a", number=1)
+        must_be(found["old"], "", "a copy of ann's append of 'a', which came after that of 'b',")
     other = {"type": "append", "key": "x", "client": "bob"}
     found = await answer(cluster, both, **other, value="b", number=1)
     must_be(found["old"], "ab", "after old copies of what ann had asked for, bob's append of 'b'")

@@ -291,6 +291,7 @@ async def test_deleted_is_gone(cluster: Cluster) -> None:
     await ann.delete(1, 2)
     await server.order(("save",))
     _, snapshot = server.snapshots[-1]
+    assert isinstance(snapshot, str), f"the snapshot of A1 is {snapshot!r:.80}, which is no text"
     assert len(snapshot) <= SHORT, (
         f"after all was deleted, the snapshot of A1 has {len(snapshot):,} characters"
     )
