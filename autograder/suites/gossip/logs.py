@@ -189,11 +189,11 @@ class Script:
 
     async def ask(self, client: Client, name: str, *args: Any) -> Any:
         """Let a client do an operation, which must succeed; its result."""
-        history = self.run.cluster.history
+        asker = client.id  # without an answer, it goes on under another name
         await client.do(self.run.workload, Request(name, args))
-        done = history.last(client.id, name, args)
+        done = self.run.cluster.history.last(asker, name, args)
         if done.returned is None or done.error is not None:
-            raise Violation(f"{done} of {client.id} failed, though nothing went wrong", [done])
+            raise Violation(f"{done} of {asker} failed, though nothing went wrong", [done])
         return done.result
 
     def any(self) -> Client:
@@ -288,14 +288,13 @@ async def must_refuse_for_good(run: Run) -> None:
     """A message that was refused by a definite error is in no log, though its node heard no answer."""
     cluster = run.cluster
     for deaf in run.nodes:
-        others = [node.id for node in run.nodes if node is not deaf]
         keys = [f"{number} deaf {deaf.id}" for number in range(12)]  # some are with another node
-        with cluster.network.cut(others, [deaf.id]):
+        with cluster.network.cut(rest(cluster, deaf.id), [deaf.id]):
             sent = (
                 cluster.call(deaf, {"type": "send", "key": key, "msg": 1}, SOON) for key in keys
             )
             ends = await asyncio.gather(*sent, return_exceptions=True)
-        await asyncio.sleep(KNOWN)
+        await asyncio.sleep(SOON)
         for key, end in zip(keys, ends, strict=True):
             if isinstance(end, RPCError) and end.definite:
                 found = await all_of(cluster, deaf, key)
@@ -303,6 +302,39 @@ async def must_refuse_for_good(run: Run) -> None:
                     f"{deaf.id} refused a message with error {end.code} ({end}), which promises that it "
                     f"was not done, and now it is in the log of {key!r}"
                 )
+
+
+async def must_guess_no_offset(run: Run) -> None:
+    """A node that reaches nobody lists no old offset, and acknowledges no commit that is not kept."""
+    cluster, [near, far, *_] = run.cluster, run.nodes
+
+    async def ask(node: Member, type: str, **fields: Any) -> dict[str, Any] | None:
+        try:
+            reply: dict[str, Any] = await cluster.call(node, {"type": type, **fields}, SOON)
+        except RPCError:
+            return None
+        return reply
+
+    sends = ({"type": "send", "key": key, "msg": 1} for key in ("near", "near", "far"))
+    old, new, own = [(await cluster.call(near, body))["offset"] for body in sends]
+    await ask(near, "commit_offsets", offsets={"near": old})
+    await ask(far, "list_committed_offsets", keys=["near"])
+    with cluster.network.partition([far.id], rest(cluster, far.id)):
+        committed = await ask(near, "commit_offsets", offsets={"near": new})
+        listed, kept = await asyncio.gather(
+            ask(far, "list_committed_offsets", keys=["near"]),
+            ask(far, "commit_offsets", offsets={"far": own}),
+        )
+    if committed and listed:
+        assert listed["offsets"] == {"near": new}, (
+            f"offset {new} was committed at {near.id}, and after that {far.id}, which reached nobody, "
+            f"listed {listed['offsets']}"
+        )
+    if kept and (listed := await ask(near, "list_committed_offsets", keys=["far"])):
+        assert listed["offsets"] == {"far": own}, (
+            f"{far.id} reached nobody, and said that offset {own} is committed; after that {near.id} "
+            f"listed {listed['offsets']}"
+        )
 
 
 def between(source: str, target: str) -> Callable[[Message], bool]:

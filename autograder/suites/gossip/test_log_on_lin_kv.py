@@ -14,9 +14,11 @@ from autograder.suites.gossip.logs import (
     must_answer,
     must_be_cheap,
     must_go_on,
+    must_guess_no_offset,
     must_keep_many,
     must_keep_odd_messages,
     must_list_what_was_committed,
+    must_refuse_for_good,
     must_tell_twins_apart,
     put,
     start,
@@ -60,11 +62,13 @@ async def test_lin_kv_log_on_a_poor_network(cluster: Cluster) -> None:
 
 @points(1)
 async def test_lin_kv_log_through_cuts(cluster: Cluster) -> None:
-    """A node that cannot reach the store acknowledges nothing that is lost, and goes on once it can."""
+    """A node that cannot reach the store says nothing that is not true, and goes on once it can."""
     load = Load(nodes=2, concurrency=8, rate=150, time_limit=4, timeout=1)
     run = await put(cluster, NODE, load, cut_each_off, keys=3)
     run.must_hold()
     await must_go_on(run)
+    await must_refuse_for_good(run)
+    await must_guess_no_offset(run)
 
 
 @points(1)

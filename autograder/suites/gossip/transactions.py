@@ -62,6 +62,9 @@ async def ask(cluster: Cluster, node: str, *micros: Micro) -> list[list[Any]]:
         raise
     answered: list[list[Any]] = reply["txn"]
     history.end(number, cluster.engine.now, answered)
+    assert len(answered) == len(micros), (
+        f"{node} answered {list(micros)} with {answered}: a reply has the operations of its request"
+    )
     return answered
 
 
