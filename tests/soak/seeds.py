@@ -108,12 +108,14 @@ def runs(item: pytest.Item) -> tuple[str, frozenset[str]]:
 
 @functools.cache
 def unread(lab: str, tests: frozenset[str]) -> frozenset[Path]:
-    """The modules with tests of a lab's suite that these tests neither stand in nor import."""
+    """The modules of a lab's suite that other tests stand in or import, and these do not."""
     if not tests:
         return frozenset()
     suite = suite_of(lab)
-    reached = reached_from({suite[test].__module__ for test in tests})
-    return frozenset({*(SUITES / lab).glob("test_*.py")} - reached)
+    of_all, of_these = (
+        reached_from({suite[test].__module__ for test in some}) for some in (suite, tests)
+    )
+    return frozenset(path for path in of_all - of_these if path.parent == SUITES / lab)
 
 
 def failures(
