@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from autograder.catalog import LABS
 from autograder.grading.tests import list_tests
 from tests.course.class_of import CLASS, LOCK, MARKER, Student, put_files
 from tests.course.clone import (
@@ -278,8 +279,7 @@ def test_the_formgrader_grades_by_hand_and_again(
                 page.locator(field).blur()
         page.goto(f"{address}formgrader/manage_assignments")
         page.locator("td.name a").first.wait_for()
-        labs = {handout.parent.name for handout in clone.folder.glob("labs/*/*.ipynb")}
-        assert set(page.locator("td.name").all_inner_texts()) == labs > {"lock"}
+        assert set(page.locator("td.name").all_inner_texts()) == set(LABS)
         page.goto(f"{address}formgrader/manage_submissions/lock")
         page.locator("tr", has_text="mallory").wait_for()
         with page.expect_response("**/autograde") as response:

@@ -7,55 +7,31 @@
 from __future__ import annotations
 
 import csv
-import json
 import shutil
-import unicodedata
 import zipfile
 from collections.abc import Callable
 from datetime import datetime
 from pathlib import Path
-from typing import Any
 
 import pytest
-from click.testing import CliRunner, Result
 
-from autograder.commands.import_ import import_command
 from autograder.nbgrading.stage import timestamp_of
 from autograder.platforms.layouts import scalar
-from autograder.platforms.roster import people_in
-from autograder.platforms.sorting import TIMESTAMP
-
-SAMPLES = Path(__file__).parent / "samples"
-EXPECTED: dict[str, Any] = json.loads((SAMPLES / "expected.json").read_text("utf-8"))["zips"]
-ROSTERS = {
-    "canvas": "grades.csv",
-    "moodle": "worksheet.csv",
-    "blackboard": "gc_CS1_fullgc_2026-11-10-08-31-00.xls",
-    "brightspace": "CS1_GradesExport.csv",
-    "gradescope": "Lock_scores.csv",
-    "github": "classroom_roster.csv",
-    "google": "grades.csv",
-}
-CANVAS, CLASS = SAMPLES / "canvas" / "submissions.zip", SAMPLES / "canvas" / "grades.csv"
+from tests.platforms.imports import (
+    CANVAS,
+    CLASS,
+    EXPECTED,
+    ROSTERS,
+    SAMPLES,
+    bring_in,
+    files,
+    students,
+)
 
 
 @pytest.fixture(autouse=True)
 def elsewhere(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-
-
-def bring_in(*words: object) -> Result:
-    return CliRunner().invoke(import_command, [*map(str, words), "--lab", "lock"])
-
-
-def files(student: str) -> list[bytes]:
-    """What there is of a student, in any order."""
-    folder = Path("submitted", student, "lock")
-    return sorted(p.read_bytes() for p in folder.rglob("*") if p.is_file() and p.name != TIMESTAMP)
-
-
-def students() -> set[str]:
-    return {path.name for path in Path("submitted").iterdir()}
 
 
 @pytest.fixture(params=["zip", "folder"])
@@ -331,133 +307,6 @@ def test_a_later_hand_in_stays() -> None:
     assert latest != before
     assert "zoneill has a later hand-in there, which stays" in bring_in("old.zip").output
     assert files("zoneill") == latest
-
-
-# ---- rosters as people save them -----------------------------------------------------------------
-
-
-def saved(rows: list[list[str]], separator: str = ",", end: str = "\n") -> str:
-    quoted = ([f'"{cell}"' if separator in cell else cell for cell in row] for row in rows)
-    return "".join(separator.join(row) + end for row in quoted)
-
-
-@pytest.mark.parametrize(
-    "form",
-    ["plain", "utf-16", "semicolons", "tabs", "title", "capitals", "decomposed", "sep", "xlsx"],
-)
-def test_a_roster_is_read_as_people_save_it(form: str) -> None:
-    with CLASS.open(newline="", encoding="utf-8") as table:
-        rows = [row[:5] for row in csv.reader(table)]
-    file = Path("roster.xlsx" if form == "xlsx" else "roster.csv")
-    if form == "xlsx":
-        openpyxl = pytest.importorskip("openpyxl")
-        book = openpyxl.Workbook()
-        for row in rows:
-            book.active.append([int(cell) if cell.isdecimal() else cell for cell in row])
-        book.save(file)
-    else:
-        if form == "title":
-            rows = [["Distributed systems, autumn"], [], *rows]
-        if form == "capitals":
-            rows[0] = [cell.upper().replace(" ", "_") for cell in rows[0]]
-        separator = {"semicolons": ";", "tabs": "\t", "sep": ";"}.get(form, ",")
-        text = ("sep=;\r\n" if form == "sep" else "") + saved(rows, separator, "\r\n")
-        if form == "decomposed":
-            text = unicodedata.normalize("NFD", text)
-        file.write_bytes(text.encode("utf-16" if form == "utf-16" else "utf-8"))
-    result = bring_in(CANVAS, "--roster", file)
-    assert result.exit_code == 0, result.output
-    assert students() == EXPECTED["canvas/submissions.zip"]["students"].keys()
-
-
-@pytest.mark.parametrize(
-    ("header", "participant"),
-    [
-        ("Identifier,First name,Last name,Email address", "Participant 81"),
-        ("ID,Vollständiger Name,E-Mail-Adresse", "Teilnehmer/in81"),
-        ("Identifiant,Nom complet,Adresse de courriel", "Participant81"),
-        ("Identificador,Nom complet,Adreça electrònica", "Participant81"),
-        ("Identificativo,Nome,Indirizzo email", "Partecipante81"),
-        ("識別子,氏名,メールアドレス", "参加者81"),
-    ],
-)
-def test_a_worksheet_tells_namesakes_apart_in_many_languages(header: str, participant: str) -> None:
-    name = "Ida,Falk" if "Last" in header else "Ida Falk"
-    rows = [f"{participant}{n},{name},ida{n}@uni.example" for n in (1, 2)]
-    Path("worksheet.csv").write_text("\n".join([header, *rows]), "utf-8")
-    with zipfile.ZipFile("two.zip", "w") as archive:
-        for n in (1, 2):
-            archive.writestr(f"Ida Falk_81{n}_assignsubmission_file/lock.py", str(n))
-    assert bring_in("two.zip", "--roster", "worksheet.csv").exit_code == 0
-    assert (files("ida1"), files("ida2")) == ([b"1"], [b"2"])
-
-
-def test_logins_that_end_with_a_number_are_no_participants() -> None:
-    """They differ before it, and participants of Moodle do not."""
-    rows = [["Username", "Name"], ["Johnson12", "Ida Falk"], ["Petersen7", "Bo Lund"]]
-    assert [each.ids for each in people_in(rows).values()] == [
-        {"login": "Johnson12"},
-        {"login": "Petersen7"},
-    ]
-
-
-def test_a_worksheet_with_logins_names_the_folders_by_them() -> None:
-    Path("worksheet.csv").write_text(
-        "Identifier,Full name,Username,Email address\nParticipant 81,Ida Falk,ifalk,ida@uni.example\n"
-    )
-    with zipfile.ZipFile("one.zip", "w") as archive:
-        archive.writestr("Ida Falk_81_assignsubmission_file/lock.py", "a")
-    assert bring_in("one.zip", "--roster", "worksheet.csv").exit_code == 0
-    assert students() == {"ifalk"}
-
-
-@pytest.mark.parametrize("number", ["0810004", "ifalk81", "AB810004"])
-def test_the_id_in_a_list_of_ones_own_is_a_student_number(number: str) -> None:
-    """It is neither that of Canvas nor that of a worksheet."""
-    Path("roster.csv").write_text(f"ID,Name\n{number},Ida Falk\n")
-    with zipfile.ZipFile("one.zip", "w") as archive:
-        archive.writestr("falkida_1_2_lock.py", "a")
-    assert bring_in("one.zip", "--roster", "roster.csv").exit_code == 0
-    assert students() == {number}
-
-
-def test_what_several_students_share_identifies_none_of_them() -> None:
-    """Somebody has put the group in brackets, where others put a login."""
-    Path("roster.csv").write_text(
-        "identifier,github_username,github_id,name\n"
-        "Ida Falk (g2),idaf,1,\nOle Brandt (g2),ole-b,2,\nEva Holm (g2),,,\n"
-    )
-    for login in ("idaf", "ole-b"):
-        folder = Path("lock-submissions", f"lock-{login}")
-        folder.mkdir(parents=True)
-        (folder / "lock.py").write_text(login)
-    result = bring_in(".", "--roster", "roster.csv")
-    assert "Nothing was handed in by 1: Eva Holm" in result.output
-    assert (files("idaf"), files("ole-b")) == ([b"idaf"], [b"ole-b"])
-
-
-def test_an_id_that_was_saved_as_a_fraction_is_the_same_id() -> None:
-    Path("roster.csv").write_text("Student,ID,SIS Login ID\nTalvikki,20430.0,talvikki\n")
-    bring_in(CANVAS, "--roster", "roster.csv")
-    assert students() == {"talvikki"}
-
-
-def test_a_list_of_names_will_do() -> None:
-    """Somebody typed it, and left out what was hard to type."""
-    Path("names.txt").write_text("Name\nMaria Fernandes\nThi Thu Nguyen\n", "utf-8")
-    with zipfile.ZipFile("two.zip", "w") as archive:
-        archive.writestr("fernandesmaria_1_2_lock.py", "a")
-        archive.writestr("nguyễnthịthu_3_4_lock.py", "b")
-    assert bring_in("two.zip", "--roster", "names.txt").exit_code == 0
-    assert students() == {"Maria Fernandes", "Thi Thu Nguyen"}
-
-
-def test_who_has_left_the_course_gets_nobody_elses_place() -> None:
-    """Her namesake is still in it."""
-    Path("roster.csv").write_text('Student,ID,SIS Login ID\n"Fernandes, Maria",20469,mfernan2\n')
-    result = bring_in(CANVAS, "--roster", "roster.csv")
-    assert "fernandesmaria_20456: fernandesmaria 20456 is not on the roster" in result.output
-    assert len(files("mfernan2")) == 2
 
 
 # ---- what is no download -------------------------------------------------------------------------

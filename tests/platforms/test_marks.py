@@ -13,7 +13,7 @@ from click.testing import CliRunner, Result
 
 from autograder.commands.marks import marks_command
 from autograder.platforms.table import Table, cells_of, read_table
-from tests.platforms.test_import import ROSTERS, SAMPLES
+from tests.platforms.imports import ROSTERS, SAMPLES
 
 POINTS = {
     "zoneill": 75,
