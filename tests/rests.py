@@ -49,7 +49,7 @@ KEPT = {
 TESTS = REPOSITORY / "tests"
 NAME = re.compile(r"\w[\w.+-]*(/[\w.+-]+)*")
 # Of the ids of tests that are about the machine all the same, or about what is committed.
-PARTS = ("memory", "are_freed", "real_kills", "from_a_repository")
+PARTS = ("memory", "are_freed", "real_kills", "test_load_", "from_a_repository")
 EVERY_LAB = re.compile(r"\b(LABS\b(?!\[)|(GIVEN|SOLUTIONS|SUITES)\.r?glob\(|leaks\()")
 # For any test: programs in its texts import the node library, and pytest's settings are read by commands.
 ALWAYS = (GIVEN / "node", REPOSITORY / "pyproject.toml", PINNED)

@@ -31,7 +31,7 @@ FEWEST = 40
 ATTACKS = all_attacks()
 CROSSINGS = {"nodes": between_nodes, "crash": over_a_crash}
 # The limit that stops an attack is reached sooner; the other one stays, so that load cannot confuse them.
-WAITED_FOR = {"computed for over": "CPU_LIMIT", "blocked for over": "IDLE_LIMIT"}
+WAITED_FOR = {"computed for over 0.2 s": "CPU_LIMIT", "blocked for over 0.2 s": "IDLE_LIMIT"}
 HONEST = {"mapreduce": "test_word_count", "lock": "test_acquire_and_release"}
 
 

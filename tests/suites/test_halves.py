@@ -31,9 +31,8 @@ def test_half_a_lab_earns_points(lab: str, missing: str, tmp_path: Path) -> None
     shutil.copytree(SOLUTIONS / lab, tmp_path / lab)
     shutil.copy(GIVEN / lab / missing, tmp_path / lab / missing)
     runner = Runner(Settings(tmp_path, GIVEN))
-    tests = sorted(
-        suite_of(lab).items(), key=lambda each: "memory" in each[0]
-    )  # the long ones last
+    # Those of memory come last: they take long, and the others may be enough.
+    tests = sorted(suite_of(lab).items(), key=lambda each: "memory" in each[0])
     earned = {}
     with closing(runner):
         for name, test in tests:
