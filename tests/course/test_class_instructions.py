@@ -37,8 +37,8 @@ GRADEBOOK = """Student,ID,SIS Login ID,Section,Lock (77)
 Bob,102,bob,A,
 """
 COPIED = (
-    "LICENSE", "autograder", "labs", "nbgrader_config.py", "pyproject.toml", "requirements.txt",
-    "solutions",
+    "LICENSE", "autograder", "book", "labs", "nbgrader_config.py", "pyproject.toml",
+    "requirements.txt", "solutions",
 )  # fmt: skip
 SPARED = shutil.ignore_patterns(".*")
 
