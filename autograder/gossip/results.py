@@ -19,6 +19,7 @@ Said = tuple[Valid, str]  # and why, in a sentence
 GOOD: Said = (True, "")
 # Errors that are right answers: the key is missing or there, or has another value.
 REFUSALS = frozenset({KeyDoesNotExist.code, KeyAlreadyExists.code, PreconditionFailed.code})
+LOOKS = ("read", "cas")  # operations that need their key to be there
 
 
 def exit_code(result: Mapping[str, Any]) -> int:
@@ -121,6 +122,8 @@ def answered(trial: Trial, operations: list[Operation]) -> Said:
     """Whether nodes that nothing happened to answered at all."""
     if not operations or ok_fraction(operations) or trial.interrupted:
         return GOOD
+    if all(each.error == KeyDoesNotExist.code and each.name in LOOKS for each in operations):
+        return UNKNOWN, "nothing was written yet: a longer --time-limit or a higher --rate helps"
     if trial.order.faults:
         return UNKNOWN, "no operation succeeded, so nothing can be said"
     return False, f"none of {len(operations)} operations succeeded, though no fault struck"

@@ -175,6 +175,26 @@ def test_a_run_that_says_little_is_unknown(words: list[str], said: str) -> None:
     assert "echo: UNKNOWN" in result.output
 
 
+@pytest.mark.parametrize(
+    ("seconds", "verdict"), [("0.5", "lin-kv: UNKNOWN"), ("3", "lin-kv: VALID")]
+)
+def test_a_right_store_is_not_blamed_if_no_write_is_drawn(seconds: str, verdict: str) -> None:
+    """This seed draws fourteen operations in three seconds, and none of them writes."""
+    store = str(Path(__file__).with_name("cases") / "forward_for_client.py")
+    words = ["--node-count", "3", "--time-limit", seconds, "--seed", "1587868031"]
+    assert verdict in run("-w", "lin-kv", "--bin", store, *words).output
+
+
+def test_a_store_that_refuses_writes_too_is_wrong(tmp_path: Path) -> None:
+    store = tmp_path / "store.py"
+    right = (Path(__file__).with_name("cases") / "forward_for_client.py").read_text("utf-8")
+    store.write_text(right.replace('== "write"', '== "other"'), encoding="utf-8")
+    store.chmod(0o755)
+    result = run("-w", "lin-kv", "--bin", str(store), *SHORT)
+    assert result.exit_code == 1, result.output
+    assert "operations succeeded, though no fault struck" in " ".join(result.output.split())
+
+
 def test_enough_faults_make_it_valid() -> None:
     words = [
         *SHORT,

@@ -6,6 +6,7 @@ import ast
 from collections.abc import Sequence
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -314,6 +315,12 @@ def test_lin_kv(root: Path, seed: int) -> None:
     assert wrong.verdict is Verdict.FAIL
     assert "at key" in wrong.seen
     assert wrong.evidence
+
+
+def test_every_run_of_lin_kv_writes_early() -> None:
+    for seed in range(200):
+        workload, random, client = LinKV(), Random(seed), SimpleNamespace(state={})
+        assert "write" in [workload.next(client, random).name for _ in range(4)]
 
 
 @pytest.mark.parametrize("seed", [1, 2, 3])

@@ -18,6 +18,7 @@ from autograder.gossip.workload import Request
 VALUES = 5  # 0 to 4
 AT_ONCE = 10  # clients that use the same key
 LONG = 60  # operations on a key, after which the next is taken: a search is cheap for so many
+BY_THEN = 4  # operations, of which one writes: until a key is written, a right store refuses all
 
 
 class Done(Reply, frozen=True):
@@ -44,6 +45,7 @@ class LinKV:
     def __init__(self) -> None:
         self._clients = 0
         self._keys = 0
+        self._names: list[str] = []  # of the first operations
         # Of each group of clients: its key, and how many operations are left of it.
         self._left: dict[int, list[int]] = {}
 
@@ -51,7 +53,15 @@ class LinKV:
         pass
 
     def next(self, client: Client, random: Random) -> Request:
-        key = self._key(client)
+        request = self._draw(self._key(client), random)
+        if len(self._names) < BY_THEN:
+            self._names.append(request.name)
+            if len(self._names) == BY_THEN and "write" not in self._names:
+                return Request("write", (request.args[0], random.randrange(VALUES)))
+        return request
+
+    def _draw(self, key: int, random: Random) -> Request:
+        """An operation on a key."""
         if random.random() < 0.5:
             return Request("read", (key,))
         new = random.randrange(VALUES)
