@@ -25,7 +25,9 @@ LONG = {
     "lease": ("test_acquire_given_up", "test_every_put_is_a_maybe", "test_long_lease"),
     "gossip": (
         "test_broadcast_with_few_messages",
+        "test_broadcast_with_fewest_messages",
         "test_fast_broadcast",
+        "test_few_messages_without_the_busiest_node",
         "test_ids_after_a_crash",
         "test_ids_differ",
         "test_kept_through_crashes",

@@ -81,7 +81,7 @@ class FastBroadcast(Node):
 
     async def main(self) -> None:
         """What the node does on its own: ask for what was lost."""
-        # If nobody has said anything for long, who knows what was lost? So begin to talk.
+        # If nobody has shown for long to have all that is here, some may be lost: talk.
         raise NotImplementedError("FastBroadcast.main is yours to write")
 
     @handler

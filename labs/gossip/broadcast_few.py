@@ -84,7 +84,7 @@ class FewBroadcast(Node):
 
     async def main(self) -> None:
         """What the node does on its own: ask for what was lost."""
-        # If nobody has said anything for long, who knows what was lost? So begin to talk.
+        # If nobody has shown for long to have all that is here, some may be lost: talk.
         raise NotImplementedError("FewBroadcast.main is yours to write")
 
     @handler
@@ -105,12 +105,13 @@ class FewBroadcast(Node):
     @handler
     async def news(self, request: News) -> None:
         """Take what is new, and notice what is missing."""
-        # What was missing here may be missing elsewhere, so say soon that it is here.
+        # What comes from a hub has gone to everyone; all else is passed on from here.
         raise NotImplementedError("FewBroadcast.news is yours to write")
 
     @handler
     async def digest(self, request: Digest) -> None:
         """Send the sender what it lacks, and ask it for what is missing here."""
+        # What is missing there may be missing elsewhere.
         raise NotImplementedError("FewBroadcast.digest is yours to write")
 
     # Your code here.

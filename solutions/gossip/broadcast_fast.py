@@ -19,7 +19,7 @@ from labs.node import Message, Node, Request, handler
 
 # BEGIN SOLUTION
 _TICK = 0.5  # seconds: what is missing for as long was lost, and is not merely under way
-_SILENCE = 2.0  # seconds without a word from anyone after which a node says what it knows
+_SILENCE = 2.0  # seconds after which a node says what it knows, unless others seem to know it
 _MOST = 500  # messages of one log that are sent at a time
 # END SOLUTION
 
@@ -97,12 +97,12 @@ class FastBroadcast(Node):
         self._logs.add({self.id: (0, self._journal.entries())})
         self._missing: dict[str, _More] = {}  # by log: who was the last to show more of it
         self._due: list[_More] = []  # what was missing at the last tick
-        self._silence = 0.0  # seconds since anyone said how much is known elsewhere
+        self._silence = 0.0  # seconds since anyone showed to have all that is known here
         # END SOLUTION
 
     async def main(self) -> None:
         """What the node does on its own: ask for what was lost."""
-        # BEGIN SOLUTION: If nobody has said anything for long, who knows what was lost? So begin to talk.
+        # BEGIN SOLUTION: If nobody has shown for long to have all that is here, some may be lost: talk.
         while self._others:
             await asyncio.sleep(_TICK)
             self._silence += _TICK
@@ -174,8 +174,9 @@ class FastBroadcast(Node):
 
     def _compare(self, peer: str, counts: Mapping[str, int]) -> bool:
         """Notice of which logs a peer has more; whether there are any."""
-        self._silence = 0.0
         here = self._logs.counts()
+        if all(n <= counts.get(log, 0) for log, n in here.items()):
+            self._silence = 0.0
         more = [_More(log, n, peer) for log, n in counts.items() if n > here.get(log, 0)]
         self._missing.update((each.log, each) for each in more)
         return bool(more)

@@ -21,7 +21,7 @@ from labs.node import Message, Node, Request, handler
 _GATHERING = 0.3  # seconds that a hub gathers what it then tells everyone in one message
 _PATIENCE = 1.5  # seconds after which a hub that passes nothing on is not waited for
 _TICK = 0.5  # seconds: what is missing for as long was lost, and is not merely under way
-_SILENCE = 2.0  # seconds without a word from anyone after which a node says what it knows
+_SILENCE = 2.0  # seconds after which a node says what it knows, unless others seem to know it
 _MOST = 500  # messages of one log that are sent at a time
 # END SOLUTION
 
@@ -102,21 +102,18 @@ class FewBroadcast(Node):
         self._logs.add({self.id: (0, self._journal.entries())})
         self._missing: dict[str, _More] = {}  # by log: who was the last to show more of it
         self._due: list[_More] = []  # what was missing at the last tick
-        self._silence = 0.0  # seconds since anyone said how much is known elsewhere
+        self._silence = 0.0  # seconds since anyone showed to have all that is known here
         self._hub = 0  # which of the peers passes on what this node is told
-        self._passed = 0  # how much of its own log another node has shown to have
+        self._passed = 0  # how much of its own log a hub has passed on
         self._waiting = 0.0  # seconds since that was more, or all
-        self._gathered: dict[
-            str, int
-        ] = {}  # as a hub: where in which logs begins what to tell everyone
+        # As a hub: where in which logs begins what to tell everyone.
+        self._gathered: dict[str, int] = {}
         # END SOLUTION
 
     async def main(self) -> None:
         """What the node does on its own: ask for what was lost."""
-        # BEGIN SOLUTION: If nobody has said anything for long, who knows what was lost? So begin to talk.
-        if self._logs.count(
-            self.id
-        ):  # it was told something before: a crash has taken the logs of others
+        # BEGIN SOLUTION: If nobody has shown for long to have all that is here, some may be lost: talk.
+        if self._logs.count(self.id):  # a crash has taken the logs of others
             for other in self._others:
                 self._say(other)
         while self._others:
@@ -144,12 +141,8 @@ class FewBroadcast(Node):
         """Keep a message for good, see that the others get it, and acknowledge it at once."""
         # BEGIN SOLUTION
         self._journal.add(request.message)
-        place = self._logs.count(self.id)
-        self._logs.add({self.id: (place, [request.message])})
-        if self.peers[self._hub] == self.id:
-            self._gather(self.id, place)
-        else:
-            self._tell_hub()
+        self._logs.add({self.id: (self._logs.count(self.id), [request.message])})
+        self._tell_hub()
         return BroadcastOk()
         # END SOLUTION
 
@@ -163,24 +156,21 @@ class FewBroadcast(Node):
     @handler
     async def news(self, request: News) -> None:
         """Take what is new, and notice what is missing."""
-        # BEGIN SOLUTION: What was missing here may be missing elsewhere, so say soon that it is here.
-        repaired = any(each.log in request.parts for each in self._due)
+        # BEGIN SOLUTION: What comes from a hub has gone to everyone; all else is passed on from here.
         before = self._logs.counts()
         self._logs.add(request.parts)
         self._compare(request.from_, request.counts)
         if request.pass_on:
             for log in request.parts:
                 self._gather(log, before.get(log, 0))
-        elif repaired:
-            self._silence = _SILENCE
         # END SOLUTION
 
     @handler
     async def digest(self, request: Digest) -> None:
         """Send the sender what it lacks, and ask it for what is missing here."""
-        # BEGIN SOLUTION
+        # BEGIN SOLUTION: What is missing there may be missing elsewhere.
         if parts := self._logs.beyond(request.counts):
-            self.send(request.from_, News(self.id, self._logs.counts(), parts))
+            self.send(request.from_, News(self.id, self._logs.counts(), parts, pass_on=True))
         if self._compare(request.from_, request.counts):
             self._say(request.from_)
         # END SOLUTION
@@ -188,13 +178,17 @@ class FewBroadcast(Node):
     # BEGIN SOLUTION
     def _tell_hub(self) -> None:
         """Send the hub what no one has shown to have. What was lost goes again with what is new."""
-        parts = self._logs.beyond({**self._logs.counts(), self.id: self._passed})
-        self.send(self.peers[self._hub], News(self.id, self._logs.counts(), parts, pass_on=True))
+        hub, counts = self.peers[self._hub], self._logs.counts()
+        if hub == self.id:
+            self._gather(self.id, self._passed)
+            self._passed = counts[self.id]
+        else:
+            parts = self._logs.beyond({**counts, self.id: self._passed})
+            self.send(hub, News(self.id, counts, parts, pass_on=True))
 
     def _watch_hub(self) -> None:
         """Take the next hub if this one does not pass on what it was told."""
-        if self._passed == self._logs.count(self.id) or self.peers[self._hub] == self.id:
-            self._waiting = 0.0
+        if self._passed == self._logs.count(self.id):
             return
         self._waiting += _TICK
         if self._waiting >= _PATIENCE:
@@ -228,12 +222,12 @@ class FewBroadcast(Node):
 
     def _compare(self, peer: str, counts: Mapping[str, int]) -> bool:
         """Notice of which logs a peer has more; whether there are any."""
-        self._silence = 0.0
         here = self._logs.counts()
+        if all(n <= counts.get(log, 0) for log, n in here.items()):
+            self._silence = 0.0
         more = [_More(log, n, peer) for log, n in counts.items() if n > here.get(log, 0)]
-        before = (
-            each for each in self._missing.values() if each.peer != peer
-        )  # it may have lost some
+        # What it showed earlier counts no more: it may have lost some.
+        before = (each for each in self._missing.values() if each.peer != peer)
         self._missing = {each.log: each for each in (*before, *more)}
         if counts.get(self.id, 0) > self._passed:
             self._passed, self._waiting = counts[self.id], 0.0

@@ -176,7 +176,7 @@ def test_a_run_that_says_little_is_unknown(words: list[str], said: str) -> None:
 
 
 @pytest.mark.parametrize(
-    ("seconds", "verdict"), [("0.5", "lin-kv: UNKNOWN"), ("3", "lin-kv: VALID")]
+    ("seconds", "verdict"), [("0.5", "lin-kv: UNKNOWN"), ("3", "lin-kv: valid")]
 )
 def test_a_right_store_is_not_blamed_if_no_write_is_drawn(seconds: str, verdict: str) -> None:
     """This seed draws fourteen operations in three seconds, and none of them writes."""

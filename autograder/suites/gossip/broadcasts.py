@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
 from collections import Counter
 from collections.abc import Awaitable, Callable
 
@@ -25,6 +26,8 @@ LAST = 10**9  # a message that no load has
 ALONE = 30  # messages that each node is told while it is alone
 HALVES = 12  # messages that each half of the nodes is told
 DOWN = 0.4  # seconds that a node is down
+BUSY = 0.25  # seconds from one message to the next, if there is to be no silence
+UNHEARD = 7.0  # seconds that a node hears the others, and they do not hear it
 APART = 60.0  # seconds that a node is cut off
 
 Plan = Callable[[Cluster], Awaitable[None]]
@@ -259,6 +262,52 @@ async def must_know_what_both_sides_were_told(cluster: Cluster) -> None:
             f"two halves of the nodes were apart, and each was told {HALVES} messages; ten seconds after "
             f"that {member.id} lacks {len(lacking)} of all"
         )
+
+
+async def must_catch_up_while_told_more(cluster: Cluster) -> None:
+    """What a cut has kept from others they learn in time, though the talk among them never stops."""
+    first, *busy, lone = cluster.members
+    rest, numbers = others(cluster, lone), itertools.count(2 * LAST)
+
+    async def talk() -> None:
+        new = next(numbers)
+        await takes(cluster, busy[new % len(busy)], new)
+        await asyncio.sleep(BUSY)
+
+    async def must_spread(told: str, message: int) -> None:
+        lacking, end = [*cluster.members], cluster.now + 10.0
+        while lacking:
+            late = cluster.now >= end
+            if message in (await cluster.call(lacking[0], {"type": "read"}))["messages"]:
+                del lacking[0]
+                continue
+            assert not late, (
+                f"{told} took the message {message} while {lone} was cut off; ten seconds after the "
+                f"cut, in which a new one was told every {BUSY:g} s, {lacking[0]} lacks it"
+            )
+            await talk()
+
+    with cluster.network.cut([lone], rest):
+        taken = await takes(cluster, lone, message := next(numbers))
+        end = cluster.now + UNHEARD
+        while cluster.now < end:
+            await talk()
+    if taken:
+        await must_spread(lone, message)
+    with cluster.network.partition([lone], rest):
+        taken = await takes(cluster, first, message := next(numbers))
+        await asyncio.sleep(1.0)
+    if taken:
+        await must_spread(first, message)
+
+
+async def takes(cluster: Cluster, node: str, message: int) -> bool:
+    """Tell a node a message; whether it took it, which it need not while something goes wrong."""
+    try:
+        await cluster.call(node, {"type": "broadcast", "message": message})
+    except RPCError:
+        return False
+    return True
 
 
 async def written(member: Member) -> None:

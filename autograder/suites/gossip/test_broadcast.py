@@ -15,6 +15,7 @@ from autograder.suites.gossip.broadcasts import (
     cut_each_one_way,
     lose_power_in_writes,
     lose_power_when_acknowledged,
+    must_catch_up_while_told_more,
     must_invent_nothing,
     must_tell_after_a_start,
     others,
@@ -52,6 +53,7 @@ async def test_broadcast_through_cuts(cluster: Cluster) -> None:
     load = Load(nodes=5, rate=20, time_limit=9, timeout=1, calm=HEALED)
     run = await put(cluster, NODE, load, cut_each_off, cut_each_one_way)
     run.must_hold()
+    await must_catch_up_while_told_more(cluster)
 
 
 @points(2)

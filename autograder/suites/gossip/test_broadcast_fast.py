@@ -12,6 +12,7 @@ from autograder.suites.gossip.broadcasts import (
     cut_each_one_way,
     lose_power_when_acknowledged,
     must_be_cheap,
+    must_catch_up_while_told_more,
     must_invent_nothing,
     must_know_what_all_were_told,
     must_know_what_is_told_next,
@@ -47,6 +48,7 @@ async def test_fast_broadcast_through_cuts(cluster: Cluster) -> None:
     run = await put(cluster, NODE, FEWER, plan)
     run.must_hold()
     await must_know_what_all_were_told(cluster)
+    await must_catch_up_while_told_more(cluster)
 
 
 @points(3)

@@ -13,6 +13,7 @@ from autograder.suites.gossip.broadcasts import (
     lose_power_when_acknowledged,
     lose_the_busiest,
     must_be_cheap,
+    must_catch_up_while_told_more,
     must_hold_among_survivors,
     must_invent_nothing,
     must_know_what_both_sides_were_told,
@@ -37,7 +38,7 @@ async def test_broadcast_with_few_messages(cluster: Cluster) -> None:
 @points(2)
 async def test_broadcast_with_fewest_messages(cluster: Cluster) -> None:
     """At most 4 messages an operation; all is everywhere within 1.5 s, half of it within 0.9 s."""
-    load = Load(nodes=25, rate=100, time_limit=3, latency=0.1, calm=2.2)
+    load = Load(nodes=25, rate=100, time_limit=6, latency=0.1, calm=2.2)
     run = await put(cluster, NODE, load)
     must_be_cheap(run, messages=4, median=900, longest=1500)
 
@@ -50,6 +51,7 @@ async def test_few_messages_through_cuts(cluster: Cluster) -> None:
     run = await put(cluster, NODE, FEWER, plan)
     run.must_hold()
     await must_know_what_both_sides_were_told(cluster)
+    await must_catch_up_while_told_more(cluster)
 
 
 @points(2)
@@ -64,6 +66,6 @@ async def test_few_messages_when_nodes_crash(cluster: Cluster) -> None:
 @points(2)
 async def test_few_messages_without_the_busiest_node(cluster: Cluster) -> None:
     """If the node that the others talk to most dies for good, these still learn what each is told."""
-    load = Load(nodes=6, rate=40, time_limit=4, timeout=0.5, latency=0.1)
+    load = Load(nodes=25, rate=20, time_limit=2, timeout=0.5, latency=0.1)
     run = await put(cluster, NODE, load, lose_the_busiest)
     must_hold_among_survivors(run)
