@@ -200,6 +200,34 @@ async def must_invent_nothing(cluster: Cluster) -> None:
             return  # it may refuse what it cannot do while it is cut off
 
 
+async def must_keep_what_follows_a_death(cluster: Cluster) -> None:
+    """What a node takes alone after it died at any moment outlives two more losses of power."""
+    node, message = servers(cluster)[0], 3 * LAST
+    with cluster.network.partition([node.id], others(cluster, node.id)):
+        try:
+            when = await death_that_costs(cluster, node, message)
+        except RPCError:
+            return  # it may refuse what it cannot do while it is cut off
+    if when is not None:
+        await asyncio.sleep(10.0)
+        assert message in (await cluster.call(node, {"type": "read"}))["messages"], (
+            f"{node.id}, cut off, died {when}; then it took the message {message} and lost its power "
+            "twice. Ten seconds after the cut it lacks that message"
+        )
+
+
+async def death_that_costs(cluster: Cluster, node: Member, message: int) -> str | None:
+    """The first moment of a death after which a node does not show a message that it takes next."""
+    async for when in deaths(cluster, node, {"type": "broadcast", "message": message + 1}):
+        await cluster.call(node, {"type": "broadcast", "message": message})
+        for _ in range(2):
+            await cluster.lose_power(node)
+            await cluster.restart(node)
+        if message not in (await cluster.call(node, {"type": "read"}))["messages"]:
+            return when
+    return None
+
+
 async def must_know_what_is_told_next(cluster: Cluster) -> None:
     """What a node is told right after it died in the middle of a message is no less known than others."""
     node = servers(cluster)[0]

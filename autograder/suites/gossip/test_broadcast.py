@@ -17,6 +17,7 @@ from autograder.suites.gossip.broadcasts import (
     lose_power_when_acknowledged,
     must_catch_up_while_told_more,
     must_invent_nothing,
+    must_keep_what_follows_a_death,
     must_tell_after_a_start,
     others,
     pause_each,
@@ -103,6 +104,7 @@ async def test_broadcast_with_torn_writes(cluster: Cluster) -> None:
     run = await put(cluster, NODE, load, lose_power_in_writes)
     run.must_hold()
     await must_invent_nothing(cluster)
+    await must_keep_what_follows_a_death(cluster)
 
 
 @points(2)

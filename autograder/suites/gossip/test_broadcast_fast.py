@@ -14,6 +14,7 @@ from autograder.suites.gossip.broadcasts import (
     must_be_cheap,
     must_catch_up_while_told_more,
     must_invent_nothing,
+    must_keep_what_follows_a_death,
     must_know_what_all_were_told,
     must_know_what_is_told_next,
     put,
@@ -58,3 +59,4 @@ async def test_fast_broadcast_when_nodes_crash(cluster: Cluster) -> None:
     run.must_hold()
     await must_know_what_is_told_next(cluster)
     await must_invent_nothing(cluster)
+    await must_keep_what_follows_a_death(cluster)

@@ -16,6 +16,7 @@ from autograder.suites.gossip.broadcasts import (
     must_catch_up_while_told_more,
     must_hold_among_survivors,
     must_invent_nothing,
+    must_keep_what_follows_a_death,
     must_know_what_both_sides_were_told,
     must_know_what_is_told_next,
     pause_each,
@@ -61,6 +62,7 @@ async def test_few_messages_when_nodes_crash(cluster: Cluster) -> None:
     run.must_hold()
     await must_know_what_is_told_next(cluster)
     await must_invent_nothing(cluster)
+    await must_keep_what_follows_a_death(cluster)
 
 
 @points(2)
