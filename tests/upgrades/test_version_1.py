@@ -41,7 +41,9 @@ ENTRIES = {"greeting": ("grüß dich", 2), "": ("the empty key", 1), "a b/ü": (
 def kept(tmp_path: Path) -> Path:
     """The folder as it was left."""
     with tarfile.open(ARCHIVE) as archive:
-        archive.extractall(tmp_path, filter="data")
+        # Python 3.11.2, which Debian 12 has, knows no filters; later ones warn if none is named.
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)
+        archive.extractall(tmp_path)
     os.truncate(tmp_path / "kv-lmdb" / "store.mdb", LMDB_SIZE)
     return tmp_path
 
