@@ -40,8 +40,11 @@ WIDE, PHONE, HEIGHT = 1280, 390, 900
 BAD = ("error", "warning", "assert")  # kinds of what stands in the console
 NEXT = ".prev-next-footer a.right-next"
 ON_THE_ROAD = {name for road in roads(contents()) for name in road}
-# Until folds that open and colours that change have done so: axe sees a page as it is at one moment.
-STILL = "Promise.allSettled(document.getAnimations().map((each) => each.finished))"
+# Folds that open and colours that change do so at once: axe sees a page as it is at one moment.
+STILL = "() => { for (const each of document.getAnimations()) each.finish(); }"
+VIOLATIONS = (
+    "axe.run({ resultTypes: ['violations'], preload: false }).then((all) => all.violations)"
+)
 
 
 @dataclass
@@ -71,13 +74,13 @@ class Reading:
         from axe_playwright_python.base import AXE_SCRIPT
 
         left_out = [".run-svg"] if self.here == LOOKED_INTO else [".highlight", *FIGURES, *FRAME]
-        self.page.evaluate(f"() => {STILL}.then(() => null)")
+        self.page.evaluate(STILL)
         self.page.evaluate(LEAVE_OUT, ", ".join(left_out))
-        self.page.evaluate(AXE_SCRIPT)
-        found = self.page.evaluate("axe.run({ resultTypes: ['violations'], preload: false })")
+        if not self.page.evaluate("'axe' in window"):
+            self.page.evaluate(AXE_SCRIPT)
         return [
             f"{self.here}: {each['id']}: {node['html'][:200]}: {node['failureSummary'][:300]}"
-            for each in found["violations"]
+            for each in self.page.evaluate(VIOLATIONS)
             if each["impact"] in SERIOUS
             for node in each["nodes"][:3]
         ]

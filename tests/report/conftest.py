@@ -16,7 +16,8 @@ import pytest
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Page
 
-NAMES = ("chromium", "chromium-browser", "google-chrome")
+# The first is Chromium without its window, which costs more than most of the pages in it.
+NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
 HEIGHT = 900  # pixels of a window
 # Where an attack that ran leaves a trace.
 TRAP = "window.ran = []; window.hacked = (what) => window.ran.push(String(what));"
