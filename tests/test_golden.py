@@ -84,9 +84,10 @@ def test_the_inline_host_has_a_golden_trace_too() -> None:
 
 
 def test_load_does_not_move_it() -> None:
+    idle = digest(3)
     burners = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(4)]
     try:
-        assert {digest(3) for _ in range(3)} == {digest(3)}
+        assert {digest(3) for _ in range(3)} == {idle}
     finally:
         for burner in burners:
             burner.kill()

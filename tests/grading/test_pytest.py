@@ -16,6 +16,7 @@ import pytest
 from autograder.catalog import REPOSITORY
 
 ONE = ("-k", "test_word_count", "--seeds", "1")
+AS_IT_FAILED = ("--smaller", "0")  # to look for a smaller run takes seconds
 UNUSED = ("-p", "no:cacheprovider", "-p", "no:hypothesispytest")  # also in folders without settings
 
 
@@ -83,7 +84,7 @@ def test_a_failure_is_told_once_where_ci_is_set(
 ) -> None:
     monkeypatch.setenv("CI", "true")
     lose_a_word(root)
-    assert run("--root", root, *ONE).stdout.count("repeat    pytest") == 1
+    assert run("--root", root, *ONE, *AS_IT_FAILED).stdout.count("repeat    pytest") == 1
 
 
 def test_failures_are_drawn_where_it_is_wanted(root: Path, tmp_path: Path) -> None:
@@ -98,7 +99,7 @@ def test_failures_are_drawn_where_it_is_wanted(root: Path, tmp_path: Path) -> No
 
 def test_the_first_failure_can_be_the_last(root: Path) -> None:
     lose_a_word(root)
-    result = run("--root", root, "-x", "--seeds", "1")
+    result = run("--root", root, "-x", "--seeds", "1", *AS_IT_FAILED)
     assert "1 failed" in result.stdout
 
 

@@ -23,7 +23,14 @@ def rung(request: pytest.FixtureRequest) -> Iterator[str]:
 
 @pytest.fixture
 def root() -> Iterator[Path]:
-    """A folder for a submission that all users may read."""
+    """A folder for a submission."""
+    with open_folder() as folder:
+        yield folder
+
+
+@contextlib.contextmanager
+def open_folder() -> Iterator[Path]:
+    """An empty folder that all users may read."""
     with tempfile.TemporaryDirectory(prefix="root-") as folder:
         Path(folder).chmod(0o755)
         yield Path(folder)

@@ -20,9 +20,10 @@ from autograder.run import Runner, Settings
 from autograder.sandbox import RUNGS, rungs
 from autograder.verdict import Verdict
 from labs.node.hosts import confine
-from tests.attacks.attacks import write_honest
+from tests.attacks.attacks import empty, write_honest
 from tests.attacks.other_python import can_be_another_user
 from tests.helpers import write_root
+from tests.sandbox.conftest import open_folder
 
 PROGRAM = """
 import os
@@ -66,6 +67,28 @@ def run(runner: Runner, code: str, shares: bool = False) -> str:
 
 # ---- what a node can do --------------------------------------------------------------------------
 
+
+@pytest.fixture(scope="module")
+def runners(rung: str) -> Iterator[tuple[Runner, Runner]]:
+    """A runner on a rung for each clock, for all tests of it: what nodes are forked from starts once."""
+    with open_folder() as root, on(root, rung) as virtual, on(root, rung, clock="wall") as wall:
+        yield virtual, wall
+
+
+@pytest.fixture
+def virtual(runners: tuple[Runner, Runner]) -> Runner:
+    """The one in virtual time; its root is empty."""
+    empty(runners[0].settings.root)
+    return runners[0]
+
+
+@pytest.fixture
+def wall(runners: tuple[Runner, Runner]) -> Runner:
+    """The one on the wall clock; its root is empty."""
+    empty(runners[1].settings.root)
+    return runners[1]
+
+
 CAN = {
     "import of Python's modules": "import xml.dom.minidom, decimal, sqlite3",
     "import of packages": "import click, rich.table",
@@ -80,17 +103,15 @@ CAN = {
 }
 
 
-def test_a_node_can_do_what_it_needs(rung: str, root: Path) -> None:
-    write_root(root, {"it/other.py": "VALUE = 1"})
-    with on(root, rung) as runner:
-        assert {name: run(runner, code) for name, code in CAN.items()} == dict.fromkeys(CAN, "")
+def test_a_node_can_do_what_it_needs(virtual: Runner) -> None:
+    write_root(virtual.settings.root, {"it/other.py": "VALUE = 1"})
+    assert {name: run(virtual, code) for name, code in CAN.items()} == dict.fromkeys(CAN, "")
 
 
-def test_a_node_writes_the_folder_that_it_shares_alone(rung: str, root: Path) -> None:
+def test_a_node_writes_the_folder_that_it_shares_alone(rung: str, virtual: Runner) -> None:
     files = "os.mkdir('new'); open('new/f', 'w').write('x'); os.rename('new/f', 'f')"
-    with on(root, rung) as runner:
-        assert run(runner, f"{files}; assert open('f').read() == 'x'; os.remove('f')", True) == ""
-        refused = run(runner, "open('/tmp/f' if os.getcwd() != '/' else 'f', 'w')")
+    assert run(virtual, f"{files}; assert open('f').read() == 'x'; os.remove('f')", True) == ""
+    refused = run(virtual, "open('/tmp/f' if os.getcwd() != '/' else 'f', 'w')")
     assert ("Errno" in refused) == (rung != "none")
 
 
@@ -104,28 +125,24 @@ ACTS = {
 
 
 @pytest.mark.parametrize("lab", ACTS)
-def test_the_reference_passes(rung: str, lab: str, root: Path) -> None:
-    write_honest(lab, root)
-    with on(root, rung) as runner:
-        for test in ACTS[lab]:
-            outcome = runner.run_once(suite_of(lab)[test], 1)
-            assert outcome.verdict is Verdict.PASS, outcome.seen
-
-
-@pytest.mark.parametrize("lab", ["kv", "mapreduce"])
-def test_the_reference_passes_on_the_wall_clock(rung: str, lab: str, root: Path) -> None:
-    write_honest(lab, root)
-    with on(root, rung, clock="wall") as runner:
-        outcome = runner.run_once(suite_of(lab)[ACTS[lab][0]], 1)
+def test_the_reference_passes(virtual: Runner, lab: str) -> None:
+    write_honest(lab, virtual.settings.root)
+    for test in ACTS[lab]:
+        outcome = virtual.run_once(suite_of(lab)[test], 1)
         assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
-def test_threads_run_on_the_wall_clock_alone(rung: str, root: Path) -> None:
+@pytest.mark.parametrize("lab", ["kv", "mapreduce"])
+def test_the_reference_passes_on_the_wall_clock(wall: Runner, lab: str) -> None:
+    write_honest(lab, wall.settings.root)
+    outcome = wall.run_once(suite_of(lab)[ACTS[lab][0]], 1)
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+def test_threads_run_on_the_wall_clock_alone(virtual: Runner, wall: Runner) -> None:
     work = "import asyncio; t = threading.Thread(target=print); t.start(); t.join()"
-    with on(root, rung, clock="wall") as runner:
-        assert run(runner, f"{work}; assert await asyncio.to_thread(len, 'abc') == 3") == ""
-    with on(root, rung) as runner:
-        assert "use self.spawn(coroutine)" in run(runner, work)
+    assert run(wall, f"{work}; assert await asyncio.to_thread(len, 'abc') == 3") == ""
+    assert "use self.spawn(coroutine)" in run(virtual, work)
 
 
 # ---- which is chosen -----------------------------------------------------------------------------
@@ -220,7 +237,8 @@ def test_nothing_is_imported_from_where_the_grader_is_started(
 
 @pytest.mark.skipif(sys.platform != "linux", reason="other systems choose otherwise")
 def test_nodes_are_what_the_kernel_kills_when_memory_runs_out(root: Path) -> None:
+    others = set(psutil.Process().children())
     with on(root, *RUNGS):
-        children = psutil.Process().children()
+        children = set(psutil.Process().children()) - others
         scores = [Path(f"/proc/{child.pid}/oom_score_adj").read_text() for child in children]
     assert scores.count("1000\n") >= 2
