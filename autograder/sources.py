@@ -100,10 +100,22 @@ def reached_from(names: Iterable[str], project: Path = REPOSITORY) -> set[Path]:
         name = waiting.pop()
         if name not in seen:
             seen.add(name)
-            others = (name.rpartition(".")[0], *needs(files[name], project))
-            waiting += [each for each in others if each in files]
-    found = {project / files[name] for name in seen}
-    return found.union(*(data_in(folder) for folder in {file.parent for file in found}))
+            waiting += imported_with(name, project)
+    return set[Path]().union(*(with_data(name, project) for name in seen))
+
+
+@functools.cache
+def imported_with(name: str, project: Path) -> frozenset[str]:
+    """The project's modules that are imported with one: its package, and those that it names."""
+    files = modules_of(project)
+    return needs(files[name], project) | (files.keys() & {name.rpartition(".")[0]})
+
+
+@functools.cache
+def with_data(name: str, project: Path) -> frozenset[Path]:
+    """The file of a module, and what it may read beside it."""
+    file = project / modules_of(project)[name]
+    return data_in(file.parent) | {file}
 
 
 @functools.cache

@@ -6,7 +6,7 @@ hide a failure until the next fresh clone.
 
 The files of a lab count only for a test that names the lab, or goes through all labs in a way that
 `EVERY_LAB` knows. To copy their folders is not to use them, and stubs that are stale stop `make test`
-before any test.
+before any test. A test that runs another lab in its own process fails.
 """
 
 from __future__ import annotations
@@ -16,12 +16,15 @@ import functools
 import platform
 import re
 import subprocess
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY, SUITES
+from autograder.run import Outcome, Runner, Test
 from autograder.sources import (
     is_specimen,
     lab_files,
@@ -62,6 +65,35 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
             item.add_marker(pytest.mark.lasting(on=on_names))
 
 
+@pytest.fixture(autouse=True)
+def no_other_lab(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Fail a test that runs the suite of a lab which it does not name: its pass would outlast a change."""
+    mark = request.node.get_closest_marker("lasting")
+    if mark is None or mark.kwargs["on"] is not on_names:
+        yield
+        return
+    with suites_run() as labs:
+        yield
+    unnamed = sorted(lab for lab in labs if not lab_files(lab) <= on_names(request.node))
+    assert not unnamed, f"it runs {unnamed}: name that in its module, or mark it with `on=on_lab`"
+
+
+@contextmanager
+def suites_run() -> Iterator[set[str]]:
+    """The labs of whose suites this process runs a test meanwhile."""
+    labs, run_once = set[str](), Runner.run_once
+
+    def noted(runner: Runner, test: Test, *more: Any, **named: Any) -> Outcome:
+        package, _, lab = test.__module__.rpartition(".")[0].rpartition(".")
+        if package == "autograder.suites":
+            labs.add(lab)
+        return run_once(runner, test, *more, **named)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Runner, "run_once", noted)
+        yield labs
+
+
 def lasts(item: pytest.Item) -> bool:
     """Whether a test is run again only if something has changed on which it rests."""
     folder = item.path.relative_to(TESTS).parts[0] if item.path.is_relative_to(TESTS) else ""
@@ -75,6 +107,17 @@ def on_names(item: pytest.Item) -> Grounds:
     if parameter in LABS and "" not in going:
         return named_by(item.path, frozenset({parameter}))
     return named_by(item.path, frozenset(LABS if {"", function} & going else ()))
+
+
+def on_lab(item: pytest.Item) -> Grounds:
+    """For a test that runs the suite of its parameter `lab`, and no command: its code, and that lab."""
+    lab: str = item.callspec.params["lab"]  # type: ignore[attr-defined]
+    return lab_files(lab) | reached_from([name_of(item.path.relative_to(REPOSITORY))])
+
+
+def on_names_but_chapters(item: pytest.Item) -> Grounds:
+    """For a test that needs the chapters only to find that no notebook is stale, as `make stubs` has."""
+    return on_names(item) - {*(REPOSITORY / "book").glob("*.md")}
 
 
 @functools.cache

@@ -11,6 +11,7 @@ from typing import cast
 import pytest
 
 from autograder.catalog import REPOSITORY, SUITES
+from autograder.sources import lab_files
 from tests import lasting, reference, rests
 from tests.book.rests import on_pages
 from tests.mutants import test_mutants
@@ -202,6 +203,21 @@ def test_a_lab_counts_for_tests_that_use_it(test: str, rests_on_it: bool) -> Non
     assert (REPOSITORY / "solutions/raft/raft.py" in rests.on_names(item)) == rests_on_it
 
 
+def test_the_chapters_do_not_count_for_a_test_that_only_copies_them() -> None:
+    item = SimpleNamespace(path=REPOSITORY / "tests/course/test_class_instructions.py", name="")
+    left_out = rests.on_names(item) - rests.on_names_but_chapters(item)
+    assert left_out == {*(REPOSITORY / "book").glob("*.md")}
+
+
+def test_a_parameter_brings_its_lab_and_no_other() -> None:
+    test = REPOSITORY / "tests/suites/test_seeds.py"
+    found = rests.on_lab(
+        SimpleNamespace(path=test, callspec=SimpleNamespace(params={"lab": "raft"}))
+    )
+    assert {test, REPOSITORY / "solutions/raft/raft.py"} <= found
+    assert REPOSITORY / "solutions/lease/lease.py" not in found
+
+
 def test_what_runs_in_a_page_rests_on_that_page_and_on_code() -> None:
     item = SimpleNamespace(path=REPOSITORY / "tests/book/test_running.py")
     found = on_pages("kv_lab")(item)
@@ -234,6 +250,31 @@ def test_passes_alone_are_kept(pytester: pytest.Pytester, monkeypatch: pytest.Mo
     assert run("one") == {"failed": 1, "deselected": 1}
     assert run("one", "--all") == {"passed": 1, "failed": 1}
     assert run("two") == {"passed": 1, "failed": 1}
+
+
+RUNS_A_LAB = """
+import pytest
+from autograder.grading.tests import suite_of
+from tests import rests
+from tests.helpers import run_on
+
+@pytest.mark.lasting(on=rests.on_names)
+@pytest.mark.parametrize("lab", ["kv", "lock"])
+def test_it(lab):
+    run_on(rests.SOLUTIONS, next(iter(suite_of(lab).values())), host="inline")
+"""
+
+
+def test_a_test_fails_that_runs_a_lab_on_which_it_does_not_rest(
+    pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lasting, "KEPT", pytester.path / "kept")
+    monkeypatch.setattr(rests, "on_names", lambda item: lab_files("kv"))
+    pytester.makepyfile(test_it=RUNS_A_LAB)
+    result = pytester.runpytest(*ALONE, "-p", "tests.rests")
+    result.assert_outcomes(passed=2, errors=1)
+    result.stdout.fnmatch_lines(["E * it runs [[]'lock'[]]: name that*"])
+    assert len([*lasting.KEPT.iterdir()]) == 1
 
 
 @pytest.mark.parametrize(

@@ -350,7 +350,7 @@ def test_an_executable_in_the_current_folder(
         (["--out", "/dev/null/out"], "--out /dev/null/out: "),
         (["--json", "/proc/version"], "--json /proc/version: "),
         (["--nemesis", "one-way", "--node-count", "1"], "there is one node, and no link"),
-        (["--bin", str(REPOSITORY / "README.md")], "not executable: chmod +x"),
+        (["--bin", str(REPOSITORY / "pyproject.toml")], "not executable: chmod +x"),
         (["--bin", "no.py:Node"], "there is no file no.py"),
         (["--bin", ECHO, "--", "more"], "a class takes no arguments"),
         (

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import pytest
 
 from autograder.catalog import LABS
@@ -11,19 +9,13 @@ from autograder.cluster.chance import Chance
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.plan import Plan
 from autograder.grading.tests import suite_of
-from autograder.sources import lab_files, reached_from
 from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import SOLUTIONS
+from tests.rests import on_lab
 
 
-def grounds(item: pytest.Item) -> set[Path]:
-    """What runs of a lab rest on, and what leaves things out of them."""
-    lab: str = item.callspec.params["lab"]  # type: ignore[attr-defined]
-    return {Path(__file__), *lab_files(lab), *reached_from(["tests.helpers"])}
-
-
-@pytest.mark.lasting(on=grounds)
+@pytest.mark.lasting(on=on_lab)
 @pytest.mark.parametrize("lab", LABS)
 def test_a_right_program_passes_without_rounds_and_without_chance(lab: str) -> None:
     failed = {}

@@ -1,7 +1,8 @@
 """What has been soaked is kept with the project, in `clean.txt`: a soak goes on there on another machine.
 
 Each line is the hash of a test and of all that its result rests on (tests/lasting.py). So a line counts as
-long as nothing of that has changed, and goes with the first whole soak after it has.
+long as nothing of that has changed, and goes with the first whole soak after it has. The build of Python
+is part of it: with another one, a soak starts over.
 """
 
 from __future__ import annotations

@@ -10,12 +10,12 @@ import pytest
 from autograder.catalog import LABS, REPOSITORY, SUITES
 from autograder.grading.grade import Order, grade
 from autograder.run import Test
-from autograder.sources import lab_files, reached_from
 from autograder.suites.lock import test_own_store as own_store
 from autograder.verdict import Verdict
 from labs.node.hosts.load import module_name
 from tests.helpers import USUAL, run_on
 from tests.mutants.mutants import SOLUTIONS, apply, mutants_of
+from tests.rests import on_lab
 
 OVER_OWN_STORE = (own_store.test_own_store, own_store.test_own_store_and_an_unreliable_network)
 WRONG_STORES = ("refused_put_is_written", "clerk_gives_up_early", "others_between_check_and_write")
@@ -38,12 +38,6 @@ def stores(test: Test, root: Path) -> tuple[Verdict, bool]:
     return outcome.verdict, own_store.SERVER in programs
 
 
-def grounds(item: pytest.Item) -> set[Path]:
-    """What a grade of the lab rests on."""
-    lab: str = item.callspec.params["lab"]  # type: ignore[attr-defined]
-    return {*lab_files(lab), *reached_from([__name__])}
-
-
 def names_others(lab: str) -> bool:
     """Whether the suite or the solution of a lab names what students write for another lab."""
     others = [file for other in LABS.values() if other.name != lab for file in other.files]
@@ -52,7 +46,7 @@ def names_others(lab: str) -> bool:
     return any(name in source.read_text(encoding="utf-8") for source in sources for name in names)
 
 
-@pytest.mark.lasting(on=grounds)
+@pytest.mark.lasting(on=on_lab)
 @pytest.mark.parametrize("lab", [*filter(names_others, LABS)])
 def test_the_files_of_one_lab_get_all_its_points(lab: str, tmp_path: Path) -> None:
     (found,) = grade(Order(alone(lab, tmp_path), [LABS[lab]], seeds=1)).labs

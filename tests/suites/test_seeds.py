@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -12,7 +14,8 @@ from autograder.catalog import REPOSITORY
 from autograder.cluster.weather import Weather, run_number
 from autograder.grading.tests import suite_of
 from autograder.suites.seeds import LONG, SEEDS, runs_of
-from tests.helpers import runner
+from tests.mutants.trial import Stage
+from tests.rests import on_lab
 
 SOLUTIONS = REPOSITORY / "solutions"
 COUNTING = """
@@ -39,8 +42,16 @@ def test_pytest_runs_so_many(tmp_path: Path) -> None:
     assert "test_newcomers 3\n" in done.stdout
 
 
+@pytest.fixture(scope="module")
+def stage() -> Iterator[Stage]:
+    """One for all runs of the solutions."""
+    with closing(Stage(SOLUTIONS, None)) as made:
+        yield made
+
+
+@pytest.mark.lasting(on=on_lab)
 @pytest.mark.parametrize(("lab", "name"), [(lab, name) for lab in LONG for name in LONG[lab]])
-def test_a_long_test_has_the_same_network_in_any_weather(lab: str, name: str) -> None:
-    with runner(SOLUTIONS) as right:
-        outcome = right.run_once(suite_of(lab)[name], run_number(1, Weather.QUIET.value))
+def test_a_long_test_has_the_same_network_in_any_weather(stage: Stage, lab: str, name: str) -> None:
+    seed = run_number(1, Weather.QUIET.value)
+    outcome = stage.run(suite_of(lab)[name], seed, SOLUTIONS, inline=True)
     assert (outcome.seen, outcome.is_usual) == ("", True)
