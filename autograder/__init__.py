@@ -1,11 +1,12 @@
 """What judges: a cluster that runs nodes, suites that test them, and reports of what was found.
 
-docs/tour.md follows a message and a hand-in through these files. No process that runs students' code
-imports any of them; none of them imports students' code, but for hosts that never grade others.
+docs/tour.md follows a message and a hand-in through these files. A root is a folder with the files under
+test. In grading they run only in the processes of nodes, which load nothing from here but `suites/*/apps/`.
+The inline and thread hosts, and commands such as `kv serve`, load them into their own process.
 
 catalog.py     the labs: their files, and where their suites stand
 suites/        the tests of each lab
-points.py      what is said of a test above it: its points
+points.py      the decorators of a test: `@points`, `@fallback`
 cluster/       runs the nodes of one test, and is the network, the clock and the disks between them
 checkers/      decides what clients may have seen
 violation.py   a broken guarantee, with the operations that show it

@@ -6,7 +6,7 @@ check.py          whether a history fits a model: begin here
 deciders/         know the answer in near-linear time, each for one kind of data
 search.py         finds it for all others
 hunt.py           its steps
-ahead.py          what need not be tried, as a later read says
+ahead.py          spares it the orders that a later read rules out
 timeline.py       which operations may have overlapped
 calls.py          what the search has to place
 finding.py        the answer

@@ -18,7 +18,7 @@ client.py      the test's own client
 trace.py       every message and every fault, in order
 seeds.py       every random choice of a run
 errors.py      who is at fault
-complaints.py  what is said of messages that are none
+complaints.py  what a student reads of a malformed or forged message
 """
 
 from autograder.cluster.cluster import Cluster

@@ -8,7 +8,7 @@ submissions.py  the folders of a class
 handed_in.py    a student's files for a lab, as handin/ finds them
 one.py          grades one submission: begin here
 process.py      in a process that is watched, and ended with all that it started
-leash.py        by whom that process is held
+leash.py        ends that process when its starter dies
 spinning.py     endless loops, at the time limit
 batch.py        grades a class, several side by side
 elsewhere.py    the same on other machines

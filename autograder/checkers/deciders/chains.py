@@ -11,10 +11,11 @@ Four operations on a register that was empty:
     3  cas("a", "b")    found "a"             left "b"
     4  write("c")       found: did not look   left "c"
 
-The chains are `"a" -> "b"`, begun by 1, and `"c"`, begun by 4. In a chain the order is known: 1, then 2,
-then 3, so one pass over the times of a chain tells whether each state could be left in time. Of two chains,
-one lies before the other as a whole: here 4 is before 1 or after 3. If 4 began after 1 had ended and ended
-before 3 began, neither can be, and 1, 3 and 4 contradict each other. `zones.py` decides that question.
+Besides that of the empty state, the chains are `"a" -> "b"`, begun by 1, and `"c"`, begun by 4. In a chain
+the order is known: 1, then 2, then 3, so one pass over its times tells whether each state could end in
+time. Of two chains, one lies before the other as a whole: here 4 is before 1 or after 3. If 4 began after 1
+had ended and ended before 3 began, neither can be, and 1, 3 and 4 contradict each other. `zones.py` decides
+that question.
 
 Gibbons and Korach, "Testing shared memories" (1997), show this for reads and writes; a chain that meets its
 bounds is like one of their writes with all of its reads.

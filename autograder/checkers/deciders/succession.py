@@ -3,15 +3,16 @@
 The versioned store is one: a put with version i leads from state i to i + 1, and answers name versions.
 Four operations on one key, which is missing in state 0:
 
-    1  put("x", version=0) -> done          left state 0
-    2  put("y", version=1) -> no answer     perhaps left state 1
-    3  get() -> ("y", 2)                    found state 2, and what the change that led there wrote
-    4  get() -> ("x", 1)                    found state 1
+    A  put("x", version=0) -> done          ended state 0
+    B  put("y", version=1) -> no answer     perhaps ended state 1
+    C  get() -> ("y", 2)                    found state 2, and what the change that led there wrote
+    D  get() -> ("x", 1)                    found state 1
 
-`maker` is {0: 1}, `perhaps` is {1: [2]}, `shown` is {2: "y", 1: "x"}. State 2 was found, so 2 was done
-after all, with the value that 3 saw. The rest is a question of time: state 1 was there while 4 ran, and was
-left before 3 ended. If 4 began after 3 had ended, that cannot be, and 2, 3 and 4 contradict each other.
-`Ladder` answers it, with the earliest and the latest moment at which each state can have been left.
+So `maker` has A for state 0, `perhaps` has B for state 1, and `shown` has what C and D saw of states 2 and
+1. State 2 was found, so B was done after all, with the value that C saw. The rest is a question of time:
+state 1 was there at some moment while D ran, and was over before C returned. If D began after that, C and D
+contradict each other. `Ladder` answers it, with the earliest and the latest moment at which each state can
+have ended.
 
 Whoever writes a model needs none of this.
 """
@@ -47,7 +48,7 @@ class Shown(NamedTuple):
 class Succession:
     """What the operations of a part say of each state.
 
-    `maker` is the answered operation that left a state, `perhaps` are those that may have done so, each
+    `maker` is the answered operation that ended a state, `perhaps` are those that may have done so, each
     with the first slot for it. `value` is what an operation wrote.
     """
 
