@@ -40,7 +40,7 @@ test: lint types stubs unit reference ## Run everything that has to pass: format
 
 quick: lint types stubs ## Run the same, but of the tests only the nearest to what has changed, for a minute
 	@echo '== tests near to what has changed'
-	@$(PY) -m tests.quick -n $(JOBS) $(ARGS)
+	@$(PY) -m tests.quick -n $(JOBS) $(if $(ALL),--all) $(ARGS)
 
 lint: environment ## Check format and lint
 	@echo '== format and lint'

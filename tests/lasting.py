@@ -101,7 +101,8 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Say what was left out, and how to run it."""
     if spared := terminalreporter.config.stash.get(SPARED, 0):
         terminalreporter.write_line(
-            f"{spared:,} tests have passed on the same files before; --all runs them again"
+            f"Passed on the same files before, so not run: {spared:,}. "
+            "`pytest --all` runs them, as does `make` with `ALL=1`."
         )
 
 

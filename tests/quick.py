@@ -1,8 +1,8 @@
 """`make quick`: the tests nearest to what has changed, for a minute.
 
 What has changed differs from main, or is not committed yet. Nearest are, in this order: tests that have
-changed; the suites of labs, on the solutions; tests that name a changed file or module; tests in a folder
-of the same name; mutants of labs.
+changed; whether the suites of labs are whole; these suites, on the solutions; tests that name a changed
+file or module; tests in a folder of the same name; mutants of labs.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from autograder.sources import name_of
 from tests.minutes import UNFINISHED
 
 MUTANTS = "tests/mutants/test_mutants.py"
+WHOLE = "tests/suites/test_whole.py"
 ABOVE_LABS = ("labs", "solutions", "suites")  # folders that have one for each lab
 OPTIONS = (
     "--minutes",
@@ -48,6 +49,7 @@ def nearest(files: Sequence[Path], tests: dict[Path, str]) -> list[str]:
     folders = {folder for file in files for folder in folders_of(file)}
     found = [
         *(test for test in tests if test in files),
+        *([WHOLE] if labs else []),
         *(f"solutions/{lab}" for lab in labs),
         *(test for test, text in tests.items() if any(sign in text for sign in signs)),
         *(test for test in tests if test.parent.name in folders),
@@ -80,9 +82,7 @@ def main(options: list[str]) -> int:
         return 0
     code = subprocess.call([sys.executable, "-m", "pytest", *OPTIONS, *options, *chosen])
     left = len(texts.keys() - set(map(Path, chosen)))
-    print(
-        f"Left out, too: {left} files of tests that are not near to a change. `make test` runs all."
-    )
+    print(f"Left out: {left} files of tests that are not near to a change. `make test` runs all.")
     return 0 if code == UNFINISHED else code
 
 

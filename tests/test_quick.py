@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.quick import MUTANTS, nearest
+from tests.quick import MUTANTS, WHOLE, nearest
 
 TESTS = {
     Path("tests/cluster/test_faults.py"): "from autograder.cluster.rules import lose",
@@ -37,4 +37,4 @@ def test_near_tests_come_first(file: str, found: list[str]) -> None:
 
 def test_a_lab_is_tested_by_its_suite_and_at_last_by_its_mutants() -> None:
     found = nearest([Path("autograder/suites/kv/store.py")], TESTS)
-    assert (found[0], found[-1]) == ("solutions/kv", MUTANTS)
+    assert (*found[:2], found[-1]) == (WHOLE, "solutions/kv", MUTANTS)

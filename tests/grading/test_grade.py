@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY, SUITES
+from autograder.catalog import LABS, REPOSITORY
 from autograder.grading.tests import list_tests
 from autograder.suites.mapreduce import test_jobs
 from autograder.verdict import Verdict
@@ -46,14 +46,6 @@ def root(tmp_path: Path) -> Path:
     for file in FILES:
         shutil.copy(REPOSITORY / "solutions" / file, tmp_path / "root" / file)
     return tmp_path / "root"
-
-
-@pytest.mark.parametrize("name", LABS)
-def test_the_points_of_a_lab_add_up_to_a_hundred(name: str) -> None:
-    tests = list_tests(LABS[name])
-    assert sum(test.points for test in tests) == 100
-    assert all(test.points > 0 and test.promise.endswith(".") for test in tests)
-    assert len({test.name for test in tests}) == len(tests)
 
 
 def test_only_the_files_of_the_lab_are_needed(root: Path) -> None:
@@ -247,12 +239,6 @@ def test_labs_lists_every_test_with_its_points() -> None:
     for test in list_tests(LABS["mapreduce"]):
         assert test.name in result.stdout
     assert "mapreduce: MapReduce, 100 points" in result.stdout
-
-
-@pytest.mark.parametrize("name", LABS)
-def test_no_module_of_a_suite_is_left_out(name: str) -> None:
-    suite = LABS[name].suite
-    assert sorted(suite) == sorted((SUITES / name).glob("test_*.py"))
 
 
 @pytest.mark.parametrize(("version", "code"), [((3, 10, 13), 1), ((3, 15, 0), 1), ((3, 14, 2), 0)])

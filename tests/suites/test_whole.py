@@ -1,0 +1,22 @@
+"""Each suite is whole: it has all of its modules, and a hundred points."""
+
+from __future__ import annotations
+
+import pytest
+
+from autograder.catalog import LABS, SUITES
+from autograder.grading.tests import list_tests
+
+
+@pytest.mark.parametrize("name", LABS)
+def test_the_points_of_a_lab_add_up_to_a_hundred(name: str) -> None:
+    tests = list_tests(LABS[name])
+    assert sum(test.points for test in tests) == 100
+    assert all(test.points > 0 and test.promise.endswith(".") for test in tests)
+    assert len({test.name for test in tests}) == len(tests)
+
+
+@pytest.mark.parametrize("name", LABS)
+def test_no_module_of_a_suite_is_left_out(name: str) -> None:
+    suite = LABS[name].suite
+    assert sorted(suite) == sorted((SUITES / name).glob("test_*.py"))
