@@ -58,10 +58,22 @@ EVERY_LAB = re.compile(r"\b(LABS\b(?!\[)|(GIVEN|SOLUTIONS|SUITES)\.r?glob\(|leak
 ALWAYS = (GIVEN / "node", REPOSITORY / "pyproject.toml", PINNED)
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line(
+        "markers", "rests(name): on other grounds than on_names, see tests/rests.py"
+    )
+
+
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark what says nothing of its own."""
+    """Mark what has no grounds of its own.
+
+    Other grounds here are chosen by name: a test that imported this module would name all that it names.
+    """
+    others = {each.__name__: each for each in (on_lab, on_named_labs, on_names_but_chapters)}
     for item in items:
-        if lasts(item) and item.get_closest_marker("lasting") is None:
+        if mark := item.get_closest_marker("rests"):
+            item.add_marker(pytest.mark.lasting(on=others[mark.args[0]]))
+        elif lasts(item) and item.get_closest_marker("lasting") is None:
             item.add_marker(pytest.mark.lasting(on=on_names))
 
 
@@ -75,7 +87,7 @@ def no_other_lab(request: pytest.FixtureRequest) -> Iterator[None]:
     with suites_run() as labs:
         yield
     unnamed = sorted(lab for lab in labs if not lab_files(lab) <= on_names(request.node))
-    assert not unnamed, f"it runs {unnamed}: name that in its module, or mark it with `on=on_lab`"
+    assert not unnamed, f'it runs {unnamed}: name that in its module, or mark it `rests("on_lab")`'
 
 
 @contextmanager
@@ -113,6 +125,11 @@ def on_lab(item: pytest.Item) -> Grounds:
     """For a test that runs the suite of its parameter `lab`, and no command: its code, and that lab."""
     lab: str = item.callspec.params["lab"]  # type: ignore[attr-defined]
     return lab_files(lab) | reached_from([name_of(item.path.relative_to(REPOSITORY))])
+
+
+def on_named_labs(item: pytest.Item) -> Grounds:
+    """For a test that goes through all labs for their names alone."""
+    return named_by(item.path)
 
 
 def on_names_but_chapters(item: pytest.Item) -> Grounds:

@@ -42,9 +42,17 @@ NEXT = ".prev-next-footer a.right-next"
 ON_THE_ROAD = {name for road in roads(contents()) for name in road}
 # Folds that open and colours that change do so at once: axe sees a page as it is at one moment.
 STILL = "() => { for (const each of document.getAnimations()) each.finish(); }"
-VIOLATIONS = (
-    "axe.run({ resultTypes: ['violations'], preload: false }).then((all) => all.violations)"
-)
+# The theme lets the keyboard reach blocks that scroll, a moment after their width has changed.
+REACHED = """() => {
+  const blocks = "article :is(pre, .cell_output > .output, .pst-scrollable-table-container)";
+  const scrolls = (node) => node.scrollWidth > node.clientWidth || node.scrollHeight > node.clientHeight;
+  return [...document.querySelectorAll(blocks)].filter(scrolls).every((node) => node.tabIndex === 0);
+}"""
+# Axe is not loaded into frames, so it need not wait for them to answer.
+VIOLATIONS = """async () => {
+  const found = await axe.run({ resultTypes: ["violations"], preload: false, iframes: false });
+  return found.violations;
+}"""
 
 
 @dataclass
@@ -76,6 +84,7 @@ class Reading:
         left_out = [".run-svg"] if self.here == LOOKED_INTO else [".highlight", *FIGURES, *FRAME]
         self.page.evaluate(STILL)
         self.page.evaluate(LEAVE_OUT, ", ".join(left_out))
+        self.page.wait_for_function(REACHED)
         if not self.page.evaluate("'axe' in window"):
             self.page.evaluate(AXE_SCRIPT)
         return [

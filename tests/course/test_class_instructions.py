@@ -18,7 +18,6 @@ from autograder.course.settings import CourseSettings, LabSettings, counted, rea
 from autograder.course.terms import TIME_LIMIT
 from autograder.suites.seeds import SEEDS
 from tests.course.classes import LOCK, SOLVED, environment
-from tests.rests import on_names_but_chapters
 
 PAGE = (REPOSITORY / "docs/instructors.md").read_text(encoding="utf-8")
 COMMANDS = [
@@ -91,7 +90,7 @@ def test_the_page_names_every_command_of_a_course() -> None:
         assert any(command.startswith(f"nbgrader {verb}") for command in COMMANDS)
 
 
-@pytest.mark.lasting(on=on_names_but_chapters)
+@pytest.mark.rests("on_names_but_chapters")
 def test_the_steps_do_what_the_page_says(clone: Path) -> None:
     for command in COMMANDS:
         done = type_in(clone, command)

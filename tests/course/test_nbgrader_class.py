@@ -33,7 +33,6 @@ from tests.course.clone import (
 )
 from tests.helpers import write_root
 from tests.report.conftest import Reader, browser, reader
-from tests.rests import named_by
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Route
@@ -255,8 +254,7 @@ def test_the_log_ends_with_whom_to_look_at(course: Clone, tmp_path: Path) -> Non
     assert "Feedback for <b>dee</b>" in clone.feedback("dee")
 
 
-# Of the other labs it sees the names alone.
-@pytest.mark.lasting(on=lambda item: named_by(item.path))
+@pytest.mark.rests("on_named_labs")
 def test_the_formgrader_grades_by_hand_and_again(
     course: Clone, tmp_path: Path, browser: Browser
 ) -> None:

@@ -12,10 +12,9 @@ from autograder.grading.tests import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import SOLUTIONS
-from tests.rests import on_lab
 
 
-@pytest.mark.lasting(on=on_lab)
+@pytest.mark.rests("on_lab")
 @pytest.mark.parametrize("lab", LABS)
 def test_a_right_program_passes_without_rounds_and_without_chance(lab: str) -> None:
     failed = {}

@@ -15,7 +15,6 @@ from autograder.verdict import Verdict
 from labs.node.hosts.load import module_name
 from tests.helpers import USUAL, run_on
 from tests.mutants.mutants import SOLUTIONS, apply, mutants_of
-from tests.rests import on_lab
 
 OVER_OWN_STORE = (own_store.test_own_store, own_store.test_own_store_and_an_unreliable_network)
 WRONG_STORES = ("refused_put_is_written", "clerk_gives_up_early", "others_between_check_and_write")
@@ -46,7 +45,7 @@ def names_others(lab: str) -> bool:
     return any(name in source.read_text(encoding="utf-8") for source in sources for name in names)
 
 
-@pytest.mark.lasting(on=on_lab)
+@pytest.mark.rests("on_lab")
 @pytest.mark.parametrize("lab", [*filter(names_others, LABS)])
 def test_the_files_of_one_lab_get_all_its_points(lab: str, tmp_path: Path) -> None:
     (found,) = grade(Order(alone(lab, tmp_path), [LABS[lab]], seeds=1)).labs

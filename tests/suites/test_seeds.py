@@ -15,7 +15,6 @@ from autograder.cluster.weather import Weather, run_number
 from autograder.grading.tests import suite_of
 from autograder.suites.seeds import LONG, SEEDS, runs_of
 from tests.mutants.trial import Stage
-from tests.rests import on_lab
 
 SOLUTIONS = REPOSITORY / "solutions"
 COUNTING = """
@@ -49,7 +48,7 @@ def stage() -> Iterator[Stage]:
         yield made
 
 
-@pytest.mark.lasting(on=on_lab)
+@pytest.mark.rests("on_lab")
 @pytest.mark.parametrize(("lab", "name"), [(lab, name) for lab in LONG for name in LONG[lab]])
 def test_a_long_test_has_the_same_network_in_any_weather(stage: Stage, lab: str, name: str) -> None:
     seed = run_number(1, Weather.QUIET.value)
