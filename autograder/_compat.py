@@ -580,6 +580,7 @@ NAMES: dict[str, str] = {
         load_policy=autograder.course.grades.policy:load_policy
         require_current=autograder.course._released:require_current""",
     "course.lms.platform_naming": "MONTHS=autograder.course.lms.platform_times:MONTHS",
+    "course.nbgrader.jobs": "read_answers=autograder.course._released:read_answers",
     "course.one": """
         LARGEST=autograder.course.files:_MAX_FILE_BYTES
         MOST=_MAX_MESSAGES Result=GradingResult SHOWN=DISPLAY_DIR
@@ -782,7 +783,9 @@ NAMES: dict[str, str] = {
         persistence=count_lost_writes read_again=_read_after_restart""",
     "kv.wire.__main__": "FOLDER=DIRECTORY MADE=_GENERATED_FILES",
     "nbgrading.ahead": "grade_ahead=_grade_in_parallel run=_run_job",
-    "nbgrading.answers": "answers_in=read_answers parsed=_read_cells",
+    "nbgrading.answers": """
+        answers_in=autograder.course._released:read_answers
+        parsed=autograder.course._released:read_cells""",
     "nbgrading.begun": "begun=load_source_notebooks restore=_restore_released_text",
     "nbgrading.clear": """
         ClearOwnSolutions=autograder.course.nbgrader.preprocessors:ClearOwnSolutions

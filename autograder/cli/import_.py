@@ -18,13 +18,13 @@ from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.policy import Policy
 from autograder.course.lms.download import DownloadError, Entry, opened
 from autograder.course.lms.importing import Imported, import_downloads
-from autograder.course.lms.platform_times import exact_time
 from autograder.course.lms.report import IMPORTED, LEFT_OUT, QUESTION, Level
 from autograder.course.lms.roster import Person, folder_name, read_roster
 from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import SettingsError, find_settings
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.submissions.batches import add_batch, batches_of
+from autograder.course.submissions.timestamps import exact_time
 from autograder.sanitize import MAX_SENTENCE, line
 
 FILE = click.Path(path_type=Path, exists=True)
@@ -158,7 +158,7 @@ def _summary(done: Imported, into: Path, due: datetime | None) -> Iterator[str]:
     ]
     title = "Unusable times, which hold the grade. Correct them and import again, or enter submitted_at:"
     yield from _listed(title, unknown)
-    if due and (undated := sum(not each.arrived for each in done.receipts.values())):
+    if due and (undated := sum(not each.date for each in done.receipts.values())):
         yield f"--due was not checked for {counted(undated, 'student')}: the download has no time."
 
 

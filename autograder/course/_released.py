@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from pathlib import Path
 
+from autograder.catalog import Lab
 from autograder.course.grades.final_grades import current_grades, open_term
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS
 from autograder.course.runner.grade_one import GradingResult
 from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import CourseSettings, find_settings
 from autograder.course.settings.grading_config import GradingConfig
+from autograder.course.submission_files import collect
+from autograder.course.submission_files.contents import Contents
+from autograder.course.submission_files.directory import PathParts, ReadError
+from autograder.course.submission_files.notebooks import MAX_NOTEBOOK_BYTES
 from autograder.course.submissions.receipts import Times
 from autograder.course.submissions.students import Student, is_real_directory
 from autograder.course.submissions.timestamps import read_time
+from autograder.grading.notebook import cells
 
 
 def require_current(settings: CourseSettings, directory: Path, results: Path) -> None:
@@ -39,6 +45,19 @@ def read_times(student: Path, assignments: Iterable[str]) -> Times:
     """Return the times of the submissions in a student's directory."""
     directories = (student / name for name in assignments)
     return {path.name: read_time(path) for path in directories if is_real_directory(path)}
+
+
+def read_answers(folder: Path, lab: Lab, ids: Collection[str]) -> dict[str, str]:
+    """Return the text of a submission's cells with these IDs."""
+    return {id: text for id, text in collect(folder, lab).answers.items() if id in ids}
+
+
+def read_cells(folder: Contents, path: PathParts) -> Collection[cells.Cell]:
+    """Return a notebook's cells, or an empty list if it cannot be parsed."""
+    try:
+        return cells.parse(folder.read(path, MAX_NOTEBOOK_BYTES)).cells
+    except (ReadError, cells.InvalidNotebook):
+        return []
 
 
 def settings_near(results: Path, course: Path | None) -> CourseSettings:

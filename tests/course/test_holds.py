@@ -161,7 +161,7 @@ def test_a_late_flag_from_an_earlier_release_moves_into_a_receipt() -> None:
     assert "marked late" in marks()[1]
 
 
-@pytest.mark.parametrize("text", ["", "[]", '{"arrived": "soon"}', '{"format": 2}'])
+@pytest.mark.parametrize("text", ["", "[]", '{"versions": "soon"}', '{"format": 2}'])
 def test_an_unreadable_receipt_holds_the_grade_and_is_kept(text: str) -> None:
     upload("101_1")
     RECEIPT.write_text(text)

@@ -51,14 +51,14 @@ class Arrivals:
 
     @cached_property
     def policy(self) -> Policy:
-        """The rules. A late flag from `import.csv` applies only if the import wrote no receipt."""
+        """The rules. A late flag from `import.csv` applies only if the receipt has none."""
         name = self.lab.assignment
         policy = load_policy(self.settings, name, self.results) or Policy(self.settings, name)
         flagged = {
             lab.assignment: {
                 each
                 for each in policy.flagged.get(lab.assignment, ())
-                if not _is_imported(located.get(each), lab)
+                if not _has_own_flag(located.get(each), lab)
             }
             for lab, located in {self.lab: self.located, **self._earlier}.items()
         }
@@ -130,7 +130,7 @@ class Arrivals:
             for name, found in located.items():
                 try:
                     receipt = read_receipt(found.directory, lab)
-                    if name in flagged and not receipt.late:
+                    if name in flagged:
                         write_receipt(found.directory, lab, replace(receipt, late="import.csv"))
                     entered = self.policy.entered(lab.assignment, name)
                     record_entry(found.directory, lab, entered, others=found.others)
@@ -173,8 +173,8 @@ class Arrivals:
         return read_arrival(found.directory, lab, self.settings.zone, entered, found.others)
 
 
-def _is_imported(found: Located | None, lab: Lab) -> bool:
+def _has_own_flag(found: Located | None, lab: Lab) -> bool:
     try:
-        return bool(found and read_receipt(found.directory, lab).source)
+        return found is not None and read_receipt(found.directory, lab).late is not None
     except CourseError:  # `read_arrival` reports it
         return False

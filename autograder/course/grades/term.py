@@ -27,7 +27,7 @@ from autograder.course.lms.gradebook import FinalGrade, held_back
 from autograder.course.runner.result_store import RunSettings, run_settings
 from autograder.course.submissions.batches import Located, listed_batches
 from autograder.course.submissions.receipts import Times
-from autograder.course.submissions.students import collect_submission, collect_with_dependencies
+from autograder.course.submissions.students import collect_with_dependencies
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX, describe_unreadable
 from autograder.grading.provenance import suite_version
 
@@ -202,9 +202,9 @@ class Term:
         return ""
 
     def _digest(self, found: Located) -> str:
-        if self.arrivals.layout:
-            return hash_files(collect_with_dependencies(found.directory, self.lab).files)
-        return hash_files(collect_submission(found.student.folder, self.lab).files)
+        return found.digest or hash_files(
+            collect_with_dependencies(found.directory, self.lab).files
+        )
 
     def _was_emptied(self, name: str) -> bool:
         """Return whether grading again would find nothing. A deleted batch keeps its grades."""

@@ -14,7 +14,7 @@ from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Hold, Policy, Statement
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.submissions.batches import batches_of
-from autograder.course.submissions.receipts import Arrival, Times, UnknownTime
+from autograder.course.submissions.receipts import Arrival, Times, UnknownTime, since_last_change
 from autograder.course.submissions.students import Student
 
 METADATA = "submission_metadata.json"  # written by Gradescope
@@ -45,11 +45,12 @@ class _Previous(msgspec.Struct):
     submission_time: datetime | None = None
     results: Any = None
 
-    def has_files(self, digest: str) -> bool:
+    @property
+    def digest(self) -> str:
         match self.results:
-            case {"extra_data": {"hand_in": graded}}:
-                return bool(graded == digest)
-        return False
+            case {"extra_data": {"hand_in": str(graded)}}:
+                return graded
+        return ""
 
 
 class _Metadata(msgspec.Struct):
@@ -60,19 +61,18 @@ class _Metadata(msgspec.Struct):
     def arrival(self, digest: str, is_entered: bool) -> Arrival:
         """Return the time since which the submissions have had the files with this digest."""
         earlier = self.previous_submissions
-        if is_entered and not all(each.has_files(digest) for each in earlier):
+        if is_entered and any(each.digest != digest for each in earlier):
             return UnknownTime(
                 "the entered time may be that of another upload", overrides_entry=True
             )
         if not (self.created_at and self.created_at.tzinfo):
             return UnknownTime("Gradescope's time of the submission is unreadable")
-        arrived = self.created_at
-        dated = {time: each for each in earlier if (time := each.submission_time) and time.tzinfo}
-        for time in sorted((time for time in dated if time < arrived), reverse=True):
-            if not dated[time].has_files(digest):
-                break
-            arrived = time
-        return arrived
+        dated = {
+            time: each.digest for each in earlier if (time := each.submission_time) and time.tzinfo
+        }
+        dated[self.created_at] = digest
+        times = sorted(time for time in dated if time <= self.created_at)
+        return since_last_change(times, dated.get)[0]
 
 
 def gather_facts(settings: CourseSettings, assignment: str) -> ClassFacts | None:

@@ -12,7 +12,6 @@ from autograder.course.lms.download import Download, DownloadError
 from autograder.course.lms.grouping import Skipped, group
 from autograder.course.lms.ownership import Assigner, Assignment
 from autograder.course.lms.platform_naming import Submission
-from autograder.course.lms.platform_times import parse_date
 from autograder.course.lms.receipt_writer import Recorder
 from autograder.course.lms.report import FILE_NAME, LEFT_OUT, QUESTION, Level, Outcome, Report
 from autograder.course.lms.roster import Person
@@ -22,6 +21,7 @@ from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submissions.receipts import Receipt
+from autograder.course.submissions.timestamps import parse_date
 
 
 @dataclass

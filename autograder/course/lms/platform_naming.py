@@ -13,11 +13,11 @@ from autograder.course.lms.platform_times import (
     BRIGHTSPACE_TIME,
     brightspace_date,
     gradescope_date,
-    parse_date,
 )
 from autograder.course.lms.roster_matching import Match, Who
 from autograder.course.submission_files.archives import ZIP_ERRORS
 from autograder.course.submission_files.directory import PathParts
+from autograder.course.submissions.timestamps import parse_date
 
 CANVAS = re.compile(
     r"(?:anon(?P<anonymous_late>_LATE)?_(?P<anonymous>[^_]+)"

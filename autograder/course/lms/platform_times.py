@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
-from datetime import datetime, timezone, tzinfo
+from datetime import datetime
 
 from autograder.course.spreadsheets.column_labels import unaccented_name
 
@@ -31,30 +31,6 @@ MONTHS = (
     "may|mai|mag|mei|ма[ия]", "jun|juin|giu|июн", "jul|juil|lug|июл", "aug|aou|ago|авг",
     "sep|set|сен", "oct|okt|out|ott|окт", "nov|ноя", "dec|dez|dic|дек",
 )  # fmt: skip
-
-
-def parse_date(date: str, zone: tzinfo | None, fold: int = 0) -> datetime | None:
-    """Parse an ISO 8601 time. Without an offset it is in `zone`, or else in the computer's zone."""
-    if not re.match(r"[12]\d{3}-\d\d-\d\d[ T]\d\d:\d\d", date):
-        return None
-    try:
-        moment = datetime.fromisoformat(date)
-        moment = moment.replace(tzinfo=moment.tzinfo or zone, fold=fold)
-        offset = moment.utcoffset()
-        return moment.astimezone(None if offset is None else timezone(offset))
-    except (ValueError, OverflowError, OSError):
-        return None
-
-
-def exact_time(date: str, zone: tzinfo | None) -> datetime | None:
-    """Parse a time as `parse_date` does, but return None if a clock change skips or repeats it."""
-    moment = parse_date(date, zone)
-    return moment if moment == parse_date(date, zone, fold=1) else None
-
-
-def lacks_zone(date: str) -> bool:
-    """Return whether a time is readable, but has no offset."""
-    return bool(parse_date(date, None)) and datetime.fromisoformat(date).tzinfo is None
 
 
 def gradescope_date(text: str) -> str:

@@ -11,30 +11,31 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.catalog import Lab
-from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.lms.merging import merge
 from autograder.course.lms.platform_naming import Submission
-from autograder.course.lms.platform_times import lacks_zone, moodle_date
+from autograder.course.lms.platform_times import moodle_date
 from autograder.course.lms.report import Report
 from autograder.course.lms.roster import Person, folder_name
-from autograder.course.lms.upload_history import (
-    OLD_WORKSHEET,
-    History,
-    Version,
-    read_versions,
-    write_versions,
-)
+from autograder.course.lms.upload_history import OLD_WORKSHEET, History
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.spreadsheets.column_labels import normalize_name
 from autograder.course.submissions.receipts import (
     Receipt,
-    code_digest,
+    Version,
     read_receipt,
     record_entry,
+    unchanged,
+    work_digest,
     write_receipt,
 )
-from autograder.course.submissions.timestamps import TIMESTAMP, read_time, timestamp_text
+from autograder.course.submissions.timestamps import (
+    TIMESTAMP,
+    exact_time,
+    lacks_zone,
+    read_time,
+    timestamp_text,
+)
 
 _TIME_FORMAT = "%Y-%m-%d %H:%M:%S.%f UTC"
 _INTERRUPTED = "the import was interrupted; run it again"
@@ -66,10 +67,9 @@ class Recorder:
         self._needs_zone = False
 
     def check(self, targets: Iterable[Path]) -> None:
-        """Raise `CourseError` if a submission's records are damaged."""
+        """Raise `CourseError` if a submission's receipt is damaged."""
         for target in targets:
             read_receipt(target, self._lab)
-            read_versions(target)
 
     def notes(self) -> Iterator[str]:
         """Yield messages about how the times were chosen."""
@@ -83,35 +83,33 @@ class Recorder:
 
     def late_flag(self, target: Path) -> str:
         """Return a submission's late flag. Without a receipt, only the report has it."""
-        if not target.is_dir():
-            return ""
-        receipt = read_receipt(target, self._lab)
-        return (
-            receipt.late
-            if receipt.files
-            else receipt.late or self._report.late_flag(target.parent.name)
-        )
+        late = read_receipt(target, self._lab).late if target.is_dir() else ""
+        return self._report.late_flag(target.parent.name) if late is None else late
 
     def history(self, target: Path) -> History:
         """Return a submission's known versions, including files that no import has recorded."""
         student, receipt = target.parent.name, read_receipt(target, self._lab)
         deadlines = [self._policy.due, self._due, self._policy.extensions.get(student)]
         is_complete = self.is_complete(target)
-        versions = read_versions(target) if target.is_dir() or not is_complete else []
+        versions = receipt.versions if target.is_dir() or not is_complete else []
         history = History(versions, self._zone, [each for each in deadlines if each])
-        text = timestamp_text(target)
-        is_imported = receipt.source in {each.source for each in versions}
-        is_edited = is_complete and not (is_imported and text in (None, receipt.timestamp))
-        time = read_time(target, self._zone) if is_edited and is_imported else None
-        if time and versions[-1].files == self._digest(target):  # the instructor corrected the time
-            first = len(versions) - len(history.unchanged())
+        text, time = timestamp_text(target), read_time(target, self._zone)
+        is_edited = is_complete and text not in (None, receipt.timestamp)
+        if is_edited and time and versions and versions[-1].files == work_digest(target, self._lab):
+            first = -len(unchanged(versions))  # the instructor corrected its time
             versions[first] = replace(versions[first], date=str(time))
         elif target.is_dir() and (is_edited or not versions):
-            date = str(read_time(target, self._zone) or text or receipt.unreadable)
-            upload = 0 if text else receipt.upload or self._report.last_upload(student)
+            date = str(time or text or receipt.unreadable)
+            upload = 0 if text else self._report.last_upload(student)
             late = "" if (flag := self.late_flag(target)).endswith(_AFTER_DUE) else flag
             history.insert(
-                Version("", self._digest(target), date, late if late or upload else None, upload)
+                Version(
+                    "",
+                    work_digest(target, self._lab),
+                    date,
+                    late if late or upload else None,
+                    upload,
+                )
             )
         return history
 
@@ -119,14 +117,14 @@ class Recorder:
         self, student: str, attempts: Sequence[Submission], merged: Path, is_addition: bool
     ) -> list[Version]:
         """Describe the attempts, from the last one whose code differs from that in `merged`."""
-        versions = [self._with_roster(student, attempts[-1], self._digest(merged))]
+        versions = [self._with_roster(student, attempts[-1], work_digest(merged, self._lab))]
         for end in range(len(attempts) - 1, 0, -1):
             if is_addition or not versions[0].files or versions[0].files != versions[-1].files:
                 break
             with tempfile.TemporaryDirectory() as scratch:
                 (directory := Path(scratch, self._lab.assignment)).mkdir()
                 list(merge(directory, attempts[:end], self._lab))
-                versions.insert(0, _version(attempts[end - 1], self._digest(directory)))
+                versions.insert(0, _version(attempts[end - 1], work_digest(directory, self._lab)))
         return versions
 
     def record(
@@ -136,7 +134,7 @@ class Recorder:
         new: Path | None = None,
         install: Callable[[], None] = lambda: None,
     ) -> None:
-        """Write a submission's records, while `install` replaces its directory with `new`.
+        """Write a submission's receipt and timestamp, while `install` moves in the directory `new`.
 
         In between, the receipt has no time. After an interruption, either directory therefore has
         its own timestamp or a held grade.
@@ -144,35 +142,29 @@ class Recorder:
         student, lab, directory = target.parent.name, self._lab, new or target
         if target.is_dir():
             record_entry(target, lab, self._policy.submitted_at.get(student))
-        old, receipt = read_receipt(target, lab), history.receipt()
-        target.parent.mkdir(exist_ok=True)
-        write_receipt(target, lab, replace(old, arrived=None, unreadable=_INTERRUPTED))
+        old, first = read_receipt(target, lab), unchanged(history.versions)[0]
+        receipt = replace(old, versions=history.versions, unreadable=history.doubt())
         if new and timestamp_text(new) is not None:  # a directory that brings its own time
-            receipt = replace(receipt, arrived=None, unreadable="")
-            history.versions.clear()
-        elif receipt.arrived:
-            (directory / TIMESTAMP).write_text(f"{receipt.arrived.astimezone(UTC):{_TIME_FORMAT}}")
-        else:
+            receipt = replace(receipt, versions=[], unreadable="")
+        target.parent.mkdir(exist_ok=True)
+        write_receipt(target, lab, replace(receipt, unreadable=_INTERRUPTED))
+        if arrived := exact_time(receipt.date, self._zone):
+            (directory / TIMESTAMP).write_text(f"{arrived.astimezone(UTC):{_TIME_FORMAT}}")
+        elif receipt.versions:
             (directory / TIMESTAMP).unlink(missing_ok=True)
-        write_versions(target, history.versions)
         install()
-        self.receipts[student] = replace(
-            receipt,
-            files=code_digest(target, lab),
-            late=self._after_due(receipt.arrived, old) or receipt.late,
-            timestamp=timestamp_text(target),
-            entered=old.entered,
-            entered_for=old.entered_for,
-        )
+        text = timestamp_text(target)
+        late = self._after_due(arrived, old.late if text == old.timestamp else "") or first.late
+        self.receipts[student] = replace(receipt, late=late or "", timestamp=text)
         write_receipt(target, lab, self.receipts[student])
-        self._needs_zone |= any(lacks_zone(each.date) for each in history.versions)
-        if history.versions and history.unchanged()[1:]:
+        self._needs_zone |= any(lacks_zone(each.date) for each in receipt.versions)
+        if unchanged(receipt.versions)[1:]:
             self._noted[_UNCHANGED].append(student)
 
-    def _after_due(self, arrived: datetime | None, old: Receipt) -> str:
+    def _after_due(self, arrived: datetime | None, old_flag: str | None) -> str:
         if arrived and self._due:
             return f"{arrived - self._due}{_AFTER_DUE}" if arrived > self._due else ""
-        return old.late if arrived == old.arrived and old.late.endswith(_AFTER_DUE) else ""
+        return old_flag if old_flag and old_flag.endswith(_AFTER_DUE) else ""
 
     def _with_roster(self, student: str, latest: Submission, files: str) -> Version:
         """Describe a student's latest upload, to which the roster's status and time refer."""
@@ -190,10 +182,6 @@ class Recorder:
         if not date and (self._has_times or person.status.startswith("No submission")):
             return replace(version, date=OLD_WORKSHEET)
         return replace(version, date=date, late=person.late if person.status else version.late)
-
-    def _digest(self, directory: Path) -> str:
-        digest = code_digest(directory, self._lab)
-        return "" if digest == EMPTY_SUBMISSION_HASH else digest
 
 
 def _version(attempt: Submission, files: str) -> Version:

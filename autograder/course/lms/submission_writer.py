@@ -18,7 +18,6 @@ from autograder.course.lms.merging import lacking, left_out, may_be_code, merge,
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.receipt_writer import Recorder
 from autograder.course.lms.report import Level, Outcome
-from autograder.course.lms.upload_history import history_file
 from autograder.course.submissions.receipts import receipt_file
 from autograder.course.submissions.students import file_name
 from autograder.course.submissions.timestamps import TIMESTAMP
@@ -62,9 +61,8 @@ class Writer:
     def withdraw(self, student: str) -> None:
         """Move away the files that an earlier import gave to the wrong student."""
         backup, target = self._back_up(student), self.into / student / self.lab.assignment
-        for file in (receipt_file(target, self.lab), history_file(target)):
-            if file.exists():
-                shutil.move(file, backup.with_name(backup.name + file.name))
+        if (receipt := receipt_file(target, self.lab)).exists():
+            shutil.move(receipt, backup.with_name(backup.name + receipt.name))
         if not any((self.into / student).iterdir()):
             (self.into / student).rmdir()
         self.rewritten.add(student)

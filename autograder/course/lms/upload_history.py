@@ -1,46 +1,19 @@
-"""A student's uploads over all imports, which determine when the graded code arrived.
-
-Times are stored as the platform wrote them, so an upload is still recognized after the course's
-time zone was corrected. The history is kept beside the receipt, as `STUDENT/.LAB.uploads.json`.
-"""
+"""Merging of an import's uploads with those that a submission's receipt already lists."""
 
 from __future__ import annotations
 
-import os
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, tzinfo
-from pathlib import Path
 
-import msgspec
 from msgspec.structs import replace
 
-from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write, read_with_size_limit
-from autograder.course.lms.platform_times import exact_time, lacks_zone, parse_date
 from autograder.course.lms.worksheet import contradicts, is_zone_shift
-from autograder.course.submissions.receipts import Receipt
+from autograder.course.submissions.receipts import Version, unchanged
+from autograder.course.submissions.timestamps import exact_time, parse_date
 
 OLD_WORKSHEET = "the worksheet is older than the code"
 _UNDATED = "the code changed, but the new upload has no time"
-
-
-class Version(msgspec.Struct, frozen=True):
-    """The state of a submission after one upload. The field names are stored as JSON keys.
-
-    Attributes:
-        source: The platform, or "" for files that were found in the student's directory.
-        files: The digest of the code, or "" if no code is readable.
-        date: The time in ISO 8601, or an unreadable text, or "".
-        late: The platform's late flag: "" if it reports the upload as on time, None if unknown.
-        upload: Canvas's file ID, or 0.
-    """
-
-    source: str
-    files: str
-    date: str = ""
-    late: str | None = None
-    upload: int = 0
 
 
 @dataclass
@@ -84,30 +57,15 @@ class History:
         """Return whether a time or a file ID shows that a version is not the latest."""
         return any(self._precedes(self.versions[at], each) for each in self.versions[at + 1 :])
 
-    def unchanged(self) -> list[Version]:
-        """Return the versions since the last change of the code."""
-        at, files = len(self.versions) - 1, self.versions[-1].files
-        while at and files and self.versions[at - 1].files == files:
-            at -= 1
-        return self.versions[at:]
-
-    def receipt(self) -> Receipt:
-        """Return the source, time and late flag of the latest code."""
-        first, *repeats = self.unchanged()
-        arrived, text = exact_time(first.date, self.zone), first.date
+    def doubt(self) -> str:
+        """Return the reason why the latest code's time cannot be used, or ""."""
+        first = unchanged(self.versions)[0]
         if self._is_contradictory(first):
-            arrived, text = None, f"{text} contradicts Moodle's status; check zone and due date"
-        elif self._time(first) and not arrived:
-            text += " is skipped or repeated by a clock change"
-        return Receipt(
-            source=first.source or self.versions[-1].source,
-            arrived=arrived,
-            repeated=exact_time(repeats[-1].date, self.zone) if repeats else None,
-            is_local=lacks_zone(first.date),
-            unreadable="" if arrived else text,
-            late=first.late or "",
-            upload=max(each.upload for each in self.versions),
-        )
+            return f"{first.date} contradicts Moodle's status; check zone and due date"
+        if not self._time(first):
+            return first.date
+        is_exact = exact_time(first.date, self.zone)
+        return "" if is_exact else f"{first.date} is skipped or repeated by a clock change"
 
     def _append(self, new: Version) -> int:
         """Add an upload as the latest, unless it describes a known upload again."""
@@ -176,26 +134,3 @@ class History:
 
     def _time(self, version: Version) -> datetime | None:
         return parse_date(version.date, self.zone)
-
-
-def history_file(directory: Path) -> Path:
-    """Return the path of the history for `STUDENT/LAB/`."""
-    return directory.with_name(f".{directory.name}.uploads.json")
-
-
-def read_versions(directory: Path) -> list[Version]:
-    """Return a submission's recorded versions. Raises `CourseError` if the file is damaged."""
-    file = history_file(directory)
-    try:
-        return msgspec.json.decode(read_with_size_limit(file), type=list[Version])
-    except (FileNotFoundError, NotADirectoryError):
-        return []
-    except (ValueError, RecursionError):
-        raise CourseError(f"Delete the damaged {file}, and import all downloads again") from None
-
-
-def write_versions(directory: Path, versions: Sequence[Version]) -> None:
-    """Store the versions atomically, for everyone who can read the student's directory."""
-    with atomic_write(history_file(directory)) as opened:
-        os.chmod(opened.fileno(), directory.parent.stat().st_mode & 0o666)
-        opened.write(msgspec.json.encode(versions).decode() + "\n")

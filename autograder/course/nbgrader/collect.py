@@ -7,11 +7,9 @@ from collections import defaultdict
 from contextlib import suppress
 from copy import copy
 from datetime import datetime
-from functools import cached_property
 from pathlib import Path
 from typing import TypedDict
 
-import nbformat
 from nbgrader.coursedir import CourseDirectory
 from nbgrader.exchange.default import ExchangeCollect
 from nbgrader.utils import parse_utc
@@ -19,14 +17,22 @@ from nbgrader.utils import parse_utc
 from autograder.catalog import LABS, Lab
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.due_dates import last_moment, sync_due_date
-from autograder.course.nbgrader.jobs import read_answers
 from autograder.course.nbgrader.paths import step_directory
 from autograder.course.nbgrader.points import load_course_settings
-from autograder.course.nbgrader.staging import answer_ids, gradebook_time
+from autograder.course.nbgrader.staging import gradebook_time
 from autograder.course.settings.deadlines import HOUR
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submission_files import collect
-from autograder.course.submissions import receipts
+from autograder.course.submissions.receipts import (
+    Receipt,
+    Version,
+    hash_work,
+    read_receipt,
+    record_entry,
+    since_last_change,
+    work_digest,
+    write_receipt,
+)
 from autograder.course.submissions.timestamps import parse_timestamp, timestamp_text
 
 SOURCE = "nbgrader's exchange"
@@ -101,15 +107,15 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
             directory = step_directory(course, "submitted", student, name)
             try:
                 if directory.is_dir():
-                    receipts.record_entry(directory, lab, self._rules.submitted_at.get(student))
-                before.append((upload, directory, receipts.read_receipt(directory, lab)))
+                    record_entry(directory, lab, self._rules.submitted_at.get(student))
+                before.append((upload, directory, read_receipt(directory, lab)))
             except CourseError as error:
                 self.fail(str(error))
         try:
             super().copy_files()
         finally:
             for upload, directory, old in before:
-                lacks_time = not old.arrived and timestamp_text(directory) == upload["text"]
+                lacks_time = not old.date and timestamp_text(directory) == upload["text"]
                 if directory in self._copied or lacks_time:
                     self._write_receipt(upload, directory, lab, old)
 
@@ -117,39 +123,24 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
         super().do_copy(src, dest)
         self._copied.add(Path(dest))
 
-    def _write_receipt(
-        self, upload: Upload, directory: Path, lab: Lab, old: receipts.Receipt
-    ) -> None:
-        first, arrived = self._first_identical(upload, lab), None
-        text = timestamp_text(Path(self.inbound_path, first["filename"])) or first["text"]
-        with suppress(ValueError):
-            arrived = parse_timestamp(text, self._settings.zone)
-        receipt = receipts.Receipt(
-            source=SOURCE,
-            files=receipts.code_digest(directory, lab),
-            arrived=arrived,
-            unreadable="" if arrived else text,
-            timestamp=timestamp_text(directory),
-            entered=old.entered,
-            entered_for=old.entered_for,
+    def _write_receipt(self, upload: Upload, directory: Path, lab: Lab, old: Receipt) -> None:
+        def work(each: Upload) -> str:
+            return hash_work(collect(Path(self.inbound_path, each["filename"]), lab), lab)
+
+        uploads = self._uploads[upload["username"]]
+        same = since_last_change(uploads[uploads.index(upload) :][::-1], work)
+        digest = work_digest(directory, lab)
+        versions = [Version(SOURCE, digest, self._date(each)) for each in same]
+        text = timestamp_text(directory)
+        receipt = Receipt(
+            versions, late="", timestamp=text, entered=old.entered, entered_for=old.entered_for
         )
-        receipts.write_receipt(directory, lab, receipt)
+        write_receipt(directory, lab, receipt)
 
-    def _first_identical(self, upload: Upload, lab: Lab) -> Upload:
-        """Return the upload since which the student's work has been the same as in this one."""
-        uploads, work = self._uploads[upload["username"]], self._work(upload, lab)
-        for earlier in uploads[uploads.index(upload) + 1 :]:
-            if self._work(earlier, lab) != work:
-                break
-            upload = earlier
-        return upload
-
-    def _work(self, upload: Upload, lab: Lab) -> object:
-        directory = Path(self.inbound_path, upload["filename"])
-        return collect(directory, lab).files, read_answers(directory, lab, self._answer_ids)
-
-    @cached_property
-    def _answer_ids(self) -> list[str]:
-        lab = self._settings.assignment(self.coursedir.assignment_id)
-        paths = step_directory(self.coursedir, "source", ".", lab.name).glob("*.ipynb")
-        return [id for path in paths for id in answer_ids(nbformat.read(path, as_version=4), lab)]
+    def _date(self, upload: Upload) -> str:
+        """Return an upload's time in ISO 8601, or as it was written if that is unreadable."""
+        text = timestamp_text(Path(self.inbound_path, upload["filename"])) or upload["text"]
+        try:
+            return str(parse_timestamp(text, self._settings.zone))
+        except ValueError:
+            return text

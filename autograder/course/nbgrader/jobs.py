@@ -6,7 +6,7 @@ A result is stored with the suite's own points, so changing the weights does not
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Collection, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
@@ -26,16 +26,8 @@ from autograder.course.runner.result_store import ResultStore, cache_key
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
-from autograder.course.submission_files.contents import Contents
-from autograder.course.submission_files.directory import PathParts, ReadError
-from autograder.course.submission_files.notebooks import (
-    MAX_NOTEBOOK_BYTES,
-    MAX_NOTEBOOKS,
-    rank_notebooks,
-)
 from autograder.course.submissions.students import Student, collect_with_dependencies
 from autograder.course.submissions.unreadable import describe_unreadable
-from autograder.grading.notebook import cells
 from autograder.report.diagram_files import drawings_in, prune_figures
 
 RESULTS_DIR = ".verdicts"  # in `autograded/`; hidden, so that nbgrader sees no student in it
@@ -197,7 +189,9 @@ def create_job(
     lab, sources = grading.lab, grading.sources
     submission = collect_with_dependencies(submitted, lab)
     answers = {
-        name: read_answers(submitted, lab, answer_ids(source, lab))
+        name: {
+            id: submission.answers[id] for id in answer_ids(source, lab) if id in submission.answers
+        }
         for name, source in sources.items()
     }
     entry = read_timestamp(submitted, grading.settings.zone), read_secret(submitted)
@@ -208,30 +202,3 @@ def create_job(
     stamps = {read_stamp(graded / name) for name in sources}
     previous = stamps.pop() if len(stamps) == 1 else Stamp()
     return Job(grading, Student(student, submitted), submission, answers, stamp, previous, again)
-
-
-def read_answers(folder: Path, lab: Lab, ids: Collection[str]) -> dict[str, str]:
-    """Return the text of the cells with these IDs. A malformed submission never raises.
-
-    If a notebook has several cells with one ID, the longest is used. If several notebooks have the
-    ID, the first is used, and the notebook with the lab's name comes first.
-    """
-    if not ids:
-        return {}
-    contents = Contents(folder, [f"{lab.name}.ipynb"])
-    answers: dict[str, str] = {}
-    for path in rank_notebooks(contents.files, lab)[:MAX_NOTEBOOKS]:
-        in_notebook: dict[str, str] = {}
-        for cell in _read_cells(contents, path):
-            if cell.id in ids and len(cell.source) > len(in_notebook.get(cell.id, "")):
-                in_notebook[cell.id] = cell.source
-        answers = in_notebook | answers
-    return answers
-
-
-def _read_cells(folder: Contents, path: PathParts) -> Collection[cells.Cell]:
-    """Return a notebook's cells, or an empty list if it cannot be parsed."""
-    try:
-        return cells.parse(folder.read(path, MAX_NOTEBOOK_BYTES)).cells
-    except (ReadError, cells.InvalidNotebook):
-        return []

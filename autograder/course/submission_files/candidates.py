@@ -72,6 +72,7 @@ class Candidates:
         unlabeled: The cells that define a file's main class or function, but do not name that file.
         scripts: The Python files that are exported notebooks.
         warnings: Messages for the student.
+        answers: The written answers in the notebooks, by cell ID.
     """
 
     files: dict[str, list[Candidate]] = field(default_factory=dict)
@@ -79,6 +80,7 @@ class Candidates:
     unlabeled: dict[str, list[Candidate]] = field(default_factory=dict)
     scripts: set[PathParts] = field(default_factory=set)
     warnings: list[str] = field(default_factory=list)
+    answers: dict[str, str] = field(default_factory=dict)
 
 
 def is_edited(source: Candidate | None, stub: bytes) -> bool:

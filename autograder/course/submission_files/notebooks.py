@@ -90,8 +90,22 @@ def _read_notebook(
         rank_path(path, f"{lab.name}.ipynb", _match_notebook_name(path, lab) or Affixes()),
         candidates,
     )
+    candidates.answers = _answers(notebook, lab) | candidates.answers
     if is_main:
         candidates.warnings += _cell_warnings(notebook, lab, place)
+
+
+def _answers(notebook: Notebook, lab: Lab) -> dict[str, str]:
+    """Return the text of the cells with an ID that are neither files nor checks. The longest wins."""
+    files = set(map(file_id, lab.files))
+    return {
+        cell.id: cell.source
+        for cell in sorted(notebook.cells, key=lambda cell: len(cell.source))
+        if cell.source
+        and cell.id
+        and cell.id not in files
+        and not cell.id.startswith(cells.check_id(""))
+    }
 
 
 def read_scripts(folder: Contents, lab: Lab, found: Candidates) -> None:

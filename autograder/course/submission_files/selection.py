@@ -53,11 +53,13 @@ class Submission:
         warnings: Messages for the student about anything unusual and how it was handled.
         folder: The lab's directory. `write` creates it even without files, so that each test
             reports the missing file instead of a missing directory.
+        answers: The text of the notebook cells that an instructor added for nbgrader, by ID.
     """
 
     files: dict[str, bytes]
     warnings: list[str]
     folder: str = field(default="", compare=False)
+    answers: dict[str, str] = field(default_factory=dict, compare=False)
 
 
 def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submission:
@@ -76,9 +78,8 @@ def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submissio
         if chosen is not None:
             files[file] = chosen.text
     warnings += [*_describe_origin(candidates, lab), *contents.warnings, *candidates.warnings]
-    return Submission(
-        _fill_in_stubs(files, contents, lab, warnings), _limit_warnings(warnings), lab.name
-    )
+    files = _fill_in_stubs(files, contents, lab, warnings)
+    return Submission(files, _limit_warnings(warnings), lab.name, candidates.answers)
 
 
 def _find_candidates(contents: Contents, lab: Lab) -> Candidates:

@@ -13,8 +13,9 @@ import msgspec
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write, portable_path
-from autograder.course.submissions.receipts import code_digest, read_arrival, read_receipt
+from autograder.course.files import atomic_write, hash_files, portable_path
+from autograder.course.submissions.receipts import read_arrival, read_receipt, since_last_change, unchanged, work_digest
+from autograder.course.submissions.timestamps import parse_date
 from autograder.course.submissions.students import Student, find_submission, is_real_directory
 from autograder.course.submissions.unreadable import describe_unreadable
 
@@ -25,12 +26,14 @@ class Located(NamedTuple):
     Attributes:
         rival: A directory with different code, if the times do not show which is the later one.
         others: The directories of the student's other copies.
+        digest: The hash of the files to grade, if they had to be collected to find the directory.
     """
 
     student: Student
     directory: Path
     rival: Path | None = None
     others: tuple[Path, ...] = ()
+    digest: str = ""
 
 
 def _list_file(results: Path) -> Path:
@@ -91,41 +94,40 @@ def locate(
                 continue
             if is_real_directory(own) and not needs_files:
                 found[student.label].append(Located(student, own))
-            elif (real in flat or is_real_directory(own)) and (directory := _search(student, lab)):
-                found[student.label].append(Located(student, directory))
+            elif (real in flat or is_real_directory(own)) and (located := _search(student, lab)):
+                found[student.label].append(located)
     return {name: _choose(own, lab, zone) if own[1:] else own[0] for name, own in found.items()}
 
 
-def _search(student: Student, lab: Lab) -> Path | None:
+def _search(student: Student, lab: Lab) -> Located | None:
     try:
         directory, submission = find_submission(student.folder, lab)
     except Exception:  # grading reports our bug, which must not stop the other submissions
-        return student.folder
+        return Located(student, student.folder)
     has_files = submission.files or describe_unreadable(student.folder, lab)
-    return directory if has_files and is_real_directory(directory) else None
+    located = Located(student, directory, digest=hash_files(submission.files))
+    return located if has_files and is_real_directory(directory) else None
 
 
-def _repeated(directory: Path, lab: Lab, zone: tzinfo | None) -> datetime | None:
-    receipt = read_receipt(directory, lab)
-    time = receipt.repeated
-    return time.replace(tzinfo=zone) if time and zone and receipt.is_local else time
+def _last_upload(copy: Located, arrived: datetime, lab: Lab, zone: tzinfo | None) -> datetime:
+    repeats = unchanged(read_receipt(copy.directory, lab).versions)[1:]
+    return (parse_date(repeats[-1].date, zone) if repeats else None) or arrived
 
 
 def _choose(copies: Sequence[Located], lab: Lab, zone: tzinfo | None) -> Located:
     """Choose the latest code, in the copy since which it has been unchanged."""
-    code = {each: code_digest(each.directory, lab) for each in copies}
+    code = {each: work_digest(each.directory, lab) for each in copies}
     arrivals = {each: read_arrival(each.directory, lab, zone) for each in copies}
     times = {each: time for each, time in arrivals.items() if isinstance(time, datetime)}
     if len(times) < len(copies):
         chosen, *unordered = copies
     else:
-        *earlier, chosen = sorted(times, key=times.__getitem__)
-        while earlier and code[earlier[-1]] == code[chosen]:
-            chosen = earlier.pop()
+        ordered = sorted(times, key=times.__getitem__)
+        chosen = since_last_change(ordered, code.get)[0]
         unordered = [
             each
-            for each in earlier
-            if (_repeated(each.directory, lab, zone) or times[each]) >= times[chosen]
+            for each in ordered[: ordered.index(chosen)]
+            if _last_upload(each, times[each], lab, zone) >= times[chosen]
         ]
     rival = next((each.directory for each in unordered if code[each] != code[chosen]), None)
     return chosen._replace(rival=rival, others=tuple(c.directory for c in copies if c != chosen))

@@ -1,4 +1,4 @@
-"""Receipts, which record when a submission's code arrived, and who reported that time.
+"""Receipts, which record a submission's uploads and thereby the time at which its code arrived.
 
 A receipt is kept beside the submission, as `STUDENT/.LAB.receipt.json`. It therefore survives the
 deletion of `results/`, and an upload cannot replace it.
@@ -7,10 +7,10 @@ deletion of `results/`, and an upload cannot replace it.
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, tzinfo
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -18,49 +18,83 @@ from msgspec.structs import replace
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files
+from autograder.course.submission_files import Submission
 from autograder.course.submission_files.directory import ReadError, read_file
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import (
     TIMESTAMP,
+    lacks_zone,
     parse_timestamp,
     timestamp_text,
 )
 
 FORMAT = 1
 ENTER_TIME = "Enter the time as submitted_at"
-_MAX_BYTES = 1 << 16
-_Moment = Annotated[datetime, msgspec.Meta(tz=True)]
+_MAX_BYTES = 1 << 22
+T = TypeVar("T")
+
+
+def since_last_change(uploads: Sequence[T], work: Callable[[T], object]) -> Sequence[T]:
+    """Return the last of some uploads, oldest first, in which the work has stayed the same.
+
+    The first of them gives a submission its time, so uploading the same work again costs nothing.
+    `work` returns an upload's digest. An empty one is unreadable, and equals no other.
+    """
+    at = len(uploads) - 1
+    latest = at > 0 and work(uploads[at])
+    while at and latest and work(uploads[at - 1]) == latest:
+        at -= 1
+    return uploads[at:]
+
+
+class Version(msgspec.Struct, frozen=True):
+    """The state of a submission after one upload. The field names are stored as JSON keys.
+
+    Attributes:
+        source: The platform, or "" for files that were found in the student's directory.
+        files: The digest from `work_digest`.
+        date: The time in ISO 8601, or an unreadable text, or "". It has an offset only if the
+            platform wrote one, so that it follows a correction of the course's zone.
+        late: The platform's late flag: "" if it reports the upload as on time, None if unknown.
+        upload: Canvas's file ID, or 0.
+    """
+
+    source: str
+    files: str
+    date: str = ""
+    late: str | None = None
+    upload: int = 0
 
 
 class Receipt(msgspec.Struct, frozen=True):
     """The recorded facts about one submission. The field names are stored as JSON keys.
 
     Attributes:
-        source: The platform that reported the facts, or "" for files that were copied in.
-        files: The digest of the code, from `code_digest`.
-        arrived: The time at which that code first arrived, if the platform reported one.
-        repeated: The time of the last upload that left that code unchanged, if there was one.
-        is_local: Whether the platform named no zone, so that both times follow the course's.
-        unreadable: The platform's text for that time, if it could not be parsed.
-        late: The platform's evidence that the code arrived late, or "".
-        upload: Canvas's highest file ID, or 0.
-        timestamp: The text of `timestamp.txt`. A file with another text overrides `arrived`.
+        versions: The known uploads, oldest first.
+        unreadable: The reason why the latest code's time cannot be used, or "".
+        late: The evidence that the code arrived late: "" if there is none, None if nobody checked.
+        timestamp: The text of `timestamp.txt`. A file with another text overrides `versions`.
         entered: The student's `submitted_at` setting.
         entered_for: The digest of the code at the moment when that setting was first seen.
     """
 
-    source: str = ""
-    files: str = ""
-    arrived: _Moment | None = None
-    repeated: _Moment | None = None
-    is_local: bool = False
+    versions: list[Version] = []
     unreadable: str = ""
-    late: str = ""
-    upload: int = 0
+    late: str | None = None
     timestamp: str | None = None
-    entered: _Moment | None = None
+    entered: Annotated[datetime, msgspec.Meta(tz=True)] | None = None
     entered_for: str = ""
     format: int = FORMAT
+
+    @property
+    def date(self) -> str:
+        """The time since which the code has been unchanged, or "" if there is no usable one."""
+        return unchanged(self.versions)[0].date if self.versions and not self.unreadable else ""
+
+
+def unchanged(versions: Sequence[Version]) -> Sequence[Version]:
+    """Return the versions since the last change of the code."""
+    return since_last_change(versions, lambda each: each.files)
 
 
 class UnknownTime(msgspec.Struct, frozen=True):
@@ -80,10 +114,19 @@ Arrival = datetime | UnknownTime | None  # None means that nobody recorded a tim
 Times = dict[str, Arrival]  # by assignment; one that was not submitted has no key
 
 
-def code_digest(directory: Path, lab: Lab) -> str:
-    """Hash the lab's code in a submission, without notes, file names or other labs' code."""
-    files = collect_own(directory, lab).files
-    return hash_files({name: files[name] for name in files if name.startswith(f"{lab.name}/")})
+def work_digest(directory: Path, lab: Lab) -> str:
+    """Return `hash_work` for a submission in `STUDENT/LAB/` or in `STUDENT/`."""
+    return hash_work(collect_own(directory, lab), lab)
+
+
+def hash_work(submission: Submission, lab: Lab) -> str:
+    """Hash the lab's code and written answers, or return "" if there is no readable code.
+
+    Notes, file names and other labs' code do not count.
+    """
+    code = {name: text for name, text in submission.files.items() if name.startswith(f"{lab.name}/")}
+    answers = {f"cell {id}": text.strip().encode(errors="replace") for id, text in submission.answers.items()}
+    return hash_files(code | answers) if code else ""
 
 
 def receipt_file(directory: Path, lab: Lab) -> Path:
@@ -129,7 +172,7 @@ def record_entry(
     receipts = {each: read_receipt(each, lab) for each in (directory, *others)}
     if entered:
         tied = None if force else _tied_code(receipts.values(), entered)
-        code = tied or code_digest(directory, lab)
+        code = work_digest(directory, lab) if tied is None else tied
         for each, receipt in receipts.items():
             if (receipt.entered, receipt.entered_for) != (entered, code):
                 write_receipt(each, lab, replace(receipt, entered=entered, entered_for=code))
@@ -165,20 +208,21 @@ def read_arrival(
         receipt, *copies = (read_receipt(each, lab) for each in (directory, *others))
     except CourseError as error:
         return UnknownTime(f"the receipt of {name} is unreadable", str(error), True)
-    if (tied := _tied_code([receipt, *copies], entered)) and tied != code_digest(directory, lab):
+    tied = _tied_code([receipt, *copies], entered)
+    if tied is not None and tied != work_digest(directory, lab):
         confirm = f"autograder confirm-time --lab {lab.assignment} STUDENT"
         remedy = f"Update or remove submitted_at, or keep it with `{confirm}`"
         return UnknownTime(f"{name} has changed since its time was entered", remedy, True)
-    text = timestamp_text(directory)
-    if receipt.arrived and text in (None, receipt.timestamp):
-        if not (receipt.is_local and zone):
-            return receipt.arrived
-        text = receipt.arrived.replace(tzinfo=None).isoformat()
+    text, origin = timestamp_text(directory), TIMESTAMP
+    # Without a zone, only the timestamp records how the importing computer read a local time.
+    needs_timestamp = not zone and lacks_zone(receipt.date)
+    if receipt.date and (text is None or (text == receipt.timestamp and not needs_timestamp)):
+        text, origin = receipt.date, "the time"
     if text is not None:
         try:
             return parse_timestamp(text, zone)
         except ValueError as error:
-            return UnknownTime(f"{TIMESTAMP} of {name} is unreadable ({error})")
+            return UnknownTime(f"{origin} of {name} is unreadable ({error})")
     if receipt.unreadable:
         return UnknownTime(f"the time of {name} is unreadable ({receipt.unreadable!r:.80})")
     return marked_late(lab.assignment) if receipt.late else None

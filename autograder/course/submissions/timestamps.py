@@ -1,4 +1,4 @@
-"""The file `timestamp.txt`, which `autograder import` and nbgrader's exchange add to a submission."""
+"""Parsing of submission times, in receipts and in the `timestamp.txt` beside a submission's files."""
 
 from __future__ import annotations
 
@@ -64,6 +64,30 @@ def _worldwide_offsets(name: str, day: date) -> set[timedelta]:
 @functools.cache
 def _zones() -> list[ZoneInfo]:
     return [ZoneInfo(name) for name in available_timezones()]
+
+
+def parse_date(date: str, zone: tzinfo | None, fold: int = 0) -> datetime | None:
+    """Parse an ISO 8601 time. Without an offset it is in `zone`, or else in the computer's zone."""
+    if not re.match(r"[12]\d{3}-\d\d-\d\d[ T]\d\d:\d\d", date):
+        return None
+    try:
+        moment = datetime.fromisoformat(date)
+        moment = moment.replace(tzinfo=moment.tzinfo or zone, fold=fold)
+        offset = moment.utcoffset()
+        return moment.astimezone(None if offset is None else timezone(offset))
+    except (ValueError, OverflowError, OSError):
+        return None
+
+
+def exact_time(date: str, zone: tzinfo | None) -> datetime | None:
+    """Parse a time as `parse_date` does, but return None if a clock change skips or repeats it."""
+    moment = parse_date(date, zone)
+    return moment if moment == parse_date(date, zone, fold=1) else None
+
+
+def lacks_zone(date: str) -> bool:
+    """Return whether a time is readable, but has no offset."""
+    return bool(parse_date(date, None)) and datetime.fromisoformat(date).tzinfo is None
 
 
 def read_time(directory: Path, zone: tzinfo | None = None) -> datetime | None:

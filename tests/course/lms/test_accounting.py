@@ -295,7 +295,7 @@ def test_every_file_is_imported_or_listed_with_a_reason(
     assert all(row["reason"] for row in rows if row["result"] != "imported")
     saved = {row["saved as"]: row for row in rows if row["result"] == "imported"}
     on_disk = {str(path) for path in Path().glob("submitted/**/*") if path.is_file()}
-    records = {"timestamp.txt", ".lock.receipt.json", ".lock.uploads.json"}
+    records = {"timestamp.txt", ".lock.receipt.json"}
     assert {Path(path).name for path in on_disk - saved.keys()} <= records
     for path, row in saved.items():
         text = Path(path).read_text("utf-8")

@@ -10,16 +10,17 @@ from datetime import UTC, datetime
 from itertools import count
 from pathlib import Path
 
+import nbformat
 import pytest
 
 from autograder.catalog import LABS
 from autograder.course.lms.platform_times import (
     brightspace_date,
-    exact_time,
     gradescope_date,
     moodle_date,
 )
 from autograder.course.submissions.receipts import UnknownTime, read_arrival, read_receipt
+from autograder.course.submissions.timestamps import exact_time
 from tests.course.lms.imports import answer, imported, rows_of, run_import, students
 
 LOCK, TARGET, HELD = LABS["lock"], Path("submitted/alee/lock"), "held"
@@ -92,6 +93,20 @@ def test_the_last_change_of_the_code_counts(
     assert next(each[0] for each in uploads if each[1] == day) in imported().values()
 
 
+@pytest.mark.parametrize(
+    ("id", "later", "day"),
+    [("why", "Because.\n", 9), ("why", "It depends.", 12), ("check-lock", "x", 9), ("", "x", 9)],
+)
+def test_a_written_answer_is_part_of_the_work(id: str, later: str, day: int) -> None:
+    def upload(text: str, day: int) -> Step:
+        cell = nbformat.v4.new_markdown_cell(text, metadata={"nbgrader": {"grade_id": id}})
+        notebook = nbformat.writes(nbformat.v4.new_notebook(cells=[cell]))
+        return blackboard(A, day)[0] | blackboard(notebook, day, "lock.ipynb")[0], ROSTER
+
+    configure()
+    assert play(upload("Because.", 9), upload(later, 12)) == f"{day:02} 12:00"
+
+
 WORKSHEETS = {
     "identical": ([moodle(A, *EARLY), moodle(A, *LATE)], "09 12:00"),
     "identical, by status": ([moodle(A, "-", EARLY[1]), moodle(A, "-", LATE[1])], None),
@@ -103,7 +118,6 @@ WORKSHEETS = {
     "current, then old": ([moodle(B, *LATE), moodle(B, *EARLY)], "12 12:00"),
     "old download": ([moodle(A, *EARLY), moodle(B, *LATE), moodle(A, *EARLY)], "12 12:00"),
     "before any upload": ([moodle(A, "-", "No submission")], HELD),
-    "another assignment": ([moodle(A, *EARLY, number=8)], None),
     "unreadable": ([moodle(A, "11/10/26 12:00", EARLY[1])], HELD),
     "zone behind": ([moodle(A, "2026-11-09 20:00", "2 hours late")], HELD),
     "zone ahead": ([moodle(A, "2026-11-10 02:00", EARLY[1])], HELD),
@@ -117,6 +131,15 @@ WORKSHEETS = {
 def test_moodle_worksheets(steps: list[Step], expected: str | None) -> None:
     configure()
     assert play(*steps) == expected
+
+
+def test_the_time_in_another_assignments_worksheet_is_not_used() -> None:
+    configure()
+    step = moodle(A, *EARLY, number=8)
+    assert run_import(*step).exit_code == 3
+    answer({"Anna Lee_7": "alee"})
+    assert "its participant number differs: alee" in run_import(*step).output
+    assert (play(step), imported()) == (None, {"alee/lock.py": A})
 
 
 def test_a_corrected_zone_applies_to_earlier_uploads() -> None:
@@ -174,14 +197,13 @@ def test_a_withdrawn_submission_takes_its_receipt_along() -> None:
         assert students() == {owner} == {r["student"] for r in rows_of("results/lock/import.csv")}
 
 
-@pytest.mark.parametrize("name", ["receipt", "uploads"])
-def test_a_damaged_record_stops_the_import(name: str) -> None:
+def test_a_damaged_receipt_stops_the_import() -> None:
     play(canvas(A, 9))
-    TARGET.with_name(f".lock.{name}.json").write_text("{")
+    TARGET.with_name(".lock.receipt.json").write_text("{")
     assert (run_import(*canvas(B, 12)).exit_code, imported()) == (2, {"alee/lock.py": A})
 
 
-@pytest.mark.parametrize("step", range(6))
+@pytest.mark.parametrize("step", range(5))
 @pytest.mark.parametrize(("platform", "late"), [(blackboard, "12 12:00"), (canvas, HELD)])
 def test_an_interruption_never_hides_lateness(
     platform: Callable[..., Step], late: str, step: int

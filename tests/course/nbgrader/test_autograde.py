@@ -14,10 +14,10 @@ import pytest
 
 from autograder.catalog import LABS, REPOSITORY
 from autograder.course.nbgrader.feedback_html import clean_text, escape_all, preformatted
-from autograder.course.nbgrader.jobs import read_answers
 from autograder.course.nbgrader.points import cell_points, is_undecided, score, verdicts_by_cell
 from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.settings.course_toml import parse_settings
+from autograder.course.submission_files import collect
 from autograder.verdict import TestVerdict, Verdict
 from tests.helpers import write_root
 
@@ -73,20 +73,20 @@ def notebook(*cells: tuple[str, str]) -> str:
 def test_answers_are_found_by_their_ids(tmp_path: Path) -> None:
     text = notebook(("why", "short"), ("why", "the longest"), ("how", "so"), ("other", "no"))
     write_root(tmp_path, {"deep/inside/lock.ipynb": text, "kv.ipynb": notebook(("how", "not so"))})
-    assert read_answers(tmp_path, LOCK, ["why", "how"]) == {"why": "the longest", "how": "so"}
+    assert collect(tmp_path, LOCK).answers == {"why": "the longest", "how": "so", "other": "no"}
 
 
 @pytest.mark.parametrize("text", ["", "{", "[]", '{"cells": [{}]}', '{"cells": 1}', "[" * 100_000])
 def test_an_invalid_notebook_has_no_answers(text: str, tmp_path: Path) -> None:
     write_root(tmp_path, {"lock.ipynb": text})
-    assert read_answers(tmp_path, LOCK, ["why"]) == {}
+    assert collect(tmp_path, LOCK).answers == {}
 
 
 def test_answers_are_not_read_through_links(tmp_path: Path) -> None:
     write_root(tmp_path, {"other/a.txt": notebook(("why", "another's"))})
     (tmp_path / "mine").mkdir()
     (tmp_path / "mine" / "lock.ipynb").symlink_to("../other/a.txt")
-    assert read_answers(tmp_path / "mine", LOCK, ["why"]) == {}
+    assert collect(tmp_path / "mine", LOCK).answers == {}
 
 
 # --- points ---------------------------------------------------------------------------------------
