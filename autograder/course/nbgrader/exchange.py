@@ -6,11 +6,14 @@ exchange, which is nbgrader's shared directory for handing out and collecting wo
 
 from __future__ import annotations
 
+import shutil
 from glob import escape, glob
 from pathlib import Path
 
 from nbgrader.exchange.default import ExchangeReleaseAssignment, ExchangeReleaseFeedback
+from nbgrader.utils import notebook_hash
 
+from autograder.catalog import assignment_named
 from autograder.course.nbgrader.paths import step_directory, student_of
 from autograder.course.nbgrader.points import load_course_settings
 from autograder.course.nbgrader.staging import SECRET, TIMESTAMP, read_secret, read_timestamp
@@ -47,12 +50,25 @@ class ReleaseFeedback(ExchangeReleaseFeedback):  # type: ignore[misc]
             if self.has_entry(folder):
                 self.src_path = escape(str(folder))
                 super().copy_files()
+                self._copy_for_cover_notebook(folder)
             else:
                 self.log.warning(
                     "%s was not submitted through the exchange, so you must return this feedback "
                     "yourself",
                     folder,
                 )
+
+    def _copy_for_cover_notebook(self, feedback: Path) -> None:
+        """Release a milestone's page also under the name of its top-level notebook."""
+        lab = assignment_named(self.coursedir.assignment_id)
+        if lab and lab.milestone:
+            secret = (feedback / SECRET).read_text(encoding="ascii")
+            page, copy = (
+                Path(self.dest_path, f"{notebook_hash(secret=secret, notebook_id=name)}.html")
+                for name in (lab.name, lab.assignment)
+            )
+            if page.exists():
+                shutil.copy(page, copy)
 
     def has_entry(self, feedback: Path) -> bool:
         """Return whether the exchange can deliver this feedback.

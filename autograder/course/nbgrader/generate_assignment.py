@@ -12,6 +12,7 @@ from pathlib import Path
 
 import nbformat
 from nbformat import NotebookNode
+from nbformat.v4 import new_markdown_cell, new_notebook
 from nbgrader.api import Gradebook, MissingEntry
 from nbgrader.converters import GenerateAssignment, NbGraderException
 from nbgrader.preprocessors import ClearOutput
@@ -82,6 +83,7 @@ class HandOut(_LabConverter):
                 directory.mkdir(exist_ok=True)
                 for entry in set(entries) - {directory}:
                     entry.replace(directory / entry.name)
+                nbformat.write(_cover_notebook(lab), directory.with_name(f"{lab.assignment}.ipynb"))
 
             for path, data in student_files(WeighCells.settings, lab).items():
                 (directory / path).parent.mkdir(exist_ok=True)
@@ -97,6 +99,14 @@ class RegisterAssignment(_LabConverter):
     @property
     def _output_directory(self) -> str:
         return self.folder
+
+
+def _cover_notebook(lab: Lab) -> NotebookNode:
+    """Return a link to a milestone's notebook. nbgrader fetches feedback only for top-level ones."""
+    path = f"{lab.name}/{lab.name}.ipynb"
+    text = f"Work in [{path}]({path}). Keep this file, because nbgrader needs it to fetch your feedback."
+    notebook: NotebookNode = new_notebook(cells=[new_markdown_cell(text, id="link")])
+    return notebook
 
 
 def _edited_stubs(folder: Path, lab: Lab) -> Iterator[str]:
