@@ -94,7 +94,9 @@ def _reports(graded: GradedClass, term: Term, submitted: Path) -> Iterator[Repor
         ]
         shown = term.reported.statements.get(name)
         if grade and not any(problems) and grade.steps != (shown.steps if shown else []):
-            problems = [f"the report's explanation is out of date. Run {term.command(name)}."]
+            problems = [
+                f"the report's explanation is out of date. Run {term.remedies.command(name)}."
+            ]
         yield Report(record.student, graded.page(owner, record), "; ".join(filter(None, problems)))
 
 

@@ -206,7 +206,7 @@ def _later_changes(settings: CourseSettings, name: str, results: Path) -> Iterat
             with suppress(CourseError):  # grading that assignment reports it
                 term = open_term(settings, later, results)
                 if changes := term.grades().changes(term.reported):
-                    yield f"Grades of {later} change too. Run {term.command()} to accept them:"
+                    yield f"Grades of {later} change too. Run {term.remedies.command()} to accept them:"
                     yield from (f"  {change}" for change in changes.values())
 
 
@@ -346,20 +346,6 @@ def _print_summary(
     for entry in _describe_grades(summary.ledger, config) if summary.ledger else ():
         console.print(Text(line(entry, MAX_SENTENCE)))
     _print_changes(summary, console)
-    if summary.undecided_students:
-        console.print(
-            f"{summary.undecided_students} with undecided tests, whose points are pending:",
-            style="yellow",
-        )
-    for entry in summary.undecided:
-        console.print(Text(f"  {line(entry, MAX_SENTENCE)}"))
-    if summary.unread:
-        console.print(
-            f"{len(summary.unread)} with no readable files, who have 0 points for now:",
-            style="yellow",
-        )
-    for entry in summary.unread:
-        console.print(Text(f"  {line(entry, MAX_SENTENCE)}"))
     if summary.absent:
         console.print(Text(f"nothing was submitted by {', '.join(summary.absent)}"))
     for entry in _describe_other_records(summary):
@@ -376,7 +362,8 @@ def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
     if not ledger.has_policy:
         return
     changed = {name: each for name, each in ledger.statements.items() if each.points != each.earned}
-    yield f"course.toml adjusts {counted(len(changed), 'grade')}; see final_points in {CSV_FILE}"
+    if changed:
+        yield f"course.toml adjusts {counted(len(changed), 'grade')}; see final_points in {CSV_FILE}"
     for name, each in list(changed.items())[:_MAX_CHANGES]:
         yield f"  {name}: {each.points:g}, from {each.earned:g} earned"
     if len(changed) > _MAX_CHANGES:

@@ -22,6 +22,7 @@ from autograder.course.grades.final_grades import (
     find_database,
     settings_of,
 )
+from autograder.course.grades.policy import Policy
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
 from autograder.course.settings.course_toml import SettingsError
@@ -121,7 +122,8 @@ def marks_command(
             "Warning: the gradebook states no maximum for this column, so the points are not scaled. "
             f"Confirm that with --out-of {planned.out_of:g}, or scale them with --out-of N --overwrite."
         )
-    if late := late_students(results / name / FILE_NAME):
+    late, policy = late_students(results / name / FILE_NAME), Policy(settings, name)
+    if late and not (policy.rules.due and policy.penalty):
         _echo(f"Late according to import, with no penalty unless noted above: {', '.join(late)}")
     problems = [*_column_problems(planned), *_student_problems(planned, overwrite)]
     problems += _listed("Files without an owner; answer in whose.csv and import again", unassigned)

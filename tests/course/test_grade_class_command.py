@@ -68,7 +68,8 @@ def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
     assert "fay was skipped: it is a link." in done.stdout
     assert "10,737,418,240 bytes" in found["dan"]["findings"]
     assert "5 graded: 1 with all of 100 points" in done.stdout
-    assert "have 0 points for now:\n  cyd (lock.py)\n  dan (lock.py)\n" in done.stdout
+    assert "Held (2): Nothing could be read of lock.py." in done.stdout
+    assert "This concerns cyd, dan." in done.stdout
     assert "nothing was submitted by =eve⏎\n" in done.stdout
     assert NO_SECRET in done.stdout
     assert "confined by" in done.stdout
@@ -161,7 +162,8 @@ def test_timeouts_are_reported_and_can_be_regraded(submitted: Path) -> None:
     found = rows(submitted)
     assert {row["status"] for row in found.values()} == {"overtime"}
     assert {row["undecided_points"] for row in found.values()} == {"100"}
-    assert "ada: Grading took longer than 0.05 s and was stopped." in done.stdout
+    assert "undecided. Grading took longer than 0.05 s and was stopped." in done.stdout
+    assert "This concerns ada, bob." in done.stdout
     (submitted.parent / "course.toml").write_text(SEEDS)
     assert autograder(*command(submitted)).returncode == 3
     assert autograder(*command(submitted, "--again")).returncode == 1

@@ -183,6 +183,34 @@ def test_an_import_of_the_same_code_keeps_a_written_time() -> None:
     assert graded() == "90"
 
 
+@pytest.mark.parametrize(
+    ("before", "after", "cell"),
+    [
+        ("weights.test_pace = 50", "weights.test_pace = 50", "100"),
+        ("weights.test_pace = 50", "", ""),
+        ("", 'left_out = ["test_pace"]', ""),
+        ("", "seeds = 9", ""),
+    ],
+)
+def test_the_table_alone_counts_only_under_its_own_settings(before, after, cell) -> None:
+    upload(9)
+    Path("course.toml").write_text(COURSE + before)
+    graded()
+    shutil.rmtree("results/lock/students")
+    Path("course.toml").write_text(COURSE + after)
+    assert marks()[0] == cell
+    assert (cell or follow_advice()) == "100"
+
+
+def test_a_change_never_shows_provisional_points_as_a_grade() -> None:
+    upload(10)
+    assert graded() == "90"
+    write(Path("submitted/alee/lock"), {"timestamp.txt": "at noon"})
+    assert "alee: 90 -> held.\n" in run("grade-class submitted --lab lock")
+    copy_in("submitted/alee/lock", 11)
+    assert "alee: held -> 80. The deadline" in run("grade-class submitted --lab lock")
+
+
 def test_force_reruns_an_unchanged_submission() -> None:
     upload(9)
     graded()

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
+from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.ledger import Ledger, read_ledger
 from autograder.course.grades.nbgrader_scores import VERDICTS
 from autograder.course.grades.policy import Policy, load_policy
@@ -72,8 +73,12 @@ class Arrivals:
             or [*self.batches]
             or [self.course / "submitted"]
         )
-        batches, flat = self._batches(self.lab) or own_batches, () if self.layout else own_batches
-        found = locate(batches, self.lab, self.settings.zone, flat, needs_files=not self.layout)
+        batches = self._batches(self.lab) or own_batches
+        found = locate(batches, self.lab, self.settings.zone, own_batches, not self.layout)
+        if self.layout:  # loose files that are not this lab's code belong to other assignments
+            found = {
+                name: each for name, each in found.items() if each.digest != EMPTY_SUBMISSION_HASH
+            }
         for name, own in self.in_nbgrader.items():
             other = found.get(name, own)  # nbgrader cannot grade the work in another batch
             is_same = other.directory.samefile(own.directory)

@@ -89,8 +89,9 @@ def current_grades(term: Term) -> Ledger:
     ]
     if changes:
         raise CourseError(
-            f"Grades have changed since the class was graded, so nothing was written. Run "
-            f"{term.command()} to accept them, or name other settings with --course.{_listed(changes)}"
+            "Grades have changed since the class was graded, so nothing was written. Run "
+            f"{term.remedies.command()} to accept them, or name other settings with --course."
+            + _listed(changes)
         )
     return ledger
 
@@ -137,8 +138,8 @@ def final_grades(
     if not rows:
         raise CourseError(f"There is no {file}: grade the class first.")
     if not ours.points:
-        raise CourseError(f"The verdicts of {file} are gone: run {ours.command()}.")
-    return list(_entries(ours)), f"The grades are from {file}."
+        raise CourseError(f"The verdicts of {file} are gone: run {ours.remedies.command()}.")
+    return list(_entries(ours)), f"The grades are from grade-class, in {file.parent}."
 
 
 def check_policy(

@@ -39,6 +39,10 @@ class Ledger(msgspec.Struct):
     settings: str = ""
     suite: str = ""
 
+    def batch(self, student: str, course: Path) -> Path:
+        """Return the directory in which a student's submission was last found."""
+        return course / self.batches.get(student, "submitted")
+
     def problems(self) -> Iterator[str]:
         """Yield everything that the instructor must review before the grades are final."""
         yield from self.warnings
@@ -60,16 +64,13 @@ class Ledger(msgspec.Struct):
             if is_same and (new.pending or not was.pending):
                 continue
             reasons = self.origins.get(name, Origin()).changes(old.origins.get(name, Origin()))
-            reasons += [step for step in new.steps if step not in was.steps] or [
-                f"This no longer applies: {step}" for step in was.steps if step not in new.steps
-            ]
-            if was.pending or new.pending:
-                reasons.append("The grade is held." if new.pending else "The grade is now final.")
-            scale = ""
-            if new.max_points != was.max_points:
-                scale = f", now out of {new.max_points:g} instead of {was.max_points:g}"
-            why = " ".join(reasons) or "The tests' results or points have changed."
-            changes[name] = f"{name}: {was.points:g} -> {new.points:g}{scale}. {why}"
+            if not new.pending:  # a held grade lacks some steps
+                reasons += [step for step in new.steps if step not in was.steps] or [
+                    f"This no longer applies: {step}" for step in was.steps if step not in new.steps
+                ]
+            if not (reasons or was.pending or new.pending):
+                reasons = ["The tests' results or points have changed."]
+            changes[name] = " ".join([f"{name}: {_difference(was, new)}.", *reasons])
         return changes
 
     def save(self, policy: Policy, directory: Path) -> None:
@@ -78,6 +79,16 @@ class Ledger(msgspec.Struct):
         if self != read_ledger(directory):  # reports that are older than the file are out of date
             with atomic_write(directory / LEDGER_FILE) as opened:
                 opened.write(msgspec.json.encode(self).decode())
+
+
+def _difference(old: Statement, new: Statement) -> str:
+    """Return a text such as `100 -> 90` or `held -> 90`. A held grade's points are provisional."""
+    if bool(old.pending) != bool(new.pending):
+        return f"held -> {new.points:g}" if old.pending else f"{old.points:g} -> held"
+    text = f"{old.points:g} -> {new.points:g}"
+    if new.max_points != old.max_points:
+        text += f", now out of {new.max_points:g} instead of {old.max_points:g}"
+    return f"{text}, still held" if new.pending else text
 
 
 def read_ledger(directory: Path) -> Ledger | None:

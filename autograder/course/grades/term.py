@@ -1,13 +1,12 @@
 """The derivation of grades from the term's recorded facts: submissions, verdicts and settings.
 
 Every command that reports a grade gets it from `Term.grade`, which passes the current facts
-to `Policy.apply`. A stored grade is never an input, so it cannot become stale.
+to `Policy.apply`. A grade that was reported earlier is never an input, so it cannot become stale.
 """
 
 from __future__ import annotations
 
 import os
-import shlex
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -21,11 +20,12 @@ from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import Score, Scores
 from autograder.course.grades.policy import Hold, Statement
+from autograder.course.grades.remedies import Remedies
 from autograder.course.grades.verdicts import Origin, Points, read_points
 from autograder.course.lms import report
 from autograder.course.lms.gradebook import FinalGrade, held_back
 from autograder.course.runner.result_store import RunSettings, run_settings
-from autograder.course.submissions.batches import Located, listed_batches
+from autograder.course.submissions.batches import Located
 from autograder.course.submissions.receipts import Times
 from autograder.course.submissions.students import collect_with_dependencies
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX, describe_unreadable
@@ -67,6 +67,10 @@ class Term:
         return last_reported(self.directory)
 
     @cached_property
+    def remedies(self) -> Remedies:
+        return Remedies(self.arrivals, self.reported, self.directory)
+
+    @cached_property
     def points(self) -> dict[str, Points | None]:
         """The points of the tests. An upgrade affects them only once the class is graded again."""
         migrate = not self.scores and (self.is_grading or self.reported.suite == suite_version())
@@ -104,32 +108,14 @@ class Term:
                 if name in self.points
                 else "submitted, but not graded yet"
             )
-            return Statement(0, 0, 0, [], [reason], [self._regrade(name)])
+            return Statement(0, 0, 0, [], [reason], [self.remedies.regrade(name)])
         holds = self.outdated(name) or list(self._unfinished(name, score))
         return self.arrivals.policy.apply(name, earned, most, self._times(name), holds, now())
-
-    def command(self, student: str = "", again: bool = False) -> str:
-        """Return the command that grades a student's submission, in backquotes."""
-        name, results = self.lab.assignment, self.arrivals.results
-        if self.arrivals.layout:
-            return f"`nbgrader autograde {name}{' --force' * again}`"
-        if found := self.arrivals.located.get(student):
-            batch = found.student.folder.parent
-        else:
-            own = [self._batch(student)] if student in self.reported.batches else []
-            known = [*own, *listed_batches(results, name), *self.arrivals.batches]
-            batch = next(filter(Path.is_dir, known), self._batch(student))
-        words = ["autograder", "grade-class", portable_path(batch, Path()), "--lab", name]
-        if results != Path("results"):
-            words += ["--results", str(results)]
-        if self.reported.settings not in ("", "course.toml"):
-            words += ["--course", str(self.arrivals.course / self.reported.settings)]
-        return f"`{shlex.join(words + ['--again'] * again)}`"
 
     def outdated(self, name: str) -> list[Hold]:
         """Return a hold if a student's verdict is not for the current files and settings."""
         found, points = self.arrivals.located.get(name), self.points.get(name)
-        command = self.command(name)
+        command = self.remedies.command(name)
         if found and found.rival:
             remedy = f"Keep only one of {found.directory} and {found.rival}, and run {command}"
             return [Hold("there are two submissions", remedy)]
@@ -150,13 +136,16 @@ class Term:
         is_comparable = points.has_files or (points.hand_in and not points.undecided_points)
         if found and is_comparable and points.hand_in != self._digest(found):
             return [Hold("the submission has changed since it was graded", f"Run {command}")]
-        if points.has_files and points.settings not in (None, self._run_settings):
-            return [Hold("the seeds or tests have changed since grading", self._regrade(name))]
+        settings = points.settings or self.reported.origins.get(name, Origin()).settings
+        if points.has_files and settings not in (None, self._run_settings):
+            return [
+                Hold("the seeds or tests have changed since grading", self.remedies.regrade(name))
+            ]
         return []
 
     def _unfinished(self, name: str, score: Score | None) -> Iterator[Hold]:
         """Yield the reasons why a current verdict is not yet a grade."""
-        points, run = self.points.get(name), self._regrade(name)
+        points, run = self.points.get(name), self.remedies.regrade(name)
         is_scored = score and (score.tests or score.graded_cells)
         if not is_scored and (reason := self._unreadable(name)):
             other = "enter points in the formgrader" if score else "remove their directory"
@@ -164,7 +153,10 @@ class Term:
             yield Hold(reason, repair * (name in self.arrivals.located) + run)
         elif points and points.undecided_points and (not score or score.open_cells):
             reason = f"{counted(points.undecided_points, 'point')} undecided"
-            yield Hold(reason, self._regrade(name, again=True))
+            cause = points.trouble.partition("\n")[0].rstrip(".:")
+            yield Hold(
+                reason, ". ".join(filter(None, [cause, self.remedies.regrade(name, again=True)]))
+            )
         elif score and score.open_cells and self.needs_manual_points:
             reason = f"{counted(score.open_cells, 'cell')} to grade in nbgrader's formgrader"
             yield Hold(reason, "Enter the points there")
@@ -208,7 +200,7 @@ class Term:
 
     def _was_emptied(self, name: str) -> bool:
         """Return whether grading again would find nothing. A deleted batch keeps its grades."""
-        student = self._batch(name) / name
+        student = self.reported.batch(name, self.arrivals.course) / name
         directory = student if student.parent.name == _SUBMITTED else student / self.lab.assignment
         return not self.arrivals.layout and os.path.isdir(directory)
 
@@ -220,19 +212,6 @@ class Term:
             and not output.is_dir()
             and self._digest(found) != EMPTY_SUBMISSION_HASH
         )
-
-    def _batch(self, name: str) -> Path:
-        return self.arrivals.course / self.reported.batches.get(name, _SUBMITTED)
-
-    def _regrade(self, name: str, again: bool = False) -> str:
-        """Return the steps that give a student a new verdict."""
-        found, command = self.arrivals.located.get(name), self.command(name, again)
-        if found and self.arrivals.layout and name not in self.arrivals.in_nbgrader:
-            return f"Move {found.student.folder} into nbgrader's submissions, and run {command}"
-        if found or os.path.isdir(self._batch(name) / name):
-            return f"Run {command}"
-        records = self.directory / "students"
-        return f"Restore the submission, or delete its files in {records}. Run {command}"
 
     @cached_property
     def _class_points(self) -> dict[str, Points | None]:

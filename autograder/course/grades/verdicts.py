@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from pathlib import Path
 from urllib.parse import unquote
 
@@ -11,11 +12,13 @@ from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
-from autograder.course.grades.table_rows import build_row
+from autograder.course.grades.table_rows import TestScore, build_row
 from autograder.course.runner.cached_jobs import hash_inputs
+from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.runner.result_store import ResultStore, RunSettings
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
 from autograder.sanitize import MAX_SENTENCE, line
+from autograder.verdict import TestVerdict
 
 JSON_FILE = "class.json"
 _SUBJECTS = {
@@ -48,7 +51,7 @@ class Origin(msgspec.Struct, frozen=True):
 
 
 class Points(msgspec.Struct, frozen=True):
-    """The points of one student's tests. The fields up to `secret` are also in `JSON_FILE`."""
+    """The points of one student's tests. All fields except `settings` are also in `JSON_FILE`."""
 
     student: str
     points: int
@@ -58,13 +61,22 @@ class Points(msgspec.Struct, frozen=True):
     hand_in: str = ""
     suite: str = ""
     secret: str = ""
+    tests: list[TestScore] = []
     settings: RunSettings | None = None
-    weights: str | None = None
+
+    @property
+    def weights(self) -> str | None:
+        """The digest of the tests that count, with their weights."""
+        return _hash_weights(self.tests) if self.tests else None
 
     @property
     def has_files(self) -> bool:
         """Whether the verdict is known to be for some code."""
         return self.hand_in not in ("", EMPTY_SUBMISSION_HASH)
+
+
+def _hash_weights(tests: Iterable[TestScore | TestVerdict]) -> str:
+    return hash_inputs([(test.name, test.max_points) for test in tests])
 
 
 class _Table(msgspec.Struct):
@@ -100,10 +112,8 @@ def read_points(
 
     With `migrate`, a verdict from an earlier suite is scored with the current suite's tests.
     """
-    own = settings.of(lab.name)
-    if not (directory / "students").is_dir():  # only the table was kept, which cannot be reweighed
-        rows = read_rows(directory) if (directory / JSON_FILE).exists() else {}
-        return dict.fromkeys(rows) if own.weights or own.left_out else dict(rows)
+    if not (directory / "students").is_dir():
+        return _read_table_only(directory, lab, settings)
     store, update = ResultStore(directory), update_to_current_suite if migrate else as_graded
     found: dict[str, Points | None] = {}
     for owner in sorted(store.others([])):
@@ -111,9 +121,15 @@ def read_points(
             found[line(unquote(owner.file_name), MAX_SENTENCE)] = None
             continue
         row = build_row(record, apply_weights(settings, update(lab, record.result.grade)))
-        weights = hash_inputs([(test.name, test.max_points) for test in row.tests])
         points = msgspec.convert(row, Points, from_attributes=True)
-        found[row.student] = msgspec.structs.replace(
-            points, settings=record.settings, weights=weights
-        )
+        found[row.student] = msgspec.structs.replace(points, settings=record.settings)
     return found
+
+
+def _read_table_only(
+    directory: Path, lab: Lab, settings: CourseSettings
+) -> dict[str, Points | None]:
+    """Read `JSON_FILE`'s copy of the verdicts. It is already weighted, so other weights void it."""
+    rows = read_rows(directory) if (directory / JSON_FILE).exists() else {}
+    weights = _hash_weights(apply_weights(settings, build_partial_grade(lab, {})).labs[0].tests)
+    return {name: row if row.weights in (None, weights) else None for name, row in rows.items()}

@@ -289,7 +289,7 @@ def test_a_disagreement_stops_the_command(
     grade_class(alee=90, **students)
     result = marks()
     assert (result.exit_code, message in result.output, BOOK.read_text()) == (2, True, canvas())
-    assert "class.json" in marks("--from", "grade-class", "--dry-run").output
+    assert "from grade-class" in marks("--from", "grade-class", "--dry-run").output
     assert (marks("--from", "nbgrader").exit_code, BOOK.read_text()) == (0, canvas("9", "5"))
 
 

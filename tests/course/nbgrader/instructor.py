@@ -44,6 +44,12 @@ def due(lab: str, moment: str) -> None:
         gradebook.update_or_create_assignment(lab, duedate=moment)
 
 
+def enroll(student: str) -> None:
+    """Add a student to the gradebook."""
+    with Gradebook(DATABASE, COURSE) as gradebook:
+        gradebook.add_student(student)
+
+
 def write(file: str, text: str) -> None:
     """Replace a file between two steps."""
     Path(file).write_text(text, encoding="utf-8")
