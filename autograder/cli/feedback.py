@@ -65,6 +65,10 @@ def feedback_command(
         term = graded.term(settings_of(name, results, course), submitted)
         reports = list(_reports(graded, term, submitted))
         uploads = latest_uploads(results / name / FILE_NAME)
+        empty = {name for name, each in term.points.items() if each and not each.has_files}
+        absent = sorted(
+            {each.student for each in reports if not each.problem} & (empty - {*uploads})
+        )
         ungraded = sorted(uploads.keys() - {report.student for report in reports})
         reports += [Report(student, Path(), "has not been graded") for student in ungraded]
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -74,6 +78,9 @@ def feedback_command(
     if packed.students:
         action = _UPLOAD_ACTIONS[packed.platform]
         click.echo(f'Upload it to the assignment in {packed.platform} with "{action}".')
+    if packed.platform == CANVAS and absent:
+        click.echo(f"Canvas delivers no report without a submission: {', '.join(absent)}")
+        packed.withheld = {name: why for name, why in packed.withheld.items() if name not in absent}
     if packed.withheld:
         click.echo(f"Withheld ({len(packed.withheld)}):")
         for student, reason in sorted(packed.withheld.items()):
@@ -88,16 +95,12 @@ def _reports(graded: GradedClass, term: Term, submitted: Path) -> Iterator[Repor
         name = line(record.student, MAX_SENTENCE)
         found, grade = term.arrivals.located.get(name), statements.get(name)
         batch = found.student.folder.parent if found else submitted
-        problems = [
-            graded.page_problem(owner, record, batch, term.lab),
-            *(grade.holds() if grade else ()),
-        ]
+        problem = " ".join(grade.holds() if grade else ())
+        problem = problem or graded.page_problem(owner, record, batch, term.lab)
         shown = term.reported.statements.get(name)
-        if grade and not any(problems) and grade.steps != (shown.steps if shown else []):
-            problems = [
-                f"the report's explanation is out of date. Run {term.remedies.command(name)}."
-            ]
-        yield Report(record.student, graded.page(owner, record), "; ".join(filter(None, problems)))
+        if grade and not problem and grade.steps != (shown.steps if shown else []):
+            problem = f"the report's explanation is out of date. Run {term.remedies.command(name)}."
+        yield Report(record.student, graded.page(owner, record), problem)
 
 
 @click.command("class-report")

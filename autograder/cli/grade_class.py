@@ -44,7 +44,6 @@ from autograder.course.runner.grade_one import grade_files
 from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
-from autograder.course.submissions.batches import add_batch
 from autograder.course.submissions.students import Student, list_students
 from autograder.report.summary import confinement
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
@@ -184,7 +183,7 @@ def _record_batch(arrivals: Arrivals, students: list[Student], console: Console)
     name, batch = arrivals.lab.assignment, arrivals.batches[0]
     notices = []
     try:
-        add_batch(arrivals.results, name, batch)
+        arrivals.add(batch)
     except OSError as error:
         notices.append(f"Later changes in {batch} will go unnoticed: {error}.")
     notices += arrivals.record()
@@ -373,9 +372,6 @@ def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
 def _describe_other_records(summary: ClassSummary) -> Iterator[str]:
     """Yield notes about stored records of students who were not part of this run."""
     if summary.kept:
-        yield (
-            f"{CSV_FILE} also has {counted(summary.kept, 'student')} from earlier runs. "
-            "To remove a student, delete their submission and their files in students/."
-        )
+        yield f"{CSV_FILE} also has {counted(summary.kept, 'student')} from earlier runs."
     for file in summary.damaged:
         yield f"{file} cannot be read, so it is missing from {CSV_FILE}."

@@ -23,7 +23,8 @@ from autograder.course.lms.roster import Person, folder_name, read_roster
 from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import SettingsError, find_settings
 from autograder.course.spreadsheets.csv_table import TableError
-from autograder.course.submissions.batches import add_batch, batches_of
+from autograder.course.submissions.batches import batches_of
+from autograder.course.submissions.collection_times import record_collection
 from autograder.course.submissions.timestamps import exact_time
 from autograder.sanitize import MAX_SENTENCE, line
 
@@ -94,15 +95,17 @@ def import_command(
         settings = find_settings(course, [into.parent, Path()]).settings
         assignment, answers = settings.assignment(lab), Answers(whose, lab)
         deadline = due and _deadline(due, settings.zone)
+        arrivals = Arrivals(settings, assignment, results)
         if Policy(settings, lab).rules.submitted_at:  # these times are for the code in every batch
-            for failure in Arrivals(settings, assignment, results).record():
+            for failure in arrivals.record():
                 click.echo(line(failure, MAX_SENTENCE))
         with opened(downloads, own=[into, whose, results, *filter(None, [roster])]) as files:
             done = import_downloads(
                 files, assignment, people, answers, into, results / lab, deadline, settings
             )
         if into not in batches_of(results, lab):
-            add_batch(results, lab, into)
+            arrivals.add(into)
+        record_collection(into, lab, downloads)
     except (TableError, DownloadError, SettingsError, CourseError) as error:
         raise InputError(line(str(error), MAX_SENTENCE)) from None
     except OSError as error:
@@ -151,7 +154,7 @@ def _summary(done: Imported, into: Path, due: datetime | None) -> Iterator[str]:
     shared = [f"{_path(place)}: {', '.join(team)}" for place, team in teams.items() if team[1:]]
     yield from _listed("Teams, with a copy for each member:", shared)
     if done.late:
-        yield f"Late ({len(done.late)}), with no penalty applied:"
+        yield f"Late ({len(done.late)}), before any penalty or grace hours:"
         yield from (f"  {student}: {evidence}" for student, evidence in done.late.items())
     unknown = [
         f"{name}: {each.unreadable}" for name, each in done.receipts.items() if each.unreadable

@@ -127,7 +127,7 @@ def marks_command(
         _echo(f"Late according to import, with no penalty unless noted above: {', '.join(late)}")
     problems = [*_column_problems(planned), *_student_problems(planned, overwrite)]
     problems += _listed("Files without an owner; answer in whose.csv and import again", unassigned)
-    problems += _listed("Problems in course.toml", warnings)
+    problems += _listed("Problems in the settings", warnings)
     if problems:
         _echo("", "Check these before you upload:", *problems)
         sys.exit(NEEDS_ATTENTION)

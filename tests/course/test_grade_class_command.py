@@ -68,7 +68,7 @@ def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
     assert "fay was skipped: it is a link." in done.stdout
     assert "10,737,418,240 bytes" in found["dan"]["findings"]
     assert "5 graded: 1 with all of 100 points" in done.stdout
-    assert "Held (2): Nothing could be read of lock.py." in done.stdout
+    assert "Held (2): there is no readable code in lock.py." in done.stdout
     assert "This concerns cyd, dan." in done.stdout
     assert "nothing was submitted by =eve⏎\n" in done.stdout
     assert NO_SECRET in done.stdout

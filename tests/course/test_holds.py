@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import csv
+import os
 import re
 import shutil
+from datetime import UTC, datetime
 from pathlib import Path
 
 import pytest
@@ -209,6 +211,77 @@ def test_a_change_never_shows_provisional_points_as_a_grade() -> None:
     assert "alee: 90 -> held.\n" in run("grade-class submitted --lab lock")
     copy_in("submitted/alee/lock", 11)
     assert "alee: held -> 80. The deadline" in run("grade-class submitted --lab lock")
+
+
+@pytest.mark.parametrize("results", ["results", "other"])
+def test_grace_hours_follow_a_batch_into_other_results(results: str, monkeypatch) -> None:
+    Path("course.toml").write_text(f"grace_hours_per_term = 24{COURSE}")
+    copy_in("submitted/bkim/lock-first", 1)
+    copy_in("late/alee/lock-first", 4)
+    copy_in("submitted/alee/lock", 10)
+    Path("assistant").mkdir()
+    with monkeypatch.context() as patch:
+        patch.chdir("assistant")
+        run(f"grade-class ../late --lab lock-first --results {results}")
+    assert graded() == "90"
+
+
+def test_another_directory_sees_the_whole_class(monkeypatch) -> None:
+    copy_in("submitted/alee/lock", 9)
+    copy_in("late/alee/lock", 10, "a = 2")
+    assert (graded(), graded("late")) == ("100", "90")
+    Path("assistant").mkdir()
+    monkeypatch.chdir("assistant")
+    assert graded("../submitted") == "90"
+
+
+def test_a_renamed_batch_is_named_in_the_hold_and_in_the_change() -> None:
+    copy_in("submitted/alee/lock", 9)
+    copy_in("late/alee/lock", 10, "a = 2")
+    assert graded("late") == "90"
+    Path("late").rename("resubmitted")
+    assert "the graded code was in late, which is gone" in marks()[1]
+    assert "count instead of those in late" in run("grade-class submitted --lab lock")
+    assert graded("resubmitted") == "90"
+
+
+def test_no_zero_follows_from_a_download_that_predates_the_deadline() -> None:
+    write(Path(), {"submitted/alee/kv/server.py": "", "in/bkim/lock.py": "a = 1"})
+    download = shutil.make_archive("download", "zip", "in")
+    for day, cell in (9, ""), (11, "0"), (9, "0"):
+        os.utime(download, (0, datetime(2020, 11, day, tzinfo=UTC).timestamp()))
+        run(f"import {download} --lab lock")
+        assert graded() == cell
+
+
+@pytest.mark.parametrize("when", [9, "101_1"])
+def test_a_repair_needs_confirmation_and_survives_the_same_import(when: int | str) -> None:
+    upload(when)
+    write(Path("submitted/alee/lock"), {"lock.py": "a = 2"})
+    assert graded() == ""
+    assert follow_advice() == ""  # until the class is graded again
+    assert graded() == "100"
+    upload(when)
+    assert (marks()[0], Path("submitted/alee/lock/lock.py").read_text()) == ("100", "a = 2")
+    upload(10, "a = 3")
+    assert graded() == "90"
+
+
+def test_a_change_is_listed_even_without_the_ledger() -> None:
+    upload(10)
+    assert graded() == "90"
+    Path("results/lock/policy.json").unlink()
+    assert marks()[0] == "90"
+    Path("course.toml").write_text(COURSE + 'extensions.alee = "1 day"')
+    assert "alee: 90 -> 100" in marks()[1]
+
+
+def test_feedback_does_not_wait_for_a_student_who_submitted_nothing() -> None:
+    write(Path(), {"submitted/bkim/kv/server.py": "", "roster.csv": BOOK + "Bo Kim,102,bkim,A,"})
+    upload("101_1")
+    graded()
+    output = run("feedback submitted --lab lock --roster roster.csv")
+    assert ("without a submission: bkim" in output, "Withheld" in output) == (True, False)
 
 
 def test_force_reruns_an_unchanged_submission() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
@@ -17,7 +18,15 @@ from autograder.course.grades.ledger import Ledger, read_ledger
 from autograder.course.grades.nbgrader_scores import VERDICTS
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.settings.course_toml import CourseSettings
-from autograder.course.submissions.batches import Located, batches_of, listed_batches, locate
+from autograder.course.submissions.batches import (
+    Located,
+    add_batch,
+    all_batches,
+    batches_of,
+    listed_batches,
+    locate,
+)
+from autograder.course.submissions.collection_times import last_collected
 from autograder.course.submissions.receipts import (
     Arrival,
     Times,
@@ -90,6 +99,11 @@ class Arrivals:
         """The submissions that nbgrader can see, if it is the tool that grades."""
         return self.layout(self.lab) if self.layout else {}
 
+    @cached_property
+    def collected(self) -> datetime:
+        """The time of the last import or collection. A missing submission may have arrived since."""
+        return last_collected(self._batches(self.lab), self.lab.assignment)
+
     def times(self, student: str, reported: Ledger) -> Times:
         """Return the times of a student's submissions of this and the earlier assignments."""
         found = self.located.get(student)
@@ -128,6 +142,13 @@ class Arrivals:
             elif not batch or (self.course / batch).resolve() == student.folder.parent.resolve():
                 yield student
 
+    def add(self, batch: Path) -> None:
+        """Record a batch beside the results, and beside the settings for the term's grace hours."""
+        add_batch(self.results, self.lab.assignment, batch)
+        folder = Path(self.settings.folder)
+        if self.settings.grace_hours_per_term and folder.resolve() != self.course.resolve():
+            add_batch(folder / "elsewhere", self.lab.assignment, batch)
+
     def record(self) -> Iterator[str]:
         """Add `submitted_at` and the late flags of old imports to the receipts, and yield failures."""
         for lab, located in {self.lab: self.located, **self._earlier}.items():
@@ -143,7 +164,11 @@ class Arrivals:
                     yield f"The receipt of {name} was not updated: {error}."
 
     def _batches(self, lab: Lab) -> list[Path]:
-        return [*batches_of(self.results, lab.assignment), *self.batches]
+        """Return the batches, and the rest of the same class if it was graded from elsewhere."""
+        own = [*batches_of(self.results, lab.assignment), *self.batches]
+        usual = listed_batches(Path(self.settings.folder, self.results.name), lab.assignment)
+        is_same_class = {*map(Path.resolve, own)} & {*map(Path.resolve, usual)}
+        return own + usual if is_same_class else own
 
     @cached_property
     def _earlier(self) -> dict[Lab, dict[str, Located]]:
@@ -154,7 +179,8 @@ class Arrivals:
             lab = self.settings.assignment(name)
             flat = listed_batches(self.results, name, exclusive=True)
             earlier[lab] = self.layout(lab) if self.layout else {}
-            earlier[lab] |= locate(nearby + self._batches(lab), lab, zone, flat)
+            graded = all_batches([self.course, Path(self.settings.folder)], name)
+            earlier[lab] |= locate(nearby + self._batches(lab) + graded, lab, zone, flat)
         return earlier
 
     @cached_property

@@ -64,10 +64,13 @@ class Ledger(msgspec.Struct):
             if is_same and (new.pending or not was.pending):
                 continue
             reasons = self.origins.get(name, Origin()).changes(old.origins.get(name, Origin()))
+            before, after = old.batches.get(name), self.batches.get(name)
+            if before and after and before != after:
+                reasons.append(f"The files in {after} count instead of those in {before}.")
             if not new.pending:  # a held grade lacks some steps
-                reasons += [step for step in new.steps if step not in was.steps] or [
-                    f"This no longer applies: {step}" for step in was.steps if step not in new.steps
-                ]
+                dropped = " ".join(step for step in was.steps if step not in new.steps)
+                added = [step for step in new.steps if step not in was.steps]
+                reasons += added if added or not dropped else [f"This no longer applies: {dropped}"]
             if not (reasons or was.pending or new.pending):
                 reasons = ["The tests' results or points have changed."]
             changes[name] = " ".join([f"{name}: {_difference(was, new)}.", *reasons])
@@ -103,13 +106,23 @@ def read_ledger(directory: Path) -> Ledger | None:
 
 
 def last_reported(directory: Path) -> Ledger:
-    """Return the grades last reported. Earlier releases wrote only a table if there was no policy."""
+    """Return the grades last reported. Without a ledger, as in earlier releases, the table has them."""
     if ledger := read_ledger(directory):
         return ledger
     try:
         rows = read_rows(directory).items()
     except CourseError:  # grading rebuilds the table
         return Ledger(has_policy=False)
-    statements = {name: Statement(row.points, row.points, row.max_points) for name, row in rows}
+    statements = {
+        name: Statement(
+            row.points,
+            row.points if row.final_points is None else row.final_points,
+            row.max_points,
+            row.explanation,
+            row.pending,
+        )
+        for name, row in rows
+    }
     origins = {name: Origin(row.hand_in or None, row.suite or None) for name, row in rows}
-    return Ledger(statements, origins=origins, has_policy=False)
+    has_policy = any(row.final_points is not None for _, row in rows)
+    return Ledger(statements, origins=origins, has_policy=has_policy)

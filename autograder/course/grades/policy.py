@@ -177,10 +177,9 @@ class Policy:
         elif (
             rules.due and now and not hours_late(now, end := self._last_free_moment(student, times))
         ):
-            reason = (
-                f"nothing is submitted yet, and there is time until {format_time(end, self.zone)}"
-            )
-            pending.append(Hold(reason, "Import and grade again after that"))
+            when = format_time(end, self.zone)
+            reason = f"nothing was submitted so far, and a submission is on time until {when}"
+            pending.append(Hold(reason, "Import or collect again after that time, and grade again"))
         if rules.checkoff_weight and student in self.checkoff:
             share, score = rules.checkoff_weight / 100, self.checkoff[student]
             blended = round((1 - share) * points + share * max_points * score / 100, 2)

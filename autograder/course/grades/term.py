@@ -9,7 +9,6 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass
-from datetime import UTC, datetime
 from functools import cached_property
 from pathlib import Path
 
@@ -32,11 +31,6 @@ from autograder.course.submissions.unreadable import UNREADABLE_PREFIX, describe
 from autograder.grading.provenance import suite_version
 
 _SUBMITTED = "submitted"
-
-
-def now() -> datetime:
-    """Return the current time, which decides whether a missing submission may still arrive."""
-    return datetime.now(UTC)
 
 
 @dataclass(frozen=True)
@@ -110,7 +104,8 @@ class Term:
             )
             return Statement(0, 0, 0, [], [reason], [self.remedies.regrade(name)])
         holds = self.outdated(name) or list(self._unfinished(name, score))
-        return self.arrivals.policy.apply(name, earned, most, self._times(name), holds, now())
+        times, policy = self._times(name), self.arrivals.policy
+        return policy.apply(name, earned, most, times, holds, self.arrivals.collected)
 
     def outdated(self, name: str) -> list[Hold]:
         """Return a hold if a student's verdict is not for the current files and settings."""
@@ -125,17 +120,8 @@ class Term:
                 return [Hold("nbgrader's graded files are gone", f"Run {command}")]
         if points is None:
             return []
-        if not found:
-            grade = FinalGrade(name, points.points, points.max_points)
-            grade = held_back(grade, self.lab, self.arrivals.results, self._has_questions)
-            if grade.pending:
-                return [Hold(grade.pending, f"Check whose.csv, import again, and run {command}")]
-            if points.has_files and self._was_emptied(name):
-                return [Hold("the graded files are gone", f"Restore them, or run {command}")]
-        # An undecided verdict without files is an error in collecting them, which would recur here.
-        is_comparable = points.has_files or (points.hand_in and not points.undecided_points)
-        if found and is_comparable and points.hand_in != self._digest(found):
-            return [Hold("the submission has changed since it was graded", f"Run {command}")]
+        if hold := self._changed(found, points) if found else self._missing(name, points):
+            return [hold]
         settings = points.settings or self.reported.origins.get(name, Origin()).settings
         if points.has_files and settings not in (None, self._run_settings):
             return [
@@ -143,14 +129,40 @@ class Term:
             ]
         return []
 
+    def _changed(self, found: Located, points: Points) -> Hold | None:
+        """Return a hold if a submission's files are not those of its verdict."""
+        # An undecided verdict without files is an error in collecting them, which would recur here.
+        is_comparable = points.has_files or (points.hand_in and not points.undecided_points)
+        if not is_comparable or points.hand_in == self._digest(found):
+            return None
+        name = found.student.label
+        batch, run = self.reported.batch(name, self.arrivals.course), self.remedies.regrade(name)
+        if name in self.reported.batches and not batch.is_dir():
+            remedy = f"Restore it, or grade it under its new name. To use {found.directory}: {run}"
+            return Hold(f"the graded code was in {batch}, which is gone", remedy)
+        return Hold("the submission has changed since it was graded", run)
+
+    def _missing(self, name: str, points: Points) -> Hold | None:
+        """Return a hold if the absence of a student's submission puts the verdict in doubt."""
+        command, grade = (
+            self.remedies.command(name),
+            FinalGrade(name, points.points, points.max_points),
+        )
+        if reason := held_back(grade, self.lab, self.arrivals.results, self._has_questions).pending:
+            return Hold(reason, f"Check whose.csv, import again, and run {command}")
+        if points.has_files and self._was_emptied(name):
+            return Hold("the graded files are gone", f"Restore them, or run {command}")
+        return None
+
     def _unfinished(self, name: str, score: Score | None) -> Iterator[Hold]:
         """Yield the reasons why a current verdict is not yet a grade."""
         points, run = self.points.get(name), self.remedies.regrade(name)
         is_scored = score and (score.tests or score.graded_cells)
         if not is_scored and (reason := self._unreadable(name)):
-            other = "enter points in the formgrader" if score else "remove their directory"
-            repair = f"Replace the files (with submitted_at for older ones), or {other}. "
-            yield Hold(reason, repair * (name in self.arrivals.located) + run)
+            if found := self.arrivals.located.get(name):
+                other = "enter points in the formgrader" if score else "remove that directory"
+                run = f"Put the code into {found.directory}, or {other}. {run}"
+            yield Hold(reason.replace(UNREADABLE_PREFIX, "there is no readable code in "), run)
         elif points and points.undecided_points and (not score or score.open_cells):
             reason = f"{counted(points.undecided_points, 'point')} undecided"
             cause = points.trouble.partition("\n")[0].rstrip(".:")

@@ -51,7 +51,10 @@ class Origin(msgspec.Struct, frozen=True):
 
 
 class Points(msgspec.Struct, frozen=True):
-    """The points of one student's tests. All fields except `settings` are also in `JSON_FILE`."""
+    """The points of one student's tests. All fields except `settings` are also in `JSON_FILE`.
+
+    Only that file has `final_points`, `explanation` and `pending`, which are the grade as reported.
+    """
 
     student: str
     points: int
@@ -62,6 +65,9 @@ class Points(msgspec.Struct, frozen=True):
     suite: str = ""
     secret: str = ""
     tests: list[TestScore] = []
+    final_points: float | None = None
+    explanation: list[str] = []
+    pending: list[str] = []
     settings: RunSettings | None = None
 
     @property

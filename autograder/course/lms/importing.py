@@ -85,8 +85,8 @@ def import_downloads(
     sources = {entry: download.source for download in downloads for entry in download.entries}
     report.write(outcomes, flags, sources, writer.rewritten)
     platforms = list(dict.fromkeys(submission.platform for submission in submissions))
-    late = {student: flag for student, flag in flags.items() if flag}
-    notes = [*((Level.NOTE, note) for note in recorder.notes()), *writer.notes]
+    late = recorder.overdue | {student: flag for student, flag in flags.items() if flag}
+    notes = [*recorder.notes(), *writer.notes]
     return Imported(platforms, assignment, outcomes, late, notes, report.file, recorder.receipts)
 
 

@@ -14,10 +14,11 @@ from autograder.catalog import Lab
 from autograder.course.lms.merging import merge
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.platform_times import moodle_date
-from autograder.course.lms.report import Report
+from autograder.course.lms.report import Level, Report
 from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.upload_history import OLD_WORKSHEET, History
 from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.settings.deadlines import hours_late
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.spreadsheets.column_labels import normalize_name
 from autograder.course.submissions.receipts import (
@@ -41,6 +42,10 @@ _TIME_FORMAT = "%Y-%m-%d %H:%M:%S.%f UTC"
 _INTERRUPTED = "the import was interrupted; run it again"
 _AFTER_DUE = " after --due"
 _UNCHANGED = "A later upload changed no code, so the earlier time and late flag count"
+_EXCUSED = (
+    "On time in Moodle, but late according to course.toml. Extensions in Moodle do not count until "
+    "you copy them to the settings"
+)
 _OTHER_WORKSHEET = "The worksheet's time was not used, because its participant number differs"
 
 
@@ -56,6 +61,7 @@ class Recorder:
         due: datetime | None,
     ) -> None:
         self.receipts: dict[str, Receipt] = {}
+        self.overdue: dict[str, str] = {}  # by student, the delay according to course.toml
         self._lab = lab
         self._zone = settings.zone
         self._policy = settings.policies().get(lab.assignment, PolicySettings())
@@ -71,11 +77,15 @@ class Recorder:
         for target in targets:
             read_receipt(target, self._lab)
 
-    def notes(self) -> Iterator[str]:
+    def notes(self) -> Iterator[tuple[Level, str]]:
         """Yield messages about how the times were chosen."""
         if self._needs_zone and not self._zone:
-            yield "Times were read in this computer's time zone. Set timezone in course.toml."
-        yield from (f"{note}: {', '.join(students)}" for note, students in self._noted.items())
+            yield (
+                Level.NOTE,
+                "Times were read in this computer's time zone. Set timezone in course.toml.",
+            )
+        for note, students in self._noted.items():
+            yield Level.CHECK if note == _EXCUSED else Level.NOTE, f"{note}: {', '.join(students)}"
 
     def is_complete(self, target: Path) -> bool:
         """Return whether no import of a submission was left unfinished."""
@@ -86,6 +96,17 @@ class Recorder:
         late = read_receipt(target, self._lab).late if target.is_dir() else ""
         return self._report.late_flag(target.parent.name) if late is None else late
 
+    def has_repair(self, target: Path, upload: Version) -> bool:
+        """Return whether the instructor has edited a submission since this upload was imported."""
+        imported = [each for each in read_receipt(target, self._lab).versions if each.source]
+        if not (target.is_dir() and imported and self.is_complete(target)):
+            return False
+        last = imported[-1]
+        is_same = upload.files == last.files and (
+            bool(upload.files) or (upload.date, upload.upload) == (last.date, last.upload)
+        )
+        return is_same and work_digest(target, self._lab) not in (last.files, "")
+
     def history(self, target: Path) -> History:
         """Return a submission's known versions, including files that no import has recorded."""
         student, receipt = target.parent.name, read_receipt(target, self._lab)
@@ -94,11 +115,16 @@ class Recorder:
         versions = receipt.versions if target.is_dir() or not is_complete else []
         history = History(versions, self._zone, [each for each in deadlines if each])
         text, time = timestamp_text(target), read_time(target, self._zone)
-        is_edited = is_complete and text not in (None, receipt.timestamp)
-        if is_edited and time and versions and versions[-1].files == work_digest(target, self._lab):
+        is_retimed = is_complete and text not in (None, receipt.timestamp)
+        if (
+            is_retimed
+            and time
+            and versions
+            and versions[-1].files == work_digest(target, self._lab)
+        ):
             first = -len(unchanged(versions))  # the instructor corrected its time
             versions[first] = replace(versions[first], date=str(time))
-        elif target.is_dir() and (is_edited or not versions):
+        elif target.is_dir() and (is_retimed or not versions):
             date = str(time or text or receipt.unreadable)
             upload = 0 if text else self._report.last_upload(student)
             late = "" if (flag := self.late_flag(target)).endswith(_AFTER_DUE) else flag
@@ -158,6 +184,11 @@ class Recorder:
         self.receipts[student] = replace(receipt, late=late or "", timestamp=text)
         write_receipt(target, lab, self.receipts[student])
         self._needs_zone |= any(lacks_zone(each.date) for each in receipt.versions)
+        deadline = self._policy.extensions.get(student, self._policy.due)
+        if arrived and deadline and hours_late(arrived, deadline):
+            self.overdue[student] = f"{arrived - deadline} after the deadline"
+            if first.source == "Moodle" and first.late == "":
+                self._noted[_EXCUSED].append(student)
         if unchanged(receipt.versions)[1:]:
             self._noted[_UNCHANGED].append(student)
 

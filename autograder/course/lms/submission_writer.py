@@ -88,7 +88,13 @@ class Writer:
         history = self.recorder.history(target)
         if is_addition:
             _copy_missing(target, new)
-        at = history.add(self.recorder.versions(student, attempts, new, is_addition))
+        uploads = self.recorder.versions(student, attempts, new, is_addition)
+        is_repaired = self.recorder.has_repair(target, uploads[-1])
+        at = history.add(uploads)
+        if is_repaired:
+            self.recorder.record(target, history)
+            reason = f"you have edited this submission; remove {target} to import it again"
+            return [left_out(each, reason, Level.NOTE) for each in outcomes]
         if history.has_later(at) and self.recorder.is_complete(target):
             if not is_addition:
                 self.recorder.record(target, history)

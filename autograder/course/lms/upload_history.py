@@ -12,7 +12,7 @@ from autograder.course.lms.worksheet import contradicts, is_zone_shift
 from autograder.course.submissions.receipts import Version, unchanged
 from autograder.course.submissions.timestamps import exact_time, parse_date
 
-OLD_WORKSHEET = "the worksheet is older than the code"
+OLD_WORKSHEET = "the worksheet does not match the download"
 _UNDATED = "the code changed, but the new upload has no time"
 
 
@@ -61,7 +61,9 @@ class History:
         """Return the reason why the latest code's time cannot be used, or ""."""
         first = unchanged(self.versions)[0]
         if self._is_contradictory(first):
-            return f"{first.date} contradicts Moodle's status; check zone and due date"
+            return (
+                f"{first.date} contradicts Moodle's status; check the zone, due date and extensions"
+            )
         if not self._time(first):
             return first.date
         is_exact = exact_time(first.date, self.zone)
@@ -77,8 +79,9 @@ class History:
             if new.date == OLD_WORKSHEET or self._is_outdated(new):
                 if is_identical:
                     return end
-                if new in self.versions and self.has_later(at := self.versions.index(new)):
-                    return at
+                same = [at for at, old in enumerate(self.versions) if old.files == new.files]
+                if same and (new.files or new in self.versions) and self.has_later(same[-1]):
+                    return same[-1]  # an old download
                 new = replace(new, date=OLD_WORKSHEET, late=new.late or None)
             if new.late is None and not self._time(new):
                 new = replace(

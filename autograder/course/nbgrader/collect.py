@@ -23,6 +23,7 @@ from autograder.course.nbgrader.staging import gradebook_time
 from autograder.course.settings.deadlines import HOUR
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submission_files import collect
+from autograder.course.submissions.collection_times import record_collection
 from autograder.course.submissions.receipts import (
     Receipt,
     Version,
@@ -113,6 +114,8 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
                 self.fail(str(error))
         try:
             super().copy_files()
+            if course.student_id == "*":
+                record_collection(Path(course.root, course.submitted_directory), name)
         finally:
             for upload, directory, old in before:
                 lacks_time = not old.date and timestamp_text(directory) == upload["text"]

@@ -5,7 +5,8 @@ from __future__ import annotations
 import os
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
-from datetime import datetime, tzinfo
+from contextlib import suppress
+from datetime import UTC, datetime, tzinfo
 from pathlib import Path
 from typing import NamedTuple
 
@@ -14,6 +15,7 @@ import msgspec
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files, portable_path
+from autograder.course.settings.deadlines import parse_time
 from autograder.course.submissions.receipts import read_arrival, read_receipt, since_last_change, unchanged, work_digest
 from autograder.course.submissions.timestamps import parse_date
 from autograder.course.submissions.students import Student, find_submission, is_real_directory
@@ -63,6 +65,13 @@ def batches_of(results: Path, assignment: str) -> list[Path]:
     """Return the directories whose submissions of an assignment belong in `results`."""
     usual = [results.parent / "submitted"] if results.name == "results" else []
     return usual + listed_batches(results, assignment)
+
+
+def all_batches(directories: Iterable[Path], assignment: str) -> list[Path]:
+    """Return an assignment's batches from every list in these directories, whatever their results."""
+    files = sorted({file for each in directories for file in each.glob(".*.batches.json")})
+    results = [file.with_name(file.name[1:].removesuffix(".batches.json")) for file in files]
+    return [batch for each in results for batch in listed_batches(each, assignment)]
 
 
 def add_batch(results: Path, assignment: str, batch: Path) -> None:

@@ -20,6 +20,7 @@ from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files
 from autograder.course.submission_files import Submission
 from autograder.course.submission_files.directory import ReadError, read_file
+from autograder.grading.fingerprints import is_handout_version
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import (
     TIMESTAMP,
@@ -76,6 +77,7 @@ class Receipt(msgspec.Struct, frozen=True):
         timestamp: The text of `timestamp.txt`. A file with another text overrides `versions`.
         entered: The student's `submitted_at` setting.
         entered_for: The digest of the code at the moment when that setting was first seen.
+        confirmed: The digest of edited code, for which the instructor has kept the recorded time.
     """
 
     versions: list[Version] = []
@@ -84,6 +86,7 @@ class Receipt(msgspec.Struct, frozen=True):
     timestamp: str | None = None
     entered: Annotated[datetime, msgspec.Meta(tz=True)] | None = None
     entered_for: str = ""
+    confirmed: str = ""
     format: int = FORMAT
 
     @property
@@ -122,9 +125,13 @@ def work_digest(directory: Path, lab: Lab) -> str:
 def hash_work(submission: Submission, lab: Lab) -> str:
     """Hash the lab's code and written answers, or return "" if there is no readable code.
 
-    Notes, file names and other labs' code do not count.
+    Notes, file names and other labs' code do not count. Nor does the version of an unedited stub.
     """
-    code = {name: text for name, text in submission.files.items() if name.startswith(f"{lab.name}/")}
+    code = {
+        name: b"" if is_handout_version(text.decode(errors="replace")) else text
+        for name, text in submission.files.items()
+        if name.startswith(f"{lab.name}/")
+    }
     answers = {f"cell {id}": text.strip().encode(errors="replace") for id, text in submission.answers.items()}
     return hash_files(code | answers) if code else ""
 
@@ -178,6 +185,12 @@ def record_entry(
                 write_receipt(each, lab, replace(receipt, entered=entered, entered_for=code))
 
 
+def confirm_time(directory: Path, lab: Lab) -> None:
+    """Apply the time of a submission's last upload to the code that is in the directory now."""
+    receipt = read_receipt(directory, lab)
+    write_receipt(directory, lab, replace(receipt, confirmed=work_digest(directory, lab)))
+
+
 def _tied_code(receipts: Iterable[Receipt], entered: datetime | None) -> str | None:
     """Return the code of an entry, which stays the same entry if the course's zone changes."""
     for each in receipts:
@@ -208,12 +221,16 @@ def read_arrival(
         receipt, *copies = (read_receipt(each, lab) for each in (directory, *others))
     except CourseError as error:
         return UnknownTime(f"the receipt of {name} is unreadable", str(error), True)
+    confirm = f"`autograder confirm-time --lab {lab.assignment} STUDENT`"
     tied = _tied_code([receipt, *copies], entered)
     if tied is not None and tied != work_digest(directory, lab):
-        confirm = f"autograder confirm-time --lab {lab.assignment} STUDENT"
-        remedy = f"Update or remove submitted_at, or keep it with `{confirm}`"
+        remedy = f"Update or remove submitted_at, or keep it with {confirm}"
         return UnknownTime(f"{name} has changed since its time was entered", remedy, True)
     text, origin = timestamp_text(directory), TIMESTAMP
+    is_recorded = receipt.versions and text in (None, receipt.timestamp)
+    if is_recorded and work_digest(directory, lab) not in (receipt.versions[-1].files, receipt.confirmed, ""):
+        remedy = f"{ENTER_TIME}, or keep the time of the upload with {confirm}"
+        return UnknownTime(f"{name} was edited after it was collected", remedy)
     # Without a zone, only the timestamp records how the importing computer read a local time.
     needs_timestamp = not zone and lacks_zone(receipt.date)
     if receipt.date and (text is None or (text == receipt.timestamp and not needs_timestamp)):
@@ -224,5 +241,6 @@ def read_arrival(
         except ValueError as error:
             return UnknownTime(f"{origin} of {name} is unreadable ({error})")
     if receipt.unreadable:
-        return UnknownTime(f"the time of {name} is unreadable ({receipt.unreadable!r:.80})")
+        remedy = f"{ENTER_TIME}, or remove {directory} and import a new download"
+        return UnknownTime(f"the time of {name} is unusable ({receipt.unreadable:.100})", remedy)
     return marked_late(lab.assignment) if receipt.late else None

@@ -133,7 +133,7 @@ def test_reports_that_are_not_final_are_withheld() -> None:
     output = feedback().output
     assert "ann_7_8: the submission has changed" in output
     assert "ben: has not been graded" in output
-    assert "cleo: has undecided tests" in output
+    assert "cleo: 4 points undecided" in output
     assert delivered("canvas") == {}
 
 

@@ -117,6 +117,10 @@ WORKSHEETS = {
     "old, then current": ([moodle(A, *EARLY), moodle(B, *EARLY), moodle(B, *LATE)], "12 12:00"),
     "current, then old": ([moodle(B, *LATE), moodle(B, *EARLY)], "12 12:00"),
     "old download": ([moodle(A, *EARLY), moodle(B, *LATE), moodle(A, *EARLY)], "12 12:00"),
+    "old download, new worksheet": (
+        [moodle(A, *EARLY), moodle(B, *LATE), moodle(A, *LATE)],
+        "12 12:00",
+    ),
     "before any upload": ([moodle(A, "-", "No submission")], HELD),
     "unreadable": ([moodle(A, "11/10/26 12:00", EARLY[1])], HELD),
     "zone behind": ([moodle(A, "2026-11-09 20:00", "2 hours late")], HELD),
@@ -140,6 +144,19 @@ def test_the_time_in_another_assignments_worksheet_is_not_used() -> None:
     answer({"Anna Lee_7": "alee"})
     assert "its participant number differs: alee" in run_import(*step).output
     assert (play(step), imported()) == (None, {"alee/lock.py": A})
+
+
+def test_an_extension_in_moodle_must_be_copied_to_the_settings() -> None:
+    step = moodle(A, LATE[0], "Submitted for grading - Extension granted until: Friday")
+    for more, code in ("", 3), ('extensions.alee = "4 days"', 0):
+        configure(more=more)
+        done = run_import(*step)
+        assert (done.exit_code, "On time in Moodle" in done.output) == (code, bool(code))
+
+
+def test_students_are_late_by_the_deadline_in_the_settings() -> None:
+    configure(more='extensions.alee = "2 days"')
+    assert "alee: 12:01:00 after the deadline" in run_import(*blackboard(A, 12)).output
 
 
 def test_a_corrected_zone_applies_to_earlier_uploads() -> None:

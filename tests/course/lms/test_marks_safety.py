@@ -145,7 +145,7 @@ def test_an_unreadable_submission_gets_no_zero() -> None:
     grade_class(alee=0, bkim={"points": 0, "trouble": "Nothing could be read of deep.zip"})
     result = marks("--overwrite")
     assert (result.exit_code, BOOK.read_text()) == (3, canvas("0", ""))
-    assert "Kim, Bo (bkim): Nothing could be read of deep.zip" in result.output
+    assert "Kim, Bo (bkim): there is no readable code in deep.zip" in result.output
 
 
 @pytest.mark.parametrize("other", ["ALee", "101", "Anna Lee", "leeanna 101"])

@@ -68,7 +68,7 @@ def _verdict(test: str, points: int, passed: bool) -> TestVerdict:
 
 def install(patch: pytest.MonkeyPatch, grader: FakeGrader, now: Callable[[], datetime]) -> None:
     patch.setattr("autograder.cli.grade_class.grade_files", grader)
-    patch.setattr("autograder.course.grades.term.now", now)
+    patch.setattr("autograder.course.submissions.collection_times.now", now)
     patch.setattr("autograder.course.files.flush", lambda descriptor: None)
     patch.setattr("autograder.grading.tests.tests_by_module", cache(tests_by_module))
     patch.setenv("COLUMNS", "500")

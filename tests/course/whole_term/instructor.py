@@ -251,6 +251,7 @@ class Instructor:
             _write(Path("download"), {f"{prefix}_{file}": files[file] for file in files})
         _run(f"import download --lab {name} --roster roster.csv --into {batch}", 0, 3)
         shutil.rmtree("download")
+        self.model.imported[name] = self.model.now
 
     def _check_change_is_listed(self, student: str, name: str, batch: str, output: str) -> None:
         old = self._reported.pop((student, name), None)

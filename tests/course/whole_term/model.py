@@ -101,6 +101,7 @@ class Model:
 
     def __init__(self) -> None:
         self.now = datetime(2026, 10, 1, tzinfo=UTC)
+        self.imported: dict[str, datetime] = {}  # the time of the last import, by assignment
         self.work = {(student, name): Work() for student in STUDENTS for name in DUE}
         self.settings: dict[str, dict[str, Any]] = {name: {"due": DUE[name]} for name in DUE}
         self.settings["lock-first"]["tests"] = list(POINTS["lock"])[:4]
@@ -184,7 +185,7 @@ class Model:
         return max(0.0, points + float(own.get(f"adjustments.{student}", 0)))
 
     def _may_still_submit(self, student: str, name: str) -> bool:
-        late = hours_after(self._deadline(student, name), self.now)
+        late = hours_after(self._deadline(student, name), self.imported.get(name, self.now))
         if late > self.setting(name, "grace_hours_per_term", 0):
             return False
         return not late or late <= self._hours_left(student, name)

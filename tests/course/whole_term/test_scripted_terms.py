@@ -35,6 +35,8 @@ def test_no_zero_during_an_extension(term: Instructor) -> None:
     term.wait("storage", 48)
     assert term.settle("storage") == {"bkim": 100}
     term.wait("storage", 48.1)
+    assert term.settle("storage") == {"bkim": 100}  # her work may be waiting on the platform
+    term.upload("bkim", "storage", 48.1)
     assert term.settle("storage") == {"alee": 0, "bkim": 100}
 
 
