@@ -50,6 +50,13 @@ def test_a_failure_describes_the_observed_behavior(
     assert message in outcome.seen
 
 
+def test_an_early_return_is_reported_with_the_replies_that_arrived(tmp_path: Path) -> None:
+    root = apply(read(HERE / "quorum/unchanged_put_is_skipped.toml"), SOLUTIONS, tmp_path / "root")
+    seen = run_on(root, suite_of("quorum")["test_put_waits_for_w_replicas"], host="inline").seen
+    assert "returned although only n1 could receive its Store: " in seen
+    assert "had answered its Query, and no replica its Store; expected" in seen
+
+
 @pytest.mark.parametrize(
     "name",
     [

@@ -125,12 +125,16 @@ class Pending:
             ) from None
 
     async def must_wait(self, although: str, expected: str, seconds: float = STALL) -> None:
-        """Check that the operation does not finish within `seconds`."""
+        """Check that the operation does not finish within `seconds`.
+
+        `although` describes the test's faults. It must be true whatever the clerk has sent.
+        """
         await asyncio.wait([self._task], timeout=seconds)
         if self._task.done():
             await self.result()
             raise self._violation(
-                f"{self._progress} returned although {although}; expected it to wait for {expected}"
+                f"{self._progress} returned although {although}: "
+                f"{self._store.monitor.describe(self._progress)}; expected it to wait for {expected}"
             )
 
     async def canceled(self) -> None:

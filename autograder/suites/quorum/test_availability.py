@@ -108,13 +108,14 @@ async def test_retries_during_an_outage(cluster: Cluster) -> None:
         begin, first_event = cluster.now, len(cluster.trace.events)
         with store.only(["n1"], type), store.only(["n1", "n2"], "query"):
             operation = begin_after_partial_put(store, clerk, arguments)
+            although = f"only n1 could receive its {type.capitalize()}"
             for seconds in (1.0, OUTAGE - 1.0):  # a flood fails after one second
-                await operation.must_wait("only n1 had replied", "a second replica", seconds)
+                await operation.must_wait(although, "a second replica", seconds)
                 check_pace(store, begin, first_event, silent=["n2", "n3"])
             await cluster.pause(clerk.member)
             await asyncio.sleep(PAUSE)
             await cluster.resume(clerk.member)
-            await operation.must_wait("only n1 had replied", "a second replica", FAST)
+            await operation.must_wait(although, "a second replica", FAST)
         await operation.result(when="once all replicas are reachable")
     store.check()
     await outlast_many_retries(cluster)
@@ -130,7 +131,7 @@ async def outlast_many_retries(cluster: Cluster) -> None:
         put, sent = clerk.begin("put", "y", "a"), 0
         while sent < MANY_RETRIES:
             begin, first_event = cluster.now, len(cluster.trace.events)
-            await put.must_wait("its only replica had not replied", "that replica", OUTAGE)
+            await put.must_wait("no replica could receive its Store", "W = 1 replica", OUTAGE)
             check_pace(store, begin, first_event, silent=store.ids)
             sent += len([*store.requests(first_event)])
     await put.result(when="once its replica is reachable")

@@ -73,7 +73,7 @@ async def test_put_waits_for_w_replicas(cluster: Cluster, size: Sizes) -> None:
         with store.only(few, "store"):
             put = clerk.begin("put", "x", value)
             await put.must_wait(
-                f"{only(few)} had received its Store", f"W = {size.w} replicas", stall
+                f"{only(few)} could receive its Store", f"W = {size.w} replicas", stall
             )
         await put.result(when="once all replicas are reachable")
     store.check()
@@ -91,7 +91,7 @@ async def test_get_waits_for_r_replicas(cluster: Cluster, size: Sizes) -> None:
     for key in cases(cluster, {"a key that this clerk has put": "x", "a missing key": "y"}):
         with store.only(few, "query"):
             get = clerk.begin("get", key)
-            await get.must_wait(f"{only(few)} had received its Query", f"R = {size.r} replicas")
+            await get.must_wait(f"{only(few)} could receive its Query", f"R = {size.r} replicas")
         await get.result(when="once all replicas are reachable")
     store.check()
 
@@ -117,7 +117,7 @@ async def test_late_replies_do_not_count(cluster: Cluster) -> None:
                 late.stop()
                 late.release()
                 await operation.must_wait(
-                    f"only n1 had received its {type.capitalize()}, and n3 had replied late to "
+                    f"only n1 could receive its {type.capitalize()}, and n3 had replied late to "
                     "earlier requests",
                     "a second replica",
                     seconds=0.1,

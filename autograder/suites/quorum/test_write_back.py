@@ -101,7 +101,7 @@ async def test_get_waits_for_its_write_back(cluster: Cluster, size: Sizes) -> No
     await readers[0].must_get("x", "old")
     put = await begin_partial_put(store, writer, "x", "new", ["n1"])
     with store.only(store.ids[: size.r], "query"), store.only(few, "store"):
-        although = f"only {rules.names(few)} had received a Store of 'new'"
+        although = f"only {rules.names(few)} could receive a Store of 'new'"
         expected = f"W = {size.w} replicas to have that value"
         canceled = impatient.begin("get", "x")
         await canceled.must_wait(although, expected, FAST)

@@ -121,7 +121,7 @@ async def test_put_after_a_client_restart(cluster: Cluster) -> None:
     for value in ("first", "second"):  # each is the first put of its process, and reaches only n1
         with store.only(["n2", "n3"], "query"), store.only(["n1"], "store"):
             put = writer.begin("put", "x", value)
-            await put.must_wait("only n1 had received its Store", "W = 2 replicas", FAST)
+            await put.must_wait("only n1 could receive its Store", "W = 2 replicas", FAST)
             await cluster.restart(writer.member)
             await put.lost()
     with store.only(["n2", "n3"]):
@@ -149,7 +149,7 @@ async def test_retried_put_takes_effect_once(cluster: Cluster) -> None:
         await other.get("x")
         await other.put("x", "second")
         await other.get("x")
-        await put.must_wait("every StoreOk to it was lost", "W = 2 replicas", 2 * STALL)
+        await put.must_wait("no StoreOk could reach it", "W = 2 replicas", 2 * STALL)
     await put.result(when="once acknowledgments arrive")
     await other.get("x")
     store.check(TIMESTAMPS)
