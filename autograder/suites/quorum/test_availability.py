@@ -72,7 +72,8 @@ async def test_minority_down(cluster: Cluster, size: Sizes) -> None:
     """While any minority of the replicas is down, each operation returns within 0.2 seconds."""
     store = await start_clerks(cluster, size, clerks=0)
     await add_shared_clerk(store)
-    histories = [*HISTORIES.items(), (f"a replica misses {MISSED_PUTS} puts", miss_many_puts)]
+    histories = [(label or "a new key", history) for label, history in HISTORIES.items()]
+    histories.append((f"a replica misses {MISSED_PUTS} puts", miss_many_puts))
     for history in cases(cluster, dict(histories[size != THREE :: 2])):  # half for each size
         await history(case := new_case(store))
         if history is cancel_put_and_get:  # they may occupy the clerk for as long as they may send
