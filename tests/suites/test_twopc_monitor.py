@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from autograder.catalog import GIVEN
+from autograder.suites.twopc import test_transactions
 from autograder.suites.twopc.ledger import GROUPS, group_of_key
 from autograder.suites.twopc.monitor import Monitor
 from autograder.testing import Verdict, run_test, suite_of
@@ -54,6 +55,19 @@ def test_a_failure_names_the_first_wrong_event(mutant, test, seen, tmp_path) -> 
     recipe = mutants.read(mutants.HERE / "twopc" / f"{mutant}.toml")
     root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
     assert re.search(seen, run_test(suite_of("twopc")[test], root, host="inline").seen)
+
+
+@pytest.mark.slow
+def test_a_leaked_lock_is_named_instead_of_the_timeout_that_it_causes(
+    tmp_path, monkeypatch
+) -> None:
+    monkeypatch.setattr(test_transactions, "_BANK_LIMIT", 10.0)  # the retries are costly
+    recipe = mutants.read(mutants.HERE / "twopc" / "read_only_abort_is_not_sent.toml")
+    root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
+    test = test_transactions.test_bank
+    runs = (run_test(test, root, seed=seed, host="inline") for seed in range(30))
+    seen = next(run.seen for run in runs if run.verdict is Verdict.FAIL)
+    assert re.match(r"T\d+ is still open at \w, where it only reads .*\(rule 8\)", seen)
 
 
 def test_the_suite_places_keys_as_the_provided_config_does() -> None:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Sequence
 from random import Random
+from typing import TypeVar
 
 from autograder.checkers.history import error_name
 from autograder.cluster import Cluster, rules
@@ -12,11 +13,12 @@ from autograder.cluster.runner.decorators import enforces, points
 from autograder.cluster.runner.variants import cases
 from autograder.cluster.sessions import Session
 from autograder.cluster.trace import Message
-from autograder.suites.limits import within
 from autograder.suites.twopc.deployment import Deployment, deploy, read
 from autograder.suites.twopc.harness import INVARIANTS, lose
 from autograder.suites.twopc.ledger import COORDINATOR, DECISIONS
 from labs.node import RPCError
+
+ResultT = TypeVar("ResultT")
 
 _ACCOUNTS = ["alice", "bob", "zoe"]
 _BANK_LIMIT = 600.0  # seconds for all of a client's transfers, including their retries
@@ -163,8 +165,8 @@ async def test_bank(cluster: Cluster) -> None:
 
     try:
         work = asyncio.gather(*map(run_client, store.clients))
-        await within(_BANK_LIMIT, work, "each client completes three transfers and audits")
-        final = await within(_BANK_LIMIT, audit(store.clients[0]), "the last audit completes")
+        await _complete(store, work, "each client completes three transfers and audits")
+        final = await _complete(store, audit(store.clients[0]), "the last audit completes")
     except RPCError as error:
         raise AssertionError(
             f"a clerk raised {error_name(error.code)} ({error.text:.200}); expected only "
@@ -173,3 +175,13 @@ async def test_bank(cluster: Cluster) -> None:
     assert final == expected, (
         f"the final balances are {final!r:.200}; expected {expected}, the sum of all transfers"
     )
+
+
+async def _complete(store: Deployment, work: Awaitable[ResultT], what: str) -> ResultT:
+    """Await work that retries conflicts. If it times out, first check for a lock that was leaked."""
+    try:
+        async with asyncio.timeout(_BANK_LIMIT):
+            return await work
+    except TimeoutError:
+        await store.monitor.must_release(f"the clients' limit of {_BANK_LIMIT:g} s")
+        raise AssertionError(f"timed out after {_BANK_LIMIT:g} s; expected: {what}") from None
