@@ -7,7 +7,7 @@ from unittest.mock import Mock
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.catalog import LABS, REPOSITORY
 from autograder.cluster.runner.runs import Test
 from autograder.suites.exactly_once import test_losses as once_losses
 from autograder.suites.exactly_once import test_memory as once_memory
@@ -15,7 +15,7 @@ from autograder.suites.gossip import test_log, test_unique_ids
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit
 from autograder.suites.kv import test_losses as kv_losses
 from autograder.suites.lease import test_leases
-from autograder.suites.replicated import test_snapshots, test_submit
+from autograder.suites.replicated import test_once, test_snapshots, test_submit
 from autograder.suites.shards import test_mover, test_movers
 from autograder.suites.twopc import test_clerk as twopc_clerk
 from autograder.verdict import Verdict
@@ -280,6 +280,19 @@ def test_an_rsm_may_depend_on_the_format_of_the_stores_commands(tmp_path: Path) 
     )
     files = {"replicated/rsm.py": rsm, "replicated/server.py": solution("replicated/server.py")}
     assert_passes(test_snapshots.test_snapshot_is_the_whole_store, tmp_path, files)
+
+
+def test_a_canceled_write_may_never_reach_the_leader(tmp_path: Path) -> None:
+    """The clerk forgets the leader, which only `test_whoever_leads_is_found` should report."""
+    clerk = replaced(
+        solution("replicated/clerk.py"),
+        ("timeout = FIRST_TIMEOUT\n", "timeout, self._current = 1.0, 0\n"),
+    )
+    files = {file: solution(file) for file in LABS["replicated"].files}
+    root = write_root(tmp_path, files | {"replicated/clerk.py": clerk})
+    for seed in range(3):  # in some runs, the first server is the leader
+        outcome = run_on(root, test_once.test_given_up, seed, host="inline")
+        assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 def test_a_twopc_clerk_may_retry_on_a_fixed_schedule(tmp_path: Path) -> None:
