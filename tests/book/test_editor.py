@@ -47,6 +47,7 @@ def test_lab_from_stub_to_full_points(browser: Browser, address: str, tmp_path: 
             session.press("Write it here")
             session.page.get_by_role("textbox", name=file).wait_for()
         _stubs_fail(session)
+        _forgotten_await_is_located(session)
         _solution_passes_and_prints(session)
         _failure_is_drawn_and_repeated(session)
         _infinite_loop_is_stopped(session)
@@ -66,6 +67,18 @@ def _stubs_fail(session: Session) -> None:
     assert _summary(session).startswith("0 of ")
     announced = session.page.evaluate("announced")
     assert len(announced) == len({*announced}) > 1, "a screen reader would repeat itself"
+
+
+def _forgotten_await_is_located(session: Session) -> None:
+    before, _, after = SOLUTION[CLERK].rpartition("await self._node.call(")  # in `put`
+    session.write(CLERK, f"{before}self._node.call({after}")
+    session.write(SERVER, SOLUTION[SERVER])
+    session.page.get_by_role("combobox", name=SERVER).select_option("Tests: versions")
+    session.press("Run tests")
+    assert not _summary(session).startswith("0 of ")
+    line = before.count("\n") + 1
+    observed = session.page.locator(".live-fail[open] pre").first.inner_text()
+    assert f"{CLERK}:{line}: self.call() was never awaited, so it never ran" in observed
 
 
 def _solution_passes_and_prints(session: Session) -> None:
