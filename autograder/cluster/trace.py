@@ -64,6 +64,8 @@ class Trace:
         names: The diagram labels of nodes and clients, by ID.
         watchers: Functions to call with each new event.
         labels: The labels of the active variant and cases; see `variants`.
+        first_mistake: A broken rule that does not fail the run by itself. If a check fails later,
+            this message replaces its own, which could blame correct behavior.
     """
 
     def __init__(self) -> None:
@@ -71,6 +73,7 @@ class Trace:
         self.names: dict[str, str] = {}
         self.watchers: list[Callable[[Event], None]] = []
         self.labels: list[str] = []
+        self.first_mistake = ""
 
     def add(
         self, now: int, kind: str, node: str, message: Message | None = None, detail: str = ""

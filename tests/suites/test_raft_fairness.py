@@ -264,12 +264,21 @@ def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "test", ["test_gaps_are_refused", "test_log_survives", "test_no_way_back", "test_three_leaders"]
+    "test", ["test_gaps_are_refused", "test_vote_survives", "test_full_disk", "test_three_leaders"]
 )
 def test_a_reply_with_the_old_term_is_reported_as_such(test: str, tmp_path: Path) -> None:
     root = apply(read(HERE / "raft/replies_with_the_old_term.toml"), SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of("raft")[test], host="inline")
     assert "in the reply, because a server adopts a later term" in outcome.seen
+
+
+@pytest.mark.parametrize("test", ["test_log_survives", "test_no_way_back"])
+def test_a_reply_with_the_old_term_fails_no_test_that_it_does_not_affect(
+    test: str, tmp_path: Path
+) -> None:
+    root = apply(read(HERE / "raft/replies_with_the_old_term.toml"), SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("raft")[test], host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 def test_a_mutant_must_edit_an_alternative_solution_of_its_lab(tmp_path: Path) -> None:

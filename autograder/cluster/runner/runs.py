@@ -427,6 +427,8 @@ def judge(cluster: Cluster, test: Test) -> Judgment:
 
 def _explain(cluster: Cluster, error: Exception, message: str) -> str:
     """Add the nodes' tasks and output to the message of the error that ended a run."""
+    if cluster.trace.first_mistake and not isinstance(error, NodeFault):
+        message = cluster.trace.first_mistake
     tasks = describe_tasks(cluster.members.values(), error)
     return with_output(cluster, "\n".join([message, *tasks]))
 

@@ -104,11 +104,13 @@ class Figure3:
     def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
         # A server that knows a leader may disregard a candidate and its term (§6).
         disregarded = isinstance(reply, Vote) and not reply.vote_granted
-        assert reply.term >= request.term or disregarded, (
-            f"§5.1: {server} replied {reply} to {type(request).__name__} of term {request.term}; "
-            f"expected term {request.term} in the reply, because a server adopts a later term "
-            "before it handles the request"
-        )
+        if reply.term < request.term and not disregarded:  # it is safe, so only its effects fail
+            trace = self._cluster.trace
+            trace.first_mistake = trace.first_mistake or (
+                f"§5.1: at {self._cluster.now:.4f} s, {server} replied {reply} to "
+                f"{type(request).__name__} of term {request.term}; expected term {request.term} in "
+                "the reply, because a server adopts a later term before it handles the request"
+            )
         stored = isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)
         if stored and reply.term == request.term and not isinstance(request, RequestVote):
             self._record_holder(server, request.last)
