@@ -65,7 +65,7 @@ def test_manual_points_reach_the_gradebook(clone: Clone) -> None:
     assert (code, "manual points or late penalties for 1 student" in output) == (3, True), output
     marks = "-m", "autograder", "marks", "--lab", "lock", "--into", "gradebook.csv"
     code, output = python(clone, *marks)
-    assert (code, "dee: Nothing could be read of lock.pdf" in output) == (3, True), output
+    assert (code, "dee: there is no readable code in lock.pdf" in output) == (3, True), output
     assert "agrees with results/lock/class.json" in output
     assert (clone.folder / "gradebook.csv").read_text() == GRADEBOOK.format(10, 2)
 
