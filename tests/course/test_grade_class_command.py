@@ -68,8 +68,8 @@ def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
     assert "fay was skipped: it is a link." in done.stdout
     assert "10,737,418,240 bytes" in found["dan"]["findings"]
     assert "5 graded: 1 with all of 100 points" in done.stdout
-    assert "Held (2): there is no readable code in lock.py." in done.stdout
-    assert "This concerns cyd, dan." in done.stdout
+    for name in ("cyd", "dan"):
+        assert f"no readable code in lock.py. Put the code into {submitted / name}" in done.stdout
     assert "nothing was submitted by =eve⏎\n" in done.stdout
     assert NO_SECRET in done.stdout
     assert "confined by" in done.stdout

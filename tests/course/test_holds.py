@@ -246,11 +246,12 @@ def test_a_renamed_batch_is_named_in_the_hold_and_in_the_change() -> None:
 
 
 def test_no_zero_follows_from_a_download_that_predates_the_deadline() -> None:
-    write(Path(), {"submitted/alee/kv/server.py": "", "in/bkim/lock.py": "a = 1"})
+    write(Path(), {"submitted/alee/kv/server.py": "", "in/kimbo_102_1_lock.py": "a = 1"})
+    Path("roster.csv").write_text(BOOK + "Bo Kim,102,bkim,A,")
     download = shutil.make_archive("download", "zip", "in")
     for day, cell in (9, ""), (11, "0"), (9, "0"):
         os.utime(download, (0, datetime(2020, 11, day, tzinfo=UTC).timestamp()))
-        run(f"import {download} --lab lock")
+        run(f"import {download} --lab lock --roster roster.csv")
         assert graded() == cell
 
 

@@ -302,7 +302,7 @@ def test_unfinished_grades_in_nbgrader_are_not_written(nbgrader: Any) -> None:
     result = marks("--from", "nbgrader")
     assert (result.exit_code, BOOK.read_text()) == (3, canvas())
     assert "1 cell to grade" in result.output
-    assert "Nothing could be read of lock.pdf" in result.output
+    assert "there is no readable code in lock.pdf" in result.output
     set_grade(nbgrader, "alee", "b", manual_score=40, extra_credit=5)
     set_grade(nbgrader, "bkim", "a", manual_score=10)
     result = marks("--from", "nbgrader")

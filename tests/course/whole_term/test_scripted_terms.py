@@ -48,8 +48,8 @@ def test_import_uses_the_course_timezone(term: Instructor) -> None:
 
 
 def test_upload_for_another_lab_does_not_count(term: Instructor) -> None:
-    term.upload("bkim", "lock", -1)
     term.upload("alee", "storage", -1, with_other_lab=True)
+    term.upload("bkim", "lock", -1)
     assert term.settle("lock") == {"alee": 0, "bkim": 100}
 
 
