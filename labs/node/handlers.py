@@ -129,7 +129,7 @@ def _parse_handler(function: FunctionType) -> Handler:
         raise _signature_error(function, "uses yield. Send the reply with return instead")
     if not inspect.iscoroutinefunction(function):
         raise _signature_error(function, f"is not async. Write async def {name}")
-    parameters = list(inspect.signature(function).parameters)
+    parameters = _parameter_names(function)
     if len(parameters) != 2:
         raise _signature_error(
             function,
@@ -151,6 +151,15 @@ def _parse_handler(function: FunctionType) -> Handler:
     return Handler(
         function, codec_for(request), _parse_reply_types(function, hints["return"], declared)
     )
+
+
+def _parameter_names(function: FunctionType) -> list[str]:
+    """Return the names that `inspect.signature` would, but avoid its cost for a plain method."""
+    code = function.__code__
+    is_variadic = code.co_flags & (inspect.CO_VARARGS | inspect.CO_VARKEYWORDS)
+    if is_variadic or code.co_kwonlyargcount or vars(function).keys() != {_HANDLER_ATTRIBUTE}:
+        return list(inspect.signature(function).parameters)
+    return list(code.co_varnames[: code.co_argcount])
 
 
 def _resolve_annotations(function: FunctionType) -> dict[str, Any]:

@@ -270,6 +270,11 @@ def check_message_class(cls: object) -> str | None:
     """Return the reason why `cls` is not a valid message class, or None if it is valid."""
     if not (isinstance(cls, type) and issubclass(cls, Message)):
         return f"{name_of(cls)} is not a message class. Subclass Message or Request[TheReply]"
+    return _check_definition(cls)
+
+
+@cached
+def _check_definition(cls: type[Message]) -> str | None:
     name, params = cls.__name__, cls.__dict__.get("__dataclass_params__")
     if params is None or not params.frozen:
         return f"{name} must be a frozen dataclass. Write @dataclass(frozen=True) above it"
@@ -285,7 +290,6 @@ def check_message_class(cls: object) -> str | None:
     return _check_field_types(cls)
 
 
-@cached
 def _check_field_types(cls: type[Message]) -> str | None:
     """Return the reason why the fields of `cls` cannot be decoded, or None if they can."""
     try:

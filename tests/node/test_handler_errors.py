@@ -43,6 +43,26 @@ SIGNATURES = {
         "{}: the handler ping must take self and one message. "
         "Write async def ping(self, request: TheMessage)",
     ),
+    "a handler with a keyword-only argument": with_messages(
+        """
+        class Server(Node):
+            @handler  # here
+            async def ping(self, request: Ping, *, loud=False) -> Pong:
+                return Pong("")
+        """,
+        "{}: the handler ping must take self and one message. "
+        "Write async def ping(self, request: TheMessage)",
+    ),
+    "a handler with variadic arguments": with_messages(
+        """
+        class Server(Node):
+            @handler  # here
+            async def ping(self, request: Ping, *others) -> Pong:
+                return Pong("")
+        """,
+        "{}: the handler ping must take self and one message. "
+        "Write async def ping(self, request: TheMessage)",
+    ),
     "a handler without self": with_messages(
         """
         class Server(Node):
