@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from functools import partial
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 import msgspec
@@ -19,6 +19,8 @@ if TYPE_CHECKING:
     from autograder.cluster.member import Member
 
 ResultT = TypeVar("ResultT")
+
+_decoder_for = lru_cache(msgspec.json.Decoder)  # analyzing a type costs more than decoding a result
 
 
 class Session:
@@ -76,7 +78,7 @@ class Session:
 def decode_result(who: str, what: str, value: msgspec.Raw, type: Any) -> Any:
     """Decode an operation's result, or raise `NodeFault` if it is not of the expected type."""
     try:
-        return msgspec.json.decode(value, type=type)
+        return _decoder_for(type).decode(value)
     except DECODE_ERRORS as error:
         raise NodeFault(who, f"{what} returned {_short_json(value)}: {error}") from None
 

@@ -40,6 +40,8 @@ class Sessions:
         self._node = node
         self._responder = carrier
         self._objects = objects
+        # The objects are of one class, so each method name needs only one check.
+        self._checked: set[str] = set()
 
     def invoke(self, invocation: Invocation) -> None:
         """Start an operation. Its result is sent to the cluster when it completes."""
@@ -47,7 +49,9 @@ class Sessions:
 
     async def _perform(self, invocation: Invocation) -> None:
         current_invocation.set(invocation.number)
-        method = _find_method(self._objects[invocation.session], invocation.name)
+        session, name = self._objects[invocation.session], invocation.name
+        method = getattr(session, name) if name in self._checked else _find_method(session, name)
+        self._checked.add(name)
         try:
             value = await method(*invocation.args)
         except RPCError as error:
