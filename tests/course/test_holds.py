@@ -264,6 +264,9 @@ def test_a_repair_needs_confirmation_and_survives_the_same_import(when: int | st
     assert graded() == "100"
     upload(when)
     assert (marks()[0], Path("submitted/alee/lock/lock.py").read_text()) == ("100", "a = 2")
+    write(Path("notes"), {"Lock_alee_attempt_2020-11-12-12-00-00_sorry.md": "Sorry!"})
+    run("import notes --lab lock --roster roster.csv")
+    assert graded() == "100"
     upload(10, "a = 3")
     assert graded() == "90"
 
@@ -288,5 +291,12 @@ def test_feedback_does_not_wait_for_a_student_who_submitted_nothing() -> None:
 def test_force_reruns_an_unchanged_submission() -> None:
     upload(9)
     graded()
-    assert "alee: already graded" in run("grade-class submitted --lab lock")
+    output = run("grade-class submitted --lab lock")
+    assert ("alee: already graded" in output, "the submission in" in output) == (True, False)
     assert "alee: graded" in run("grade-class submitted --lab lock --force")
+
+
+def test_the_digest_in_a_receipt_is_stable() -> None:
+    """With another digest, every imported submission would look edited after an upgrade."""
+    upload(9)
+    assert "d9bc0e3a17556007" in RECEIPT.read_text()

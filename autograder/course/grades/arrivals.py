@@ -167,8 +167,9 @@ class Arrivals:
         """Return the batches, and the rest of the same class if it was graded from elsewhere."""
         own = [*batches_of(self.results, lab.assignment), *self.batches]
         usual = listed_batches(Path(self.settings.folder, self.results.name), lab.assignment)
-        is_same_class = {*map(Path.resolve, own)} & {*map(Path.resolve, usual)}
-        return own + usual if is_same_class else own
+        known = {batch.resolve() for batch in own}
+        others = [batch for batch in usual if batch.resolve() not in known]
+        return own + others if others != usual else own  # a common batch shows the same class
 
     @cached_property
     def _earlier(self) -> dict[Lab, dict[str, Located]]:

@@ -96,16 +96,17 @@ class Recorder:
         late = read_receipt(target, self._lab).late if target.is_dir() else ""
         return self._report.late_flag(target.parent.name) if late is None else late
 
-    def has_repair(self, target: Path, upload: Version) -> bool:
-        """Return whether the instructor has edited a submission since this upload was imported."""
+    def has_repair(self, target: Path, upload: Version | None) -> bool:
+        """Return whether the instructor has edited a submission, and `upload` has no newer code."""
         imported = [each for each in read_receipt(target, self._lab).versions if each.source]
         if not (target.is_dir() and imported and self.is_complete(target)):
             return False
         last = imported[-1]
-        is_same = upload.files == last.files and (
-            bool(upload.files) or (upload.date, upload.upload) == (last.date, last.upload)
+        is_new = upload is not None and (
+            upload.files != last.files
+            or (not upload.files and (upload.date, upload.upload) != (last.date, last.upload))
         )
-        return is_same and work_digest(target, self._lab) not in (last.files, "")
+        return not is_new and work_digest(target, self._lab) not in (last.files, "")
 
     def history(self, target: Path) -> History:
         """Return a submission's known versions, including files that no import has recorded."""
@@ -116,27 +117,17 @@ class Recorder:
         history = History(versions, self._zone, [each for each in deadlines if each])
         text, time = timestamp_text(target), read_time(target, self._zone)
         is_retimed = is_complete and text not in (None, receipt.timestamp)
-        if (
-            is_retimed
-            and time
-            and versions
-            and versions[-1].files == work_digest(target, self._lab)
-        ):
+        if not (target.is_dir() and (is_retimed or not versions)):
+            return history
+        digest = work_digest(target, self._lab)
+        if time and versions and versions[-1].files == digest:
             first = -len(unchanged(versions))  # the instructor corrected its time
             versions[first] = replace(versions[first], date=str(time))
-        elif target.is_dir() and (is_retimed or not versions):
+        else:
             date = str(time or text or receipt.unreadable)
             upload = 0 if text else self._report.last_upload(student)
             late = "" if (flag := self.late_flag(target)).endswith(_AFTER_DUE) else flag
-            history.insert(
-                Version(
-                    "",
-                    work_digest(target, self._lab),
-                    date,
-                    late if late or upload else None,
-                    upload,
-                )
-            )
+            history.insert(Version("", digest, date, late if late or upload else None, upload))
         return history
 
     def versions(

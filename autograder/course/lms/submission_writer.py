@@ -89,12 +89,13 @@ class Writer:
         if is_addition:
             _copy_missing(target, new)
         uploads = self.recorder.versions(student, attempts, new, is_addition)
-        is_repaired = self.recorder.has_repair(target, uploads[-1])
-        at = history.add(uploads)
-        if is_repaired:
-            self.recorder.record(target, history)
+        if self.recorder.has_repair(target, None if is_addition else uploads[-1]):
+            if not is_addition:  # a note must not give its time to the repaired code
+                history.add(uploads)
+                self.recorder.record(target, history)
             reason = f"you have edited this submission; remove {target} to import it again"
             return [left_out(each, reason, Level.NOTE) for each in outcomes]
+        at = history.add(uploads)
         if history.has_later(at) and self.recorder.is_complete(target):
             if not is_addition:
                 self.recorder.record(target, history)
