@@ -1314,6 +1314,14 @@ NAMES: dict[str, str] = {
         _KEYS _LONGEST_OUTAGE SOON=_KILL_WINDOW server_in=start_server service_in=start_service""",
     "suites.storage.test_disk": """
         possible=allowed_states put_in_vain=put_on_failing_disk what_is_read=read_entry""",
+    "suites.twopc.harness": """
+        change_leader=autograder.suites.twopc._released:change_leader
+        restart=autograder.suites.twopc._released:restart
+        restart_from_snapshot=autograder.suites.twopc._released:restart_from_snapshot
+        take_snapshot=autograder.suites.twopc._released:take_snapshot""",
+    "suites.twopc.scenarios": """
+        CrashPoint=autograder.suites.twopc.crash_points:CrashPoint
+        crash_everywhere=autograder.suites.twopc._released:crash_everywhere""",
     "typed": """
         EXACT=_MAX_EXACT_INTEGER plain_ends=_normalize_newlines text_of=decode_text
         toml_of=parse_toml whole_numbers=floats_to_ints""",

@@ -21,9 +21,11 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.catalog import REPOSITORY
 from autograder.course.ledger import read_ledger
 from autograder.course.manifest import MANIFEST_FILE, read_manifest
 from autograder.course.result_store import decode_record
+from autograder.testing import Verdict, run_test
 from tests.course.classes import autograder
 from tests.services.store.test_commands import command
 from tests.upgrades.archives import extract
@@ -146,3 +148,24 @@ def test_a_printed_plan_with_network_faults_is_accepted(data: Path, mutant: str)
     done = repeat(data / "plans" / mutant)
     passed = done.returncode == pytest.ExitCode.OK and "1 passed" in done.stdout
     assert passed or "\nobserved  " in done.stdout, done.stdout + done.stderr
+
+
+@pytest.mark.slow
+def test_a_test_with_the_twopc_helpers_of_the_release_passes() -> None:
+    from autograder.suites.twopc import harness, scenarios, scripted_coordinator, scripted_peers
+
+    async def participant(cluster) -> None:
+        tc = await scripted_coordinator.start(cluster, scripted_coordinator.Fault(servers=3))
+        transaction = await tc.prepared(writes={"alice": "1"})
+        for fault in harness.change_leader, harness.restart, harness.restart_from_snapshot:
+            await fault(tc.group)
+        await tc.commit(transaction)
+        await tc.must_get("alice", ("1", 1), f"{tc.name(transaction)} committed")
+        assert "alice" in await harness.take_snapshot(tc.group)
+
+    async def coordinator(cluster) -> None:
+        await scenarios.crash_everywhere(await scripted_peers.start(cluster), client_retries=True)
+
+    for test in participant, coordinator:
+        outcome = run_test(test, REPOSITORY / "solutions", host="inline")
+        assert outcome.verdict is Verdict.PASS, outcome.seen

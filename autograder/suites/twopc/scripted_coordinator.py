@@ -23,10 +23,11 @@ NEVER_WRITTEN = "", 0
 
 
 class Fault(NamedTuple):
-    """An event that interrupts a script, and whether it needs three servers, of which one lags."""
+    """An event that interrupts a script, the servers that it needs, and whether one of them lags."""
 
-    strike: Callable[[SteeredGroup], Awaitable[None]]
-    is_replicated: bool = False
+    strike: Callable[[SteeredGroup], Awaitable[None]] | None = None
+    servers: int = 1
+    has_absent_server: bool = False
 
 
 async def _wait(group: SteeredGroup) -> None:
@@ -51,7 +52,7 @@ FAULTS = {
     "across a restart": Fault(SteeredGroup.restart_all),
     "across a snapshot and a restart": Fault(SteeredGroup.restart_from_snapshot),
     "across changes of leader, one to a server that catches up from a snapshot": Fault(
-        _change_leaders, is_replicated=True
+        _change_leaders, 3, has_absent_server=True
     ),
 }
 
@@ -92,9 +93,13 @@ class ScriptedCoordinator:
         """Return an unsent transaction with this ID."""
         return self._ledger.find(Body(client, number, checks, writes))
 
+    def name(self, transaction: Transaction) -> str:
+        """Return the name that a transaction has in diagrams, once it has been sent."""
+        return self._ledger.find(Body(transaction.client, transaction.number)).name
+
     async def interrupt(self) -> None:
         """Inject this variant's fault."""
-        if self._fault is not None:
+        if self._fault and self._fault.strike:
             await self._fault.strike(self.group)
 
     # ---- requests --------------------------------------------------------------------------------
@@ -213,10 +218,10 @@ async def start(
     cluster: Cluster, fault: Fault | None = None, servers: int = 1
 ) -> ScriptedCoordinator:
     """Start the student's group A, and return its scripted coordinator."""
-    is_replicated = fault is not None and fault.is_replicated
-    group = await harness.start_participant(cluster, "A", 3 if is_replicated else servers)
+    fault = fault or Fault()
+    group = await harness.start_participant(cluster, "A", max(fault.servers, servers))
     tc = ScriptedCoordinator(cluster, group, fault)
     await group.wait_until_led()
-    if is_replicated:
+    if fault.has_absent_server:
         group.cut_off(group.follower)
     return tc

@@ -55,7 +55,7 @@ class ScriptedPeers:
         leader: The number of the server that leads each participant group.
     """
 
-    def __init__(self, cluster: Cluster, coordinator: SteeredGroup, replicas: int) -> None:
+    def __init__(self, cluster: Cluster, coordinator: SteeredGroup, replicas: int = 1) -> None:
         self.cluster = cluster
         self.coordinator = coordinator
         self.monitor = Monitor(cluster)
