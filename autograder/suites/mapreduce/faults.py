@@ -54,16 +54,21 @@ def tear_outputs(worker: Member, size: int) -> FileRule:
 
 
 class RandomCrashes:
-    """A rule for `Cluster.on_file` that kills a worker with some probability at each file operation."""
+    """A rule for `Cluster.on_file` that kills a worker with some probability at each file operation.
 
-    def __init__(self, random: Random, probability: float) -> None:
+    The first `certain` operations always kill, because a short job could otherwise finish unharmed.
+    """
+
+    def __init__(self, random: Random, probability: float, certain: int = 0) -> None:
         self.probability = probability
         self._random = random
+        self._certain = certain
 
     def __call__(self, touch: FileAccess) -> CrashDecision:
-        if touch.node.startswith("w") and self._random.random() < self.probability:
-            return DIE
-        return GO
+        if not touch.node.startswith("w"):
+            return GO
+        self._certain -= 1
+        return DIE if self._random.random() < self.probability or self._certain >= 0 else GO
 
 
 class OutputWatcher:

@@ -31,7 +31,7 @@ async def test_workers_crash(cluster: Cluster) -> None:
 @needs_processes
 async def test_everything_at_once(cluster: Cluster) -> None:
     """The job completes although messages are lost and duplicated while workers are killed and paused."""
-    crashes = RandomCrashes(cluster.random, 0.1)
+    crashes = RandomCrashes(cluster.random, 0.1, certain=1)
     cluster.on_file(crashes)
     cluster.network.unreliable()
     cluster.network.rule(rules.duplicate(0.2, within=3))
