@@ -144,10 +144,8 @@ class Term:
 
     def _missing(self, name: str, points: Points) -> Hold | None:
         """Return a hold if the absence of a student's submission puts the verdict in doubt."""
-        command, grade = (
-            self.remedies.command(name),
-            FinalGrade(name, points.points, points.max_points),
-        )
+        command = self.remedies.command(name)
+        grade = FinalGrade(name, points.points, points.max_points)
         if reason := held_back(grade, self.lab, self.arrivals.results, self._has_questions).pending:
             return Hold(reason, f"Check whose.csv, import again, and run {command}")
         if points.has_files and self._was_emptied(name):

@@ -5,8 +5,7 @@ from __future__ import annotations
 import os
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Sequence
-from contextlib import suppress
-from datetime import UTC, datetime, tzinfo
+from datetime import datetime, tzinfo
 from pathlib import Path
 from typing import NamedTuple
 
@@ -15,10 +14,15 @@ import msgspec
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files, portable_path
-from autograder.course.settings.deadlines import parse_time
-from autograder.course.submissions.receipts import read_arrival, read_receipt, since_last_change, unchanged, work_digest
-from autograder.course.submissions.timestamps import parse_date
+from autograder.course.submissions.receipts import (
+    read_arrival,
+    read_receipt,
+    since_last_change,
+    unchanged,
+    work_digest,
+)
 from autograder.course.submissions.students import Student, find_submission, is_real_directory
+from autograder.course.submissions.timestamps import parse_date
 from autograder.course.submissions.unreadable import describe_unreadable
 
 

@@ -25,7 +25,9 @@ def now() -> datetime:
 
 def record_collection(batch: Path, assignment: str, downloads: Iterable[Path] = ()) -> None:
     """Record the time at which the newest zip among `downloads` was saved, or else the present."""
-    saved = [datetime.fromtimestamp(each.stat().st_mtime, UTC) for each in downloads if each.is_file()]
+    saved = [
+        datetime.fromtimestamp(each.stat().st_mtime, UTC) for each in downloads if each.is_file()
+    ]
     times, time = _read(batch), min(now(), max(saved, default=now()))
     times[assignment] = max(time, times.get(assignment, time))
     with atomic_write(_file(batch)) as file:

@@ -20,7 +20,6 @@ from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files
 from autograder.course.submission_files import Submission
 from autograder.course.submission_files.directory import ReadError, read_file
-from autograder.grading.fingerprints import is_handout_version
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import (
     TIMESTAMP,
@@ -28,6 +27,7 @@ from autograder.course.submissions.timestamps import (
     parse_timestamp,
     timestamp_text,
 )
+from autograder.grading.fingerprints import is_handout_version
 
 FORMAT = 1
 ENTER_TIME = "Enter the time as submitted_at"
@@ -132,8 +132,9 @@ def hash_work(submission: Submission, lab: Lab) -> str:
         for name, text in submission.files.items()
         if name.startswith(f"{lab.name}/")
     }
-    answers = {f"cell {id}": text.strip().encode(errors="replace") for id, text in submission.answers.items()}
-    return hash_files(code | answers) if code else ""
+    for id, text in submission.answers.items() if code else ():
+        code[f"cell {id}"] = text.strip().encode(errors="replace")
+    return hash_files(code) if code else ""
 
 
 def receipt_file(directory: Path, lab: Lab) -> Path:
@@ -228,7 +229,11 @@ def read_arrival(
         return UnknownTime(f"{name} has changed since its time was entered", remedy, True)
     text, origin = timestamp_text(directory), TIMESTAMP
     is_recorded = receipt.versions and text in (None, receipt.timestamp)
-    if is_recorded and work_digest(directory, lab) not in (receipt.versions[-1].files, receipt.confirmed, ""):
+    if is_recorded and work_digest(directory, lab) not in (
+        receipt.versions[-1].files,
+        receipt.confirmed,
+        "",
+    ):
         remedy = f"{ENTER_TIME}, or keep the time of the upload with {confirm}"
         return UnknownTime(f"{name} was edited after it was collected", remedy)
     # Without a zone, only the timestamp records how the importing computer read a local time.

@@ -11,7 +11,7 @@ from collections.abc import Container
 from itertools import islice
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import Lab
 from autograder.course.submissions.students import is_real_directory, other_uploads
 from autograder.sanitize import MAX_SENTENCE, line
 
