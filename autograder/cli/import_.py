@@ -105,7 +105,7 @@ def import_command(
             )
         if into not in batches_of(results, lab):
             arrivals.add(into)
-        record_collection(into, lab, downloads)
+        _record_time(into, lab, downloads)
     except (TableError, DownloadError, SettingsError, CourseError) as error:
         raise InputError(line(str(error), MAX_SENTENCE)) from None
     except OSError as error:
@@ -124,6 +124,14 @@ def import_command(
         sys.exit(UNUSABLE)
     if worst is Level.CHECK or done.assignment.questions or done.assignment.unconfirmed:
         sys.exit(NEEDS_ATTENTION)
+
+
+def _record_time(into: Path, lab: str, downloads: Sequence[Path]) -> None:
+    try:
+        record_collection(into, lab, downloads)
+    except OSError as error:  # the file is beside `into`, where an import needs no other access
+        notice = f"The time of this import was not recorded beside {into}: {error.strerror}."
+        click.echo(line(notice, MAX_SENTENCE))
 
 
 def _deadline(due: datetime, zone: tzinfo | None) -> datetime:

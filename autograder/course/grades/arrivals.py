@@ -41,7 +41,7 @@ from autograder.course.submissions.students import Student
 
 @dataclass(frozen=True)
 class Arrivals:
-    """The submissions of one assignment, and of the earlier ones that share its grace hours.
+    """The submissions of one assignment, and of the earlier assignments that share its grace hours.
 
     Attributes:
         results: The directory with all assignments' results and import reports.
@@ -111,7 +111,7 @@ class Arrivals:
         return times | self.earlier_times(student, reported)
 
     def earlier_times(self, student: str, reported: Ledger) -> Times:
-        """Return a student's earlier times. Those of a deleted assignment are as `reported`."""
+        """Return a student's earlier times. A deleted assignment's time comes from `reported`."""
         times: Times = {}
         for name, arrivals in self._by_assignment.items():
             if arrivals is not None:

@@ -97,15 +97,9 @@ def _read_notebook(
 
 def _answers(notebook: Notebook, lab: Lab) -> dict[str, str]:
     """Return the text of the cells with an ID that are neither files nor checks. The longest wins."""
-    files = set(map(file_id, lab.files))
-    return {
-        cell.id: cell.source
-        for cell in sorted(notebook.cells, key=lambda cell: len(cell.source))
-        if cell.source
-        and cell.id
-        and cell.id not in files
-        and not cell.id.startswith(cells.check_id(""))
-    }
+    own = {"", *cells.expected_ids(LABS[lab.name]), cells.check_id(instructor_tests.PART)}
+    by_length = sorted(notebook.cells, key=lambda cell: len(cell.source))
+    return {cell.id: cell.source for cell in by_length if cell.source and cell.id not in own}
 
 
 def read_scripts(folder: Contents, lab: Lab, found: Candidates) -> None:

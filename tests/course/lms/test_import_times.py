@@ -95,7 +95,13 @@ def test_the_last_change_of_the_code_counts(
 
 @pytest.mark.parametrize(
     ("id", "later", "day"),
-    [("why", "Because.\n", 9), ("why", "It depends.", 12), ("check-lock", "x", 9), ("", "x", 9)],
+    [
+        ("why", "Because.\n", 9),
+        ("why", "It depends.", 12),
+        ("check-test_locks", "x", 9),
+        ("check-why", "x", 12),
+        ("", "x", 9),
+    ],
 )
 def test_a_written_answer_is_part_of_the_work(id: str, later: str, day: int) -> None:
     def upload(text: str, day: int) -> Step:
@@ -157,6 +163,15 @@ def test_an_extension_in_moodle_must_be_copied_to_the_settings() -> None:
 def test_students_are_late_by_the_deadline_in_the_settings() -> None:
     configure(more='extensions.alee = "2 days"')
     assert "alee: 12:01:00 after the deadline" in run_import(*blackboard(A, 12)).output
+
+
+def test_an_import_succeeds_if_its_time_cannot_be_recorded(monkeypatch) -> None:
+    def deny(file: Path) -> None:
+        raise PermissionError(13, "Permission denied", str(file))
+
+    monkeypatch.setattr("autograder.course.submissions.collection_times.atomic_write", deny)
+    done = run_import(*canvas(A, 9))
+    assert (done.exit_code, "time of this import was not recorded" in done.output) == (0, True)
 
 
 def test_a_corrected_zone_applies_to_earlier_uploads() -> None:
