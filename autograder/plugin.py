@@ -27,6 +27,7 @@ from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import cite_rules, points_of
+from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import (
     CLOCKS,
     Outcome,
@@ -43,6 +44,13 @@ from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import Shrinker, describe_reduction
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
 from autograder.grading.no_processes import NoProcesses
+from autograder.grading.node_states import (
+    BREAK_AT_HELP,
+    STATE_AT_HELP,
+    NodeStates,
+    node_states,
+    summarize_state,
+)
 from autograder.grading.own_tests import LabTestModule, make_labs_importable, with_error_locations
 from autograder.grading.plans import PlanNotices, plan_option, ran_whole_seed, run_plan
 from autograder.grading.run_logs import LOGS_HELP, RunLogs, run_logs
@@ -57,6 +65,7 @@ from autograder.shell import quote, quote_path, quote_test, relative_path
 from autograder.suites.seeds import SEEDS, runs_of
 from autograder.verdict import NEEDS_PROCESSES, PROPERTY, SANDBOX, TestVerdict, Verdict
 from autograder.version import current_version
+from labs.node.hosts.shared_interpreter import DebuggerQuit
 
 _DEFAULT_HOST = "process" if CAN_FORK else "inline"
 _GC_THRESHOLD = 10_000  # new objects between collections; a run keeps most of its objects alive
@@ -97,6 +106,8 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         "--pictures", metavar="DIR", help="write an HTML diagram of each failure to DIR"
     )
     group.addoption("--logs", metavar="DIR", help=LOGS_HELP)
+    group.addoption("--state-at", action="append", default=[], metavar="MOMENT", help=STATE_AT_HELP)
+    group.addoption("--break-at", metavar="MOMENT", help=BREAK_AT_HELP)
     group.addoption("--milestone", metavar="NAME", help="run only the tests of a lab's milestone")
     group.addoption("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
     group.addoption("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
@@ -142,6 +153,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
         config.pluginmanager.register(ForkedWorkers(config.option.forked_workers))
     config.pluginmanager.register(RunLogs(config), RunLogs.NAME)
+    config.pluginmanager.register(NodeStates(config), NodeStates.NAME)
     config.pluginmanager.register(TaskWarnings())
     config.pluginmanager.register(PlanNotices())
     config.pluginmanager.register(Sweeps(config), Sweeps.NAME)
@@ -186,9 +198,7 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
     lines = [f"root: {option.root}, host: {option.host}, clock: {clock}"] if option.root else []
     lines.append(f"autograder: {current_version()}")
     if option.usepdb:
-        lines.append(
-            "--pdb stops in the autograder. To debug a node, add breakpoint() and use --host inline"
-        )
+        lines.append("--pdb stops in the autograder. To debug a node, use --break-at instead")
     return lines
 
 
@@ -291,38 +301,52 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     """Run a cluster test once per seed, and attach its verdict to the report."""
     if "cluster" not in pyfuncitem.fixturenames:
         return None
-    session = suite_session(pyfuncitem.config)
-    test = _bind_arguments(pyfuncitem)
-    logs = run_logs(pyfuncitem.config)
-    session.runner.observer = lambda outcome: logs.record(
-        pyfuncitem, outcome, session.command(pyfuncitem, outcome.seed, None), minimized=False
-    )
     try:
-        outcomes = _run_seeds(session, pyfuncitem, test)
+        _run_cluster_test(pyfuncitem)
+    except DebuggerQuit:
+        pytest.exit("Quitting debugger")
+    return True
+
+
+def _run_cluster_test(item: pytest.Function) -> None:
+    session = suite_session(item.config)
+    test = _bind_arguments(item)
+    logs, states = run_logs(item.config), node_states(item.config)
+
+    def log_run(outcome: Outcome) -> None:
+        outcome = with_states(session.runner, test, outcome) if logs.saves(outcome) else outcome
+        command = session.command(item, outcome.seed, None)
+        logs.record(item, outcome, command, minimized=False)
+
+    session.runner.observer = log_run
+    try:
+        outcomes = _run_seeds(session, item, test)
     except Unsupported as reason:
         pytest.skip(str(reason) if CAN_FORK else NEEDS_PROCESSES)
     reported = shortest_failure(outcomes)
-    plan = None if ran_whole_seed(pyfuncitem) else session.plan
-    verdict = _build_verdict(session, pyfuncitem, outcomes, plan)
-    sweeps = sweeps_of(pyfuncitem.config)
+    plan = None if ran_whole_seed(item) else session.plan
+    verdict = _build_verdict(session, item, outcomes, plan)
+    sweeps = sweeps_of(item.config)
     minimize = functools.partial(session.shrinker.smaller, test, reported)
-    if minimized := None if plan else sweeps.unless_interrupted(pyfuncitem, minimize):
-        command = session.command(pyfuncitem, reported.seed, minimized.plan)
+    if minimized := None if plan else sweeps.unless_interrupted(item, minimize):
+        command = session.command(item, reported.seed, minimized.plan)
         verdict = _with_minimized_run(verdict, reported, minimized, command)
-        reported = minimized.outcome
-    is_minimized = minimized is not None or plan is not None
+        reported, plan = minimized.outcome, minimized.plan
+    reported = states.record(session.runner, test, reported, plan)
+    verdict = msgspec.structs.replace(verdict, state=summarize_state(reported))
+    states.inspect(item, session.runner, test, reported, plan)
+    is_minimized = plan is not None
     if is_minimized:
-        logs.record(pyfuncitem, reported, verdict.command, minimized=True)
-    pyfuncitem.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
-    attach_warning(pyfuncitem, outcomes, lambda seed: session.command(pyfuncitem, seed, None))
+        logs.record(item, reported, verdict.command, minimized=True)
+    item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
+    attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
     if any(outcome.trace.events for outcome in outcomes):
-        pyfuncitem.user_properties.append((SANDBOX, session.runner.sandbox()))
+        item.user_properties.append((SANDBOX, session.runner.sandbox()))
     if verdict.verdict is not Verdict.PASS:
-        diagram = _write_diagrams(pyfuncitem, verdict, reported)
-        log = logs.report_line(pyfuncitem, reported, is_minimized)
-        runs = sweeps.report_line(pyfuncitem)
+        diagram = _write_diagrams(item, verdict, reported)
+        log = logs.report_line(item, reported, is_minimized)
+        runs = sweeps.report_line(item)
         pytest.fail(format_failure(verdict, diagram) + log + runs, pytrace=False)
-    return True
 
 
 def _bind_arguments(item: pytest.Function) -> Test:

@@ -44,6 +44,7 @@ from autograder.cluster.member import Member
 from autograder.cluster.network import Hold, InstalledRule, Network
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import enforces, fallback, points, points_of
+from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
 from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
 from autograder.cluster.runner.violation import Violation, assert_linearizable
@@ -121,7 +122,9 @@ __all__ = [
 ]  # fmt: skip
 
 
-def run_test(test: Test, root: str | Path, *, seed: int = 1, host: str = "process") -> Outcome:
+def run_test(
+    test: Test, root: str | Path, *, seed: int = 1, host: str = "process", states: bool = False
+) -> Outcome:
     """Run a test with one seed and return its outcome. A failing test does not raise an exception.
 
     Args:
@@ -133,6 +136,7 @@ def run_test(test: Test, root: str | Path, *, seed: int = 1, host: str = "proces
             as grading does. `"inline"` runs the nodes in this process without a sandbox, and is
             always used where there is no `fork`, as in a browser. `"thread"` and `"command"` run
             in real time.
+        states: Whether to run the test a second time, and record the nodes' fields in `Outcome.states`.
 
     Raises:
         NotADirectoryError: If `root` is not a directory.
@@ -145,7 +149,8 @@ def run_test(test: Test, root: str | Path, *, seed: int = 1, host: str = "proces
     host = host if CAN_FORK else "inline"
     runner = Runner(Settings(Path(root).resolve(), GIVEN, host, CLOCKS[host][0]))
     try:
-        return runner.run_once(test, seed)
+        outcome = runner.run_once(test, seed)
+        return with_states(runner, test, outcome) if states else outcome
     finally:
         runner.close()
 

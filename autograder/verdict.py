@@ -45,6 +45,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         rule: The handout rules that the test enforces.
         infinite_loop: Whether the test failed because a node exceeded a limit on CPU time, or None
             if that was not recorded.
+        state: A summary of the final state of the nodes that the failure involves, if it was recorded.
     """
 
     __test__ = False
@@ -62,6 +63,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     smaller: str = ""
     rule: str = ""
     infinite_loop: bool | None = None
+    state: str = ""
 
 
 class LabVerdict(msgspec.Struct, frozen=True):

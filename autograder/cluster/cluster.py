@@ -22,6 +22,7 @@ from autograder.cluster.network import Network
 from autograder.cluster.replay import FaultReplay, Loop
 from autograder.cluster.scheduler import Scheduler
 from autograder.cluster.sessions import Invocations, Session, decode_result
+from autograder.cluster.state_log import StateLog, recorded_ids
 from autograder.cluster.trace import Event, Message, Trace
 from autograder.cluster.transcript import Transcript
 from labs.node.hosts.control import Note, SessionSpec, Start
@@ -96,6 +97,7 @@ class Cluster:
         self.same_pids = False
         self.must_stay_up = False
         self.transcript: Transcript | None = None  # set by the runner if a log was requested
+        self.states: StateLog | None = None  # set by the runner when it replays a run
         self.log_level: int | None = None  # the initial level of the nodes' `logging`
         self._starts = 0
         self._changed: list[asyncio.Future[None]] = []
@@ -145,11 +147,12 @@ class Cluster:
             One `Session` per client.
         """
         processes = min(processes, number)
-        members = []
+        members, first = [], len(self.sessions) + 1
         for n in range(processes):
-            share = SessionSpec(program, len(range(n, number, processes)), options)
+            ids = tuple(f"c{first + index}" for index in range(n, number, processes))
+            share = SessionSpec(program, len(ids), options)
             name = f"p{self._count(clients=True) + 1}"
-            members.append(await self._add(name, Program(sessions=share)))
+            members.append(await self._add(name, Program(sessions=share, clients=ids)))
         first = len(self.sessions) + 1
         for n in range(number):
             index, process = divmod(n, processes)
@@ -476,6 +479,8 @@ class Cluster:
             partial(self.scheduler.handle_report, member, incarnation),
             self.scheduler.disk_of(member),
         )
+        if self.states is not None:
+            self.states.begin_step(member, self.engine.now)
         member.handle.begin()
         self.notify()
 
@@ -500,6 +505,7 @@ class Cluster:
             virtual=self.engine.virtual,
             output=OUTPUT if self.transcript is None else self.transcript.output_limit(),
             log_level=self.log_level,
+            recorded=() if self.states is None else recorded_ids(member),
         )
 
     def terminate(
@@ -523,6 +529,8 @@ class Cluster:
         status = handle.end()
         member.disk.roll_back()
         member.disk.free_locks()
+        if self.states is not None:
+            self.states.end_incarnation(member, self.engine.now)
         member.exit_status = status if code is None else ExitStatus(code, None, status.output)
         if status.output:
             member.notes.append(Note(self.engine.now, "err", status.output))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Mapping
 from functools import cache
 from random import Random
 from typing import NamedTuple
@@ -137,6 +137,10 @@ class SimulatedDisk:
     def size(self) -> int:
         """The total size of all files, in bytes."""
         return sum(len(file.data) for file in self._files.values())
+
+    def files(self) -> Mapping[str, File]:
+        """Return the files by name, for reading only, without the operations whose time has not come."""
+        return self.copy()._files if self._ahead else self._files
 
     def free_locks(self) -> None:
         """Release all file locks, because the process that held them has ended."""

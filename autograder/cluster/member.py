@@ -31,6 +31,7 @@ class Program:
     peers: tuple[str, ...] = ()
     options: dict[str, Any] = field(default_factory=dict)
     sessions: SessionSpec | None = None
+    clients: tuple[str, ...] = ()  # the IDs of the sessions
 
 
 @dataclass(eq=False)

@@ -124,6 +124,8 @@ class Scheduler:
         if inputs > 1 or (inputs and member.timer is not None and member.timer <= now):
             resume.gap = self._random_gap() if gap is None else gap
             resume.call_is_last = member.call_is_last
+        if self._cluster.states is not None:
+            self._cluster.states.begin_step(member, self._engine.now)
         self._resume(member, resume)
 
     def _random_gap(self) -> int:
@@ -195,6 +197,8 @@ class Scheduler:
         member.clock = max(member.clock, report.now)
         if report.notes or report.failed is not None:
             self._record_diagnostics(member, report)
+        if self._cluster.states is not None:
+            self._cluster.states.add(member, report, self._engine.now)
         operations = iter(report.asked)
         for line in report.sent:
             try:

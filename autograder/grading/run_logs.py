@@ -17,7 +17,7 @@ from autograder.verdict import Verdict
 
 MAX_PASSING_RUNS = 10  # with more runs per test, `--logs` saves only the failures
 LOGS_HELP = (
-    "save each run's printed lines, messages and faults in DIR, as a text file and as a page "
+    "save each run's printed lines, messages, faults and state in DIR, as a text file and as a page "
     f"(with over {MAX_PASSING_RUNS} seeds, only failed runs). -s shows the printed lines directly"
 )
 
@@ -46,6 +46,11 @@ class RunLogs:
         """Whether any option needs the runs' transcripts."""
         return self._is_live or self._reports_passes or self._directory is not None
 
+    def saves(self, outcome: Outcome) -> bool:
+        """Return whether `record` writes a run to files."""
+        is_wanted = self._saves_passes or outcome.verdict is not Verdict.PASS
+        return self._directory is not None and is_wanted and bool(outcome.transcripts)
+
     def record(self, item: pytest.Item, outcome: Outcome, command: str, minimized: bool) -> None:
         """Show and save a finished run, as the options request. `command` repeats the run."""
         if not outcome.transcripts:
@@ -58,7 +63,7 @@ class RunLogs:
         is_shown = self._is_live or (self._reports_passes and passed)
         if is_shown and (printed := "".join(text.printed_lines(outcome))):
             self._show(f"\n--- {title}: {outcome.verdict.value} ---\n{printed}")
-        if self._directory is not None and (self._saves_passes or not passed):
+        if self._directory is not None and self.saves(outcome):
             log = text.build_log(title, command, outcome)
             stem = self._directory / _file_stem(item, outcome.seed, minimized)
             try:

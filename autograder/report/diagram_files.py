@@ -27,6 +27,7 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
         evidence=outcome.evidence,
         cycle=outcome.cycle,
         names=readable_names(outcome.trace.names),
+        states=outcome.states,
     )
 
 

@@ -10,6 +10,7 @@ import msgspec
 
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
+from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
 from autograder.verdict import Verdict
 
@@ -31,6 +32,8 @@ class Scene:
         cycle: The cycle in their dependencies, if there is one.
         names: Display names for nodes and clients: `{"n1": "server"}`.
         rule: The handout rules that the test enforces.
+        states: The nodes' state after each step, if it was recorded.
+        fields: The names of the only fields to show, for a figure. By default, the reader chooses.
     """
 
     title: str
@@ -45,6 +48,8 @@ class Scene:
     cycle: Sequence[Dependency] = ()
     names: Mapping[str, str] = field(default_factory=dict)
     rule: str = ""
+    states: States | None = None
+    fields: Sequence[str] = ()
 
 
 @dataclass

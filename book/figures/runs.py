@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import inspect
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
@@ -32,6 +32,7 @@ class Run:
     names: Mapping[str, str] = field(default_factory=dict)
     is_folded: bool = True
     shows_files: bool = True
+    fields: Sequence[str] = ()
 
     @property
     def picture(self) -> Diagram:
@@ -48,6 +49,8 @@ class Run:
                 evidence=outcome.evidence,
                 cycle=outcome.cycle,
                 names={**readable_names(outcome.trace.names), **self.names},
+                states=outcome.states,
+                fields=self.fields,
             ),
             MAX_EMBEDDED_EVENTS,
         )
@@ -83,7 +86,13 @@ class Run:
 
 
 def run(
-    scenario: Test, seed: int = 1, root: Path = PROGRAMS, host: str = "inline", **names: str
+    scenario: Test,
+    seed: int = 1,
+    root: Path = PROGRAMS,
+    host: str = "inline",
+    *,
+    show: Sequence[str] = (),
+    **names: str,
 ) -> Run:
     """Run a scenario: a coroutine function that takes a cluster.
 
@@ -97,14 +106,17 @@ def run(
         host: How nodes run. It is always "inline" where there are no processes, as in a browser.
             The diagram shows disk and file operations only with "process", because they would
             crowd out the messages of most examples.
+        show: The names of attributes, such as `"held"` or `"log.term"`. The diagram shows their values
+            under each node that has them, and each change where it happens.
         **names: Labels for clients and nodes instead of their class names: `c1="customer"`.
     """
-    outcome = run_test(scenario, root, seed=seed, host=host)
+    outcome = run_test(scenario, root, seed=seed, host=host, states=bool(show))
     if not Path(root).resolve().is_relative_to(PROGRAMS):  # tasks would quote a reference solution
         message, *output = outcome.seen.partition(f"\n{OUTPUT_HEADING}")
         outcome = replace(outcome, seen="".join([without_tasks(message), *output]))
     title = scenario.__name__.replace("_", " ")
-    return Run(title, inspect.getdoc(scenario) or "", outcome, names, shows_files=host == "process")
+    promise = inspect.getdoc(scenario) or ""
+    return Run(title, promise, outcome, names, shows_files=host == "process", fields=show)
 
 
 def simulate(main: Callable[[], Awaitable[object]]) -> None:

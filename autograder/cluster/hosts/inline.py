@@ -44,7 +44,7 @@ from labs.node.hosts.control import (
     encode,
 )
 from labs.node.hosts.process import build
-from labs.node.hosts.shared_interpreter import InterpreterPatches, in_debugger
+from labs.node.hosts.shared_interpreter import DebuggerQuit, InterpreterPatches, in_debugger
 from labs.node.hosts.virtual_loop import VirtualLoop, running
 from labs.node.hosts.virtual_process import Stepped
 from labs.node.messages import ENCODE_ERRORS, clear_class_caches
@@ -254,7 +254,7 @@ class InlineHandle:
         """Create the node. Return an exit code if that fails."""
         try:
             self._node = build(self._process, _as_received(self._start, Start))
-        except KeyboardInterrupt:
+        except (KeyboardInterrupt, DebuggerQuit):
             raise
         except BaseException as problem:
             return self._process.exit_code(problem)
@@ -276,7 +276,7 @@ class InlineHandle:
         try:
             self._loop.step()
             return Ended(self._main.result()) if self._main.done() else self._loop.next_timer()
-        except KeyboardInterrupt:
+        except (KeyboardInterrupt, DebuggerQuit):
             raise
         except BaseException as problem:
             return Ended(self._process.exit_code(problem))
@@ -291,6 +291,8 @@ class InlineHandle:
     def end(self) -> ExitStatus:
         """Simulate a kill by dropping every task without running it again."""
         self._loop.close()
+        if self._process.recorder is not None:
+            self._process.recorder.close()
         self._host.abandon(self._process)
         return ExitStatus(None, 9)
 

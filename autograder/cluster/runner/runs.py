@@ -28,6 +28,7 @@ from autograder.cluster.hosts.thread import ThreadHost
 from autograder.cluster.hosts.zygote import Zygotes
 from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.replay import FaultReplay
+from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
 from autograder.cluster.runner.secret import PUBLIC
@@ -35,6 +36,8 @@ from autograder.cluster.runner.task_report import describe_tasks, describe_unnot
 from autograder.cluster.runner.variants import Variant, variants_of
 from autograder.cluster.runner.violation import Violation
 from autograder.cluster.sandbox import SANDBOX_LEVELS, confinements, scratch_directory
+from autograder.cluster.state_log import StateLog
+from autograder.cluster.states import States
 from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
 from autograder.sanitize import MAX_EVIDENCE
@@ -121,6 +124,9 @@ class Outcome:
         transcripts: The transcript of each cluster of the run, if `Settings.transcripts` is set.
         warning: The exceptions of background tasks that went unnoticed in a run that passed.
         check_failed: Whether an assertion of the test failed, as opposed to a node or a limit.
+        variant: The index of the variant that ran last.
+        used_fallback: Whether the test's fallback ran.
+        states: The nodes' state after each step, if the run was replayed to record it.
     """
 
     seed: int
@@ -139,6 +145,9 @@ class Outcome:
     transcripts: tuple[Transcript, ...] = field(default=(), repr=False, compare=False)
     warning: str = field(default="", repr=False, compare=False)
     check_failed: bool = field(default=False, repr=False, compare=False)
+    variant: int = field(default=0, repr=False, compare=False)
+    used_fallback: bool = field(default=False, repr=False, compare=False)
+    states: States | None = field(default=None, repr=False, compare=False)
 
     @property
     def digest(self) -> str:
@@ -148,7 +157,13 @@ class Outcome:
     def without_trace(self) -> Outcome:
         """Return a copy without the trace, history and evidence, to save memory."""
         return replace(
-            self, trace=Trace(), history=History(), evidence=(), cycle=(), transcripts=()
+            self,
+            trace=Trace(),
+            history=History(),
+            evidence=(),
+            cycle=(),
+            transcripts=(),
+            states=None,
         )
 
 
@@ -203,7 +218,7 @@ class Runner:
                 transcript.title = (
                     f"second attempt, with the suite's fake {transcript.title}".strip()
                 )
-            outcome = replace(outcome, transcripts=first + outcome.transcripts)
+            outcome = replace(outcome, transcripts=first + outcome.transcripts, used_fallback=True)
         if self.observer is not None:
             self.observer(outcome)
         return outcome
@@ -215,7 +230,15 @@ class Runner:
 
         If the test has a fallback, the fallback is what failed, so it is run instead.
         """
-        return self._run_once(fallback_of(test) or test, seed, root, chance)
+        outcome = self._run_once(fallback_of(test) or test, seed, root, chance)
+        return replace(outcome, used_fallback=fallback_of(test) is not None)
+
+    def replay(self, test: Test, outcome: Outcome, plan: Plan | None, log: StateLog) -> Outcome:
+        """Repeat the last cluster of a run, and record the nodes' state in `log`."""
+        test = (outcome.used_fallback and fallback_of(test)) or test
+        seed = _variant_seed(outcome.seed, outcome.variant)
+        chance = None if plan is None else FaultReplay(seed, plan)
+        return self._run_variant(variants_of(test)[outcome.variant], seed, None, chance, log)
 
     def _run_once(
         self, test: Test, seed: int, root: Path | None, chance: FaultReplay | None = None
@@ -225,10 +248,10 @@ class Runner:
         transcripts: tuple[Transcript, ...] = ()
         warning = ""
         for number, variant in enumerate(variants_of(test)):
-            own_seed = seed_for_run(seeds.derive(seed, "variant", number), seed) if number else seed
+            own_seed = _variant_seed(seed, number)
             if chance is not None:
                 chance.reset(own_seed)
-            last = self._run_variant(variant, own_seed, root, chance)
+            last = replace(self._run_variant(variant, own_seed, root, chance), variant=number)
             transcripts += last.transcripts
             warning = warning or last.warning
             events += last.events
@@ -241,7 +264,12 @@ class Runner:
         return replace(last, seed=seed, events=events, virtual_seconds=virtual, real_seconds=real)
 
     def _run_variant(
-        self, variant: Variant, seed: int, root: Path | None, chance: FaultReplay | None
+        self,
+        variant: Variant,
+        seed: int,
+        root: Path | None,
+        chance: FaultReplay | None,
+        states: StateLog | None = None,
     ) -> Outcome:
         """Run one variant in a new cluster and a directory that is removed afterwards."""
         started = time.perf_counter()
@@ -252,9 +280,13 @@ class Runner:
             if self.settings.transcripts:
                 title = "; ".join(variant.labels)
                 cluster.transcript = Transcript(cluster.trace, cluster.history, title)
+            if states is not None:
+                cluster.states = states
+                cluster.trace.watchers.append(states.watch)
             try:
                 judgment = judge(cluster, variant.test)
             finally:
+                cluster.states = None  # the end of the test is not a crash
                 cluster.close()
         engine = cluster.engine
         real = time.perf_counter() - started
@@ -369,6 +401,10 @@ class Runner:
         if self._folder is not None:
             self._folder.cleanup()
             self._folder = None
+
+
+def _variant_seed(seed: int, number: int) -> int:
+    return seed_for_run(seeds.derive(seed, "variant", number), seed) if number else seed
 
 
 def _fingerprint(root: Path) -> object:

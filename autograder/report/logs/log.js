@@ -20,6 +20,9 @@
   let problem = ""; // why the search is invalid
   let places = []; // the position of each column among the visible ones
   let typing = 0; // the timer of a search that has not run yet
+  let boxes = []; // each visible column's name, and the element for its pinned fields
+
+  const states = log.states && new StateView(log.states, { panel: $("state"), boxes: () => boxes, selectRow: (row) => select(row, true) });
 
   function element(tag, ...children) {
     const created = document.createElement(tag);
@@ -90,7 +93,9 @@
     const names = split ? log.columns.filter((_, column) => columnIsOn[column]) : ["all nodes"];
     places = log.columns.map((name) => (split ? names.indexOf(name) : 0));
     view.style.setProperty("--columns", Math.max(names.length, 1));
-    $("head").replaceChildren(...["seconds", ...names].map((name) => element("b", name)));
+    boxes = names.map((name) => [name, Object.assign(element("div"), { className: "run-fields" })]);
+    $("head").replaceChildren(element("div", element("b", "seconds")), ...boxes.map(([name, box]) => element("div", element("b", name), box)));
+    states?.showRow(selected < 0 ? null : selected);
   }
 
   function highlighted(text) {
@@ -141,13 +146,15 @@
     if (row === undefined) return;
     selected = row;
     const top = indexIn(shown, row) * ROW;
-    const room = view.clientHeight - 2 * ROW; // the column headings cover one row
+    states?.showRow(row);
+    const room = view.clientHeight - $("head").offsetHeight - ROW;
     const nearest = Math.min(top, Math.max(view.scrollTop, top - room));
     view.scrollTop = center && nearest !== view.scrollTop ? top - room / 2 : nearest;
     $("detail").replaceChildren(`${seconds(row)} s  `, ...highlighted(lineOf(row)));
     draw();
     drawStatus();
-    const [time, text] = $(`row-${row}`).children;
+    const [time, text] = $(`row-${row}`)?.children ?? [];
+    if (!text) return; // a filter hides the row
     const left = text.offsetLeft - time.offsetWidth;
     if (center && (left < view.scrollLeft || left > view.scrollLeft + view.clientWidth * 0.7)) view.scrollLeft = left;
   }
@@ -165,7 +172,7 @@
   }
 
   view.addEventListener("keydown", (event) => {
-    const page = Math.floor(view.clientHeight / ROW) - 2;
+    const page = Math.floor((view.clientHeight - $("head").offsetHeight) / ROW) - 1;
     const step = { ArrowDown: 1, ArrowUp: -1, PageDown: page, PageUp: -page, End: Infinity, Home: -Infinity }[event.key];
     if (step === undefined) return;
     event.preventDefault();

@@ -8,7 +8,8 @@ from importlib.resources import files
 
 from autograder.report.logs.rows import MAX_DETAIL, OUTPUT_KINDS, Row
 from autograder.report.logs.text import Log
-from autograder.report.render.html import document, render_failure
+from autograder.report.render.html import STATES_JS, document, render_failure
+from autograder.report.states.page_data import page_data
 from autograder.sanitize import escaped, script_json
 
 MAX_ROWS = 300_000
@@ -18,6 +19,7 @@ _FILES = files("autograder.report.logs")
 _GROUPS = {  # the page's filters and the kinds of row that each one shows
     "output": OUTPUT_KINDS,
     "messages": ("send", "recv", "drop"),
+    "state": ("state",),
     "operations": ("call", "return"),
     "faults": ("start", "exit", "crash", "pause", "resume", "slow", "clock", "fault"),
     "disk": ("disk", "file"),
@@ -35,8 +37,9 @@ _CONTROLS = """
 <fieldset id="log-groups"><legend>Show</legend></fieldset>
 <fieldset id="log-nodes"><legend>Nodes</legend></fieldset>
 </div>
-<div id="log-window" role="listbox" aria-label="Log lines" tabindex="0">
+<div id="log-body"><div id="log-window" role="listbox" aria-label="Log lines" tabindex="0">
 <div id="log-head" aria-hidden="true"></div><div id="log-rows" role="presentation"></div></div>
+<div id="log-state" class="run-state"></div></div>
 <pre id="log-detail" role="region" aria-label="Selected line" tabindex="0">Select a line to read all
 of it. Keys: arrows, Page Up, Page Down, Home and End move; n and N go to the next and previous
 match.</pre>
@@ -47,7 +50,12 @@ match.</pre>
 def log_page(log: Log, text_file: str) -> str:
     """Render a log. `text_file` is the name of its plain-text version, which omits no row."""
     rows, notice = _fit(log.rows, text_file)
-    data, verdict = script_json(_page_data(rows)), log.verdict.value
+    content = _page_data(rows)
+    if log.states and log.states.steps:
+        content["states"] = page_data(log.states, [row.position for row in rows], log.involved)
+    elif log.states:
+        notice = f"{notice} {log.states.notice}".strip()
+    data, verdict = script_json(content), log.verdict.value
     inside = (
         f'<header tabindex="0"><h1 class="run-title"><span class="run-verdict {verdict.lower()}">'
         f"{verdict}</span> {escaped(log.title)}</h1>"
@@ -58,7 +66,7 @@ def log_page(log: Log, text_file: str) -> str:
         + f'<script type="application/json" id="log-data">{data}</script>'
     )
     style, script = (_FILES.joinpath(name).read_text("utf-8") for name in ("log.css", "log.js"))
-    return document(log.title, inside, style, script)
+    return document(log.title, inside, style, STATES_JS + script)
 
 
 def _fit(rows: Sequence[Row], text_file: str) -> tuple[Sequence[Row], str]:

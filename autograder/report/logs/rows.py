@@ -10,8 +10,11 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers.history import Operation, error_name
+from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
 from autograder.cluster.transcript import Entry, Transcript
+from autograder.report.states.page_data import Position, position
+from autograder.report.states.text import MAX_CHANGES, describe_change
 from autograder.sanitize import block, line
 from labs.node.hosts.output import TAG
 
@@ -33,6 +36,8 @@ class Row(NamedTuple):
         kind: One word, such as `print`, `send` or `crash`.
         text: The rest of the line.
         column: The column in which a page shows the row, if it is not `node`.
+        message: The number of the message that the row is about.
+        position: The row's steps, if the nodes' state was recorded.
     """
 
     now: int
@@ -40,6 +45,8 @@ class Row(NamedTuple):
     kind: str
     text: str
     column: str = ""
+    message: int | None = None
+    position: Position = Position()
 
 
 class _Envelope(msgspec.Struct):
@@ -55,8 +62,8 @@ def printed_rows(transcript: Transcript) -> list[Row]:
     return sorted((row for row in rows if row.kind in OUTPUT_KINDS), key=attrgetter("now"))
 
 
-def all_rows(transcript: Transcript) -> list[Row]:
-    """Return every row, in time order. The lines that a step printed precede its messages."""
+def all_rows(transcript: Transcript, states: States | None = None) -> list[Row]:
+    """Return every row, in time order. A step's output and changes precede its messages."""
     senders = {event.node for event in transcript.trace.events if event.kind == "send"}
     rows = [*_in_causal_order(_recorded_rows(transcript))]
     for operation in transcript.history:
@@ -72,7 +79,28 @@ def all_rows(transcript: Transcript) -> list[Row]:
         # A simulated client sends its request in the same microsecond as its call.
         return row.now, row.kind in ("send", "drop") and row.text.partition("->")[0] in clients
 
+    if states is not None:
+        rows = [*_state_rows(states), *(_with_position(row, states) for row in rows)]
     return sorted(rows, key=order)
+
+
+def _with_position(row: Row, states: States) -> Row:
+    if row.kind == "recv":
+        step = states.step_for_input(row.node, row.now, row.message)
+    else:
+        step = None if row.kind == "drop" else states.step_for_event(row.node, row.now, row.kind)
+    return row._replace(position=position(states, row.now, step))
+
+
+def _state_rows(states: States) -> Iterator[Row]:
+    for index, step in enumerate(states.steps):
+        changes, texts = states.changes(index), []
+        for field in changes[:MAX_CHANGES]:
+            place = field.line(index).partition("  ")[0]
+            texts.append(describe_change(states, field, index) + (f"  [{place}]" if place else ""))
+        texts += [f"and {len(changes) - MAX_CHANGES} more changes"] * (len(changes) > MAX_CHANGES)
+        for text in texts:
+            yield Row(step.begin + 1, step.node, "state", text, position=Position(index, index))
 
 
 def _describe_result(operation: Operation) -> str:
@@ -138,7 +166,7 @@ def _event_row(event: Event) -> Row:
     text = f"{src}->{dest} #{message.number}{reason} {_body(message)}"
     # A message to a node that does not exist has no column of its own.
     node = src if kind == "send" or event.detail == "no such node" else dest
-    return Row(event.now, node, kind, text)
+    return Row(event.now, node, kind, text, message=message.number)
 
 
 def _body(message: Message) -> str:

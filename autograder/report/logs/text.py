@@ -7,7 +7,10 @@ from dataclasses import dataclass
 
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.runs import Outcome
+from autograder.cluster.states import States
+from autograder.report.events.blame import nodes_at_fault
 from autograder.report.logs.rows import Row, all_rows, printed_rows
+from autograder.report.states.page_data import Position
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import Verdict
 
@@ -22,6 +25,8 @@ class Log:
         verdict: The verdict.
         failure: The failure message without the excerpt of the output, or "".
         rows: The rows. Time restarts at each `variant` row, where a new cluster begins.
+        states: The nodes' states in the last cluster, if they were recorded.
+        involved: The IDs of the nodes that the failure involves.
     """
 
     title: str
@@ -29,22 +34,26 @@ class Log:
     verdict: Verdict
     failure: str
     rows: Sequence[Row]
+    states: States | None = None
+    involved: Sequence[str] = ()
 
 
 def build_log(title: str, command: str, outcome: Outcome) -> Log:
     """Build the log of a run that kept its transcripts."""
     failure = block(outcome.seen.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE)
     rows: list[Row] = []
+    states = outcome.states
     for transcript in outcome.transcripts:
         if transcript.title:
             rows.append(Row(0, "", "variant", line(transcript.title, MAX_SENTENCE)))
-        rows += all_rows(transcript)
+        rows += all_rows(transcript, states if transcript is outcome.transcripts[-1] else None)
     end = rows[-1].now if rows else 0
-    rows.append(
-        Row(end, "", "verdict", f"{outcome.verdict.value} {failure}".split("\n")[0].strip())
-    )
+    verdict = f"{outcome.verdict.value} {failure}".split("\n")[0].strip()
+    last = Position(len(states.steps) - 1 if states else -1)
+    rows.append(Row(end, "", "verdict", verdict, position=last))
+    involved = nodes_at_fault(outcome.seen, outcome.trace.events, list(outcome.history))
     title, command = line(title, MAX_SENTENCE), line(command, MAX_EVIDENCE)
-    return Log(title, command, outcome.verdict, failure, rows)
+    return Log(title, command, outcome.verdict, failure, rows, states, involved)
 
 
 def log_lines(log: Log) -> Iterator[str]:
@@ -53,6 +62,8 @@ def log_lines(log: Log) -> Iterator[str]:
     yield f"# repeat: {log.command}\n"
     for text in log.failure.splitlines():
         yield f"# {text}\n"
+    if log.states and log.states.notice:
+        yield f"# {log.states.notice}\n"
     width = _name_width(log.rows)
     yield f"# {'seconds':>9} {'node':<{width}} {'kind':<7} text\n"
     for row in log.rows:

@@ -31,7 +31,10 @@ CSS = "".join(
     _FILES.joinpath(name).read_text(encoding="utf-8")
     for name in ("diagram.css", "cycle.css", "board.css")
 )
-JS = _FILES.joinpath("diagram.js").read_text(encoding="utf-8")
+_STATES = files("autograder.report.states")
+CSS += _STATES.joinpath("states.css").read_text(encoding="utf-8")
+STATES_JS = _STATES.joinpath("states.js").read_text(encoding="utf-8")
+JS = _FILES.joinpath("diagram.js").read_text(encoding="utf-8") + STATES_JS
 ASSETS = f"<style>{CSS}</style><script>{JS}</script>"
 _COLOR_PAIR = re.compile(r"(--[\w-]+): light-dark\((#\w+), #\w+\)")
 

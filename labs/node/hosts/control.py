@@ -13,6 +13,7 @@ would have sent as `Report.earlier`. The cluster then applies them one by one at
 
 from __future__ import annotations
 
+import enum
 import socket
 import struct
 from typing import Any
@@ -29,6 +30,7 @@ DIED = -1  # the exit code of a process that ended without reporting one
 NO_GAP = -1  # the `Resume.gap` that delivers all input before any task or timer runs
 READ_SIZE = 4096  # bytes; few frames are larger
 TOLD = "told"  # the kind of a `Note` that is addressed to the test
+TIMERS, TASKS = "(timers)", "(tasks)"  # sections of a node's recorded state, next to its fields
 # Each incarnation has its own range of message IDs, so that a late reply to an earlier one matches no call.
 CALLS_PER_INCARNATION = 10_000_000
 
@@ -120,6 +122,34 @@ class Tasks(msgspec.Struct, array_like=True):
     waiting: list[WaitingTasks]
 
 
+class FieldKind(enum.IntEnum):
+    """The role of a field in a node's recorded state."""
+
+    VALUE = 0
+    PART = 1  # an object whose fields are listed with the node's own
+    ROUTINE = 2  # changes too often to be listed as a change, as a timer does
+
+
+class Change(msgspec.Struct, array_like=True):
+    """A field's new description, or None if the field is gone.
+
+    `path` begins with the ID of a node or client. `line` is the location and source of the line that
+    made the change, if it is known.
+    """
+
+    path: tuple[str, ...]
+    text: str | None
+    kind: FieldKind = FieldKind.VALUE
+    line: str = ""
+
+
+class StepState(msgspec.Struct, array_like=True):
+    """The program's functions that ran since the last report, and the changes to its state."""
+
+    ran: list[str]
+    changes: list[Change]
+
+
 Waits = int | None | Sleep | FileOperation | DiskOperation | Ended
 
 
@@ -136,6 +166,7 @@ class Report(msgspec.Struct, array_like=True):
         asked: For each message in `sent`, the number of the invocation that sent it.
         failed: The incarnation's failed tasks, or None if they have not changed.
         earlier: The reports of this step that the node has not sent yet, oldest first.
+        state: The changes to the node's state, if `Start.recorded` asks for them.
     """
 
     now: int
@@ -146,6 +177,7 @@ class Report(msgspec.Struct, array_like=True):
     asked: list[int | None] = []
     failed: list[FailedTask] | None = None
     earlier: list[Report] = []
+    state: StepState | None = None
 
     @property
     def continues_at(self) -> int:
@@ -218,6 +250,7 @@ class Start(msgspec.Struct):
     code: bytes = b""  # the result of precompiling; see `code_cache`
     output: int = OUTPUT  # characters that the node may print to each stream
     log_level: int | None = None  # the initial level of `logging`, if not Python's default
+    recorded: tuple[str, ...] = ()  # to record the state: the ID of the node, or of its sessions
 
 
 class ChannelClosed(NodeError):

@@ -14,7 +14,7 @@ from typing import Any
 from labs.node.errors import UsageError
 
 LIBRARY_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
-_STDLIB_DIR = os.path.dirname(os.__file__) + os.sep
+STDLIB_DIR = os.path.dirname(os.__file__) + os.sep
 _MAX_SUMMARY_CHARS, _MAX_TRACEBACK_CHARS = 1_000, 20_000
 
 
@@ -150,7 +150,7 @@ def program_traceback(problem: BaseException, roots: Roots) -> str:
         lines = list(summary.format())
     if not summary.stack and not isinstance(problem, SyntaxError | BaseExceptionGroup):
         return ""
-    return roots.shorten("".join(lines)).replace(_STDLIB_DIR, "")[-_MAX_TRACEBACK_CHARS:]
+    return roots.shorten("".join(lines)).replace(STDLIB_DIR, "")[-_MAX_TRACEBACK_CHARS:]
 
 
 def _trim(summary: traceback.TracebackException, roots: Roots) -> None:

@@ -32,6 +32,7 @@ from labs.node.hosts.error_reports import (
 )
 from labs.node.hosts.output import LineStream
 from labs.node.hosts.sessions import Sessions, create_sessions, current_invocation
+from labs.node.hosts.state_recorder import StateRecorder
 from labs.node.node import Node, create
 
 MAX_WARNINGS = 50  # per incarnation
@@ -52,6 +53,7 @@ class Process:
         self.responses: list[Response] = []
         self.asked: list[int | None] = []
         self.sessions: Sessions | None = None
+        self.recorder: StateRecorder | None = None
         self.origin = round(start.origin * 1e6)  # the monotonic clock's start, in microseconds
         self.jump = 0  # the offset of the wall clock, in microseconds
         self._advised: set[str] = set()
@@ -175,13 +177,19 @@ def build(process: Process, start: Start) -> Node:
     if start.sessions is not None:
         node = create(Node, process, {})
         process.sessions = Sessions(node, process, create_sessions(node, start.sessions))
-        return node
+    else:
+        node = _create_server(process, start)
+        process.sessions = Sessions(node, process, [node])
+    if process.recorder is not None:
+        process.recorder.attach(dict(zip(start.recorded, process.sessions.objects, strict=False)))
+    return node
+
+
+def _create_server(process: Process, start: Start) -> Node:
     cls = load.load_node(start.program)
     options = load.make_options(start.options)
     try:
-        node = create(cls, process, options)
+        return create(cls, process, options)
     except TypeError:
         load.check_options(cls, options)
         raise
-    process.sessions = Sessions(node, process, [node])
-    return node

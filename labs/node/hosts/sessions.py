@@ -39,7 +39,7 @@ class Sessions:
     def __init__(self, node: Node, carrier: Responder, objects: Sequence[object]) -> None:
         self._node = node
         self._responder = carrier
-        self._objects = objects
+        self.objects = objects
         # The objects are of one class, so each method name needs only one check.
         self._checked: set[str] = set()
 
@@ -49,7 +49,7 @@ class Sessions:
 
     async def _perform(self, invocation: Invocation) -> None:
         current_invocation.set(invocation.number)
-        session, name = self._objects[invocation.session], invocation.name
+        session, name = self.objects[invocation.session], invocation.name
         method = getattr(session, name) if name in self._checked else _find_method(session, name)
         self._checked.add(name)
         try:

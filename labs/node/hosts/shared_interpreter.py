@@ -7,6 +7,7 @@ library so that its frames, like the library's others, are left out of a program
 
 from __future__ import annotations
 
+import bdb
 import builtins
 import cmd
 import functools
@@ -24,6 +25,10 @@ AuditHook = Callable[[str, tuple[Any, ...]], None]
 # A debugger runs on the node's stack, and needs real input, threads, sockets and sleep.
 _DEBUGGERS = ("bdb", "pdb", "pydevd", "_pydev", "debugpy", "IPython.core.debugger")
 _WATCHED_EVENTS = frozenset({"open", *determinism.FILE_EVENTS, *determinism.FORBIDDEN_EVENTS})
+
+
+class DebuggerQuit(SystemExit):
+    """The user has quit a debugger inside a node. Neither asyncio nor `except Exception` stops this."""
 
 
 class InterpreterPatches:
@@ -47,6 +52,7 @@ class InterpreterPatches:
         determinism.forbid_interactive_calls(self._forbid)
         determinism.install_audit_hook(node, folder, True, self._add_audit_hook)
         self._release_terminal_to_debugger()
+        self._end_run_when_debugger_quits()
         self._blame_no_node_for_garbage(warn)
 
     def replace(self, module: Any, name: str, value: object) -> None:
@@ -105,6 +111,16 @@ class InterpreterPatches:
             initialize(*args, **options)
 
         self.replace(cmd.Cmd, "__init__", release_and_initialize)
+
+    def _end_run_when_debugger_quits(self) -> None:
+        """Raise `DebuggerQuit` on `q`, because the debugger's own exception would look like a bug."""
+        set_quit = bdb.Bdb.set_quit
+
+        def end_run(debugger: bdb.Bdb) -> None:
+            set_quit(debugger)
+            raise DebuggerQuit
+
+        self.replace_in_nodes(bdb.Bdb, "set_quit", end_run)
 
     def _blame_no_node_for_garbage(self, warn: Callable[[object], None]) -> None:
         """Report no unawaited coroutine that the garbage collector finds: it may be from another run."""

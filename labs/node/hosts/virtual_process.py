@@ -19,6 +19,7 @@ from labs.node.hosts.control import (
 from labs.node.hosts.disk_forecast import SUCCESS, DiskForecast
 from labs.node.hosts.failed_tasks import FailedTasks, WatchingLoop
 from labs.node.hosts.process import Process
+from labs.node.hosts.state_recorder import StateRecorder
 from labs.node.hosts.virtual_loop import microseconds, running
 from labs.node.hosts.waiting_tasks import waiting_tasks
 from labs.node.node import Node
@@ -38,6 +39,8 @@ class Stepped(Process):
         self._pauses = 0  # consecutive pauses forced by polling the clock
         self._sent_bytes = 0  # since the last report
         self._earlier: list[Report] = []
+        if start.recorded:
+            self.recorder = StateRecorder(start.id, self.loop, self.roots)
 
     def now(self) -> int:
         return self.loop.now
@@ -61,6 +64,10 @@ class Stepped(Process):
         # A node that blocks in the middle of a step may be about to retrieve an exception.
         if self._failed.needs_check and (waits is None or isinstance(waits, int | control.Ended)):
             report.failed = self._failed.changes()
+        if self.recorder is not None:
+            report.state = self.recorder.take(
+                waits is None or isinstance(waits, int | control.Ended)
+            )
         if self._earlier:
             report.earlier, self._earlier = self._earlier, []
         return report
@@ -75,6 +82,8 @@ class Stepped(Process):
     def schedule_input(self, node: Node, resume: Resume) -> None:
         """Begin a step: make the event loop deliver its input, with the gap that the cluster chose."""
         self.loop.now, self._pauses = resume.now, 0
+        if self.recorder is not None:
+            self.recorder.begin_step()
         if resume.gap == control.NO_GAP:
             self.deliver(node, resume, self.loop.call_soon)
             return

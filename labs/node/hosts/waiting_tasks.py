@@ -41,7 +41,7 @@ def _stack(task: asyncio.Task[Any], roots: Roots) -> Stack:
     if getattr(coroutine, "cr_running", False):  # blocked in `time.sleep` or a file operation
         frames = list(_running_frames())
     else:
-        frames = list(_suspended_frames(coroutine))[::-1]
+        frames = list(suspended_frames(coroutine))[::-1]
     own = [frame for frame in frames if roots.own(frame.f_code.co_filename)][:MAX_FRAMES]
     return tuple(
         (frame.f_code.co_filename, frame.f_lineno or 0, frame.f_code.co_name) for frame in own
@@ -56,7 +56,7 @@ def _running_frames() -> Iterator[FrameType]:
         frame = frame.f_back
 
 
-def _suspended_frames(awaited: Any) -> Iterator[FrameType]:
+def suspended_frames(awaited: Any) -> Iterator[FrameType]:
     """Yield the frames of a chain of awaits, outermost first. `Task.get_stack` has only the first."""
     while awaited is not None:
         if inspect.iscoroutine(awaited):

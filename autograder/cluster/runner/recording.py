@@ -1,0 +1,63 @@
+"""Recording of the nodes' state, by replaying a run whose verdict is already decided."""
+
+from __future__ import annotations
+
+import math
+import sys
+from collections.abc import Callable
+from dataclasses import replace
+
+from autograder.cluster.errors import ClusterError
+from autograder.cluster.replay_plan import Plan
+from autograder.cluster.runner.runs import Outcome, Runner, Test
+from autograder.cluster.state_log import StateLog
+from autograder.cluster.states import States
+
+DIFFERS = (
+    "The replay that records state ran differently. The program may depend on object addresses "
+    "or garbage collection, or be close to a limit."
+)
+
+
+def with_states(
+    runner: Runner,
+    test: Test,
+    outcome: Outcome,
+    plan: Plan | None = None,
+    seconds: float = math.inf,
+    before_step: Callable[[int], None] | None = None,
+) -> Outcome:
+    """Return an outcome with the states of its last cluster, or with a notice of why it has none.
+
+    Nothing else is taken from the replay, so it cannot affect a verdict.
+
+    Args:
+        runner: The runner of the original run.
+        test: Its test.
+        outcome: Its outcome.
+        plan: Its plan, if it was minimized.
+        seconds: The real time after which to give up.
+        before_step: See `StateLog`.
+    """
+    if runner.settings.clock != "virtual":
+        return replace(outcome, states=States(notice="State is recorded only in virtual time."))
+    log = StateLog(seconds, before_step)
+    hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
+    try:
+        again = runner.replay(test, outcome, plan, log)
+    except (ClusterError, OSError) as reason:
+        return replace(outcome, states=States(notice=f"The replay failed: {reason}"))
+    finally:
+        sys.breakpointhook = hook
+    if _course(again) == _course(outcome):
+        return replace(outcome, states=log.states)
+    notice = "Recording the state took too long." if log.is_overdue else DIFFERS
+    return replace(outcome, states=States(notice=notice))
+
+
+def _course(outcome: Outcome) -> list[tuple[int, str, str, str]]:
+    """Summarize a trace without the contents of messages, which may name the run's directory."""
+    return [
+        (event.now, event.kind, event.node, event.message.type if event.message else "")
+        for event in outcome.trace.events
+    ]

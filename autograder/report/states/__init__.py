@@ -1,0 +1,1 @@
+"""The recorded states of a run's nodes, as text for a terminal and as data for pages."""

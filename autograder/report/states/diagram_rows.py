@@ -1,0 +1,76 @@
+"""The connection between a diagram's rows and the steps of the nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from autograder.cluster.states import Field, States
+from autograder.cluster.trace import Event, Message
+from autograder.report.events.model import MAX_LABEL, DiagramEvent
+from autograder.report.states.page_data import Position, position
+from autograder.sanitize import line
+
+
+def positions(states: States, events: Sequence[DiagramEvent]) -> list[Position]:
+    """Return the position of each row. A later row never shows an earlier state."""
+    found, cursor = [], -1
+    for event in events:
+        row = _position(states, event)
+        cursor = max(cursor, row.cursor)
+        found.append(Position(cursor, row.step))
+    return found
+
+
+def _position(states: States, event: DiagramEvent) -> Position:
+    if event.has("found"):
+        last = len(states.steps) - 1
+        return Position(last, last if states.last_step(event.src, last) == last else -1)
+    message = event.merged or event
+    if isinstance(message.source, Message):
+        number, src, dest = message.source.number, message.source.src, message.source.dest
+        step = None if message.has("lost") else states.step_for_input(dest, message.at, number)
+        if step is None and message.sent is not None:
+            step = states.step_for_output(src, message.sent)
+        return position(states, event.at, step)
+    kind = event.source.kind if isinstance(event.source, Event) else ""
+    kind = kind or ("call" if event.has("begin") else "")
+    return position(states, event.at, states.step_for_event(event.src, event.at, kind))
+
+
+def named_fields(states: States, names: Sequence[str]) -> list[Field]:
+    """Return the fields of all nodes whose path is one of `names`, or ends with one.
+
+    Raises:
+        LookupError: If no node has a field with one of the names.
+    """
+    found = []
+    for name in names:
+        matches = [field for owner in states.owners.values() for field in _matches(owner, name)]
+        if not matches:
+            raise LookupError(f"no node has a field named {name!r}. {states.notice}".strip())
+        found += matches
+    return found
+
+
+def _matches(field: Field, name: str) -> Iterator[Field]:
+    for child in field.children.values():
+        yield from [child] if f".{child.path}".endswith(f".{name}") else _matches(child, name)
+
+
+def change_labels(
+    fields: Sequence[Field], events: Sequence[DiagramEvent], rows: Sequence[Position]
+) -> Iterator[list[str]]:
+    """Yield for each row the new values of some fields. Their first values are not changes."""
+    before = -1
+    for event, (cursor, _) in zip(events, rows, strict=True):
+        lane = event.dest if event.dest and not event.has("lost") else event.src
+        yield [
+            line(
+                f"{'' if field.owner == lane else f'{field.owner}: '}{field.name} = {new}",
+                MAX_LABEL,
+            )
+            for field in fields
+            if (new := field.text(cursor)) is not None
+            if new != (field.text(before) or field.versions[0].text)
+        ]
+        before = cursor

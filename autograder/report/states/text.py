@@ -1,0 +1,128 @@
+"""Recorded states as plain text: a summary for a failure report, and all fields at one step."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from autograder.cluster.states import DISK, SECTIONS, Field, States
+from autograder.report.states.ranking import telling_fields
+from autograder.sanitize import line
+from labs.node.hosts.control import TIMERS
+from labs.node.hosts.state_values import CUT
+
+MAX_NODES, MAX_FIELDS, MAX_TIMERS = 2, 8, 3  # in a summary
+MAX_CHANGES = 30  # that are listed for one step
+_SUMMARY_WIDTH = 100  # characters of a value
+
+
+def summary(states: States, involved: Sequence[str]) -> str:
+    """Describe the final state of the first nodes in `involved`, or else of the one that ran last."""
+    if not states.steps:
+        return states.notice
+    last = len(states.steps) - 1
+    owners = [id for id in involved if id in states.owners] or [states.steps[last].node]
+    lines = [text for id in owners[:MAX_NODES] for text in _summary_lines(states, id, last)]
+    return "\n".join([*lines, states.notice]).strip()
+
+
+def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
+    owner = states.owners[id]
+    if _is_down(states, id, last):
+        yield f"{id} is down"
+        return
+    fields = telling_fields(owner, last, MAX_FIELDS)
+    omitted = sum(1 for _ in owner.values(last)) - len(fields)
+    yield f"{id} at the end" + (
+        f" ({len(fields)} of {len(fields) + omitted} fields):" if omitted else ":"
+    )
+    names = [field.name for field in fields]
+    for field in fields:
+        name = field.name if names.count(field.name) == 1 else field.path
+        yield f"  {name} = {_shortened(field.text(last) or '')}"
+    timers = _children(states.owners[states.processes[id]].children.get(TIMERS), last)
+    timers.sort(key=lambda timer: (timer.text(last) or "").partition(",")[0].strip(" s").zfill(20))
+    for timer in timers[:MAX_TIMERS]:
+        yield f"  timer due at {timer.text(last)}: {timer.name}"
+    if len(timers) > MAX_TIMERS:
+        yield f"  (and timers from {len(timers) - MAX_TIMERS} more lines)"
+    if not timers:
+        yield "  no timer is pending"
+
+
+def _shortened(text: str) -> str:
+    """Cut a value in the middle, because a collection's newest items are at its end."""
+    if len(text) <= _SUMMARY_WIDTH:
+        return text
+    return f"{text[: _SUMMARY_WIDTH // 4]}{CUT}{text[-3 * _SUMMARY_WIDTH // 4 :]}"
+
+
+def _is_down(states: States, id: str, step: int) -> bool:
+    latest = states.last_step(id, step)
+    return latest is None or states.steps[latest].is_down
+
+
+def _children(field: Field | None, step: int) -> list[Field]:
+    children = field.children.values() if field else ()
+    return [child for child in children if child.text(step) is not None]
+
+
+def describe_change(states: States, field: Field, step: int) -> str:
+    """Describe how a step changed a field, without the line that did."""
+    old, new = field.text(step - 1), field.text(step)
+    owner = "" if field.owner == states.steps[step].node else f"{field.owner}."
+    if new is None:
+        return f"{owner}{field.path} removed (was {old})"
+    return f"{owner}{field.path} = {new}" + ("" if old is None else f" (was {old})")
+
+
+def describe_step(states: States, index: int) -> Iterator[str]:
+    """Yield the lines that describe a step's input, the code that ran, and its changes."""
+    step = states.steps[index]
+    messages = ", ".join(f"#{number}" for number in step.received)
+    action = "went down" if step.is_down else f"received {messages}" if messages else "took a step"
+    action = "started" if step.is_start else action
+    yield f"{step.node} {action} at {step.begin / 1e6:.6f} s"
+    yield from (f"  ran {name}" for name in step.ran)
+    changes = states.changes(index)
+    for field in changes[:MAX_CHANGES]:
+        yield f"  {describe_change(states, field, index)}"
+        if source := field.line(index):
+            yield f"    by {source}"
+    if len(changes) > MAX_CHANGES:
+        yield f"  (and {len(changes) - MAX_CHANGES} more changes)"
+    if not changes and not step.is_down:
+        yield "  no field changed"
+
+
+def describe_owner(states: States, id: str, step: int, in_full: bool) -> Iterator[str]:
+    """Yield the lines that show a node's fields, timers, tasks and disk after a step.
+
+    With `in_full`, a value whose description is cut is followed by its items, and a file by its lines.
+    """
+    owner, process = states.owners[id], states.owners[states.processes[id]]
+    yield f"{line(id, 40)}{' (not running)' if _is_down(states, id, step) else ''}:"
+    for field in owner.values(step):
+        yield from _field_lines(states, field, field.path, step, in_full)
+    for name in SECTIONS if owner is process else ():
+        entries = _children(process.children.get(name), step)
+        if entries or (name == TIMERS and not _is_down(states, id, step)):
+            yield f"  {name.strip('()')}:{'' if entries else ' none'}"
+        for entry in entries:
+            yield f"    {entry.name}: {entry.text(step)}"
+            for part in _children(entry, step) if in_full and name == DISK else ():
+                yield f"      {part.text(step)}"
+
+
+def _field_lines(
+    states: States, field: Field, name: str, step: int, in_full: bool
+) -> Iterator[str]:
+    version = field.version(step)
+    assert version is not None
+    indent = "  " if name == field.path else "    "
+    place = version.line.partition("  ")[0]
+    since = f"  [{states.steps[version.step].begin / 1e6:.6f} s, {place}]" if place else ""
+    yield f"{indent}{name} = {version.text}{since}"
+    for child in _children(field, step) if in_full and CUT in (version.text or "") else ():
+        suffix = f"{'' if child.name.startswith('[') else '.'}{child.name}"
+        prefix = "" if name == field.path else name
+        yield from _field_lines(states, child, prefix + suffix, step, in_full)

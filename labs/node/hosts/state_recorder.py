@@ -1,0 +1,251 @@
+"""Recording of a node's state after each step, and of the lines of the program that changed it.
+
+A trace function sees each call. It follows a function line by line only if the function has a line
+that can modify an object, and looks for changes only after such a line.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import dis
+import linecache
+import os
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from types import CodeType, FrameType
+from typing import Any, cast
+
+from labs.node.hosts.control import TASKS, TIMERS, Change, FieldKind, StepState
+from labs.node.hosts.error_reports import LIBRARY_DIR, STDLIB_DIR, Roots
+from labs.node.hosts.state_tree import StateTree
+from labs.node.hosts.state_values import CUT, JOURNAL, forget_forms, function_name, real_id
+from labs.node.hosts.virtual_loop import SECOND, VirtualLoop
+from labs.node.hosts.waiting_tasks import suspended_frames
+
+MAX_RAN = 6  # handlers and tasks that are named for one step
+MAX_TRACED_LINES = 100  # in one step; later changes are recorded without their line
+_MAX_WAITING = 200  # tasks and timers that are looked at
+_MAX_TIMES = 5  # due times that are listed for the timers from one line
+_MAX_SOURCE_CHARS = 120
+_STORES = frozenset({"STORE_ATTR", "STORE_SUBSCR", "STORE_SLICE", "DELETE_ATTR", "DELETE_SUBSCR"})
+# The instructions that load a name, with the number of flag bits below its index.
+_NAME_SHIFTS = {"LOAD_METHOD": 0, "LOAD_GLOBAL": 1, "LOAD_ATTR": int(sys.version_info >= (3, 12))}
+_MUTATORS = frozenset(
+    """append appendleft extend extendleft insert remove pop popleft popitem clear sort reverse rotate
+    add discard update setdefault subtract difference_update intersection_update
+    symmetric_difference_update heappush heappop heappushpop heapreplace heapify insort insort_left
+    insort_right shuffle setattr delattr __setattr__ __setitem__ __delitem__""".split()  # noqa: SIM905
+)
+_LIBRARY_TIMERS = {"_expire": "call timeout", "_set_result_unless_cancelled": "sleep"}
+_LOOP_STEP = VirtualLoop.step.__code__
+
+Tracer = Callable[[FrameType, str, Any], Any]
+
+
+class StateRecorder:
+    """The recorder of one incarnation of a node, which must exist before the node sets any timer."""
+
+    def __init__(self, id: str, loop: VirtualLoop, roots: Roots) -> None:
+        self._id, self._loop, self._roots = id, loop, roots
+        self._tree = StateTree({})
+        self._is_running = False
+        self._lines_left = MAX_TRACED_LINES
+        self._ran: list[str] = []
+        self._entry = 0  # the ID of the frame that `_ran` names last, while tasks are being resumed
+        self._is_own: dict[str, bool | None] = {}  # by file; None for a library
+        self._writes: dict[int, tuple[CodeType, dict[int, str]]] = {}  # by the ID of the code
+        self._timer_names: dict[int, str] = {}  # by the ID of the handle
+        self._sections: dict[str, dict[str, str]] = {TIMERS: {}, TASKS: {}}
+        self._job: Callable[[], None] | None = None
+        self._name_new_timers()
+
+    def attach(self, owners: Mapping[str, object]) -> None:
+        """Begin to record the fields of the node, or of the clients in its process."""
+        self._tree = StateTree(owners)
+        self._look("")
+        self.begin_step()
+
+    def begin_step(self) -> None:
+        """Trace the code that runs from now on, unless a debugger or another tool is tracing it."""
+        self._is_running, self._lines_left = True, MAX_TRACED_LINES
+        current = sys.gettrace()
+        if current is None or isinstance(getattr(current, "__self__", None), StateRecorder):
+            sys.settrace(self._on_call)
+
+    def take(self, is_idle: bool) -> StepState:
+        """Return the changes since the last call. Timers and tasks are included if the step is over."""
+        state = StepState(self._ran, [])
+
+        def collect() -> None:
+            self._job = None
+            self._look("")
+            state.changes = self._tree.take()
+            if is_idle:
+                state.changes += self._section(TIMERS, self._timers())
+                state.changes += self._section(TASKS, self._tasks())
+
+        self._ran, self._entry, self._is_running, self._job = [], 0, not is_idle, collect
+        _run_job_untraced()
+        if self._job is not None:
+            collect()
+        return state
+
+    def close(self) -> None:
+        """Stop tracing."""
+        self._is_running = False
+        forget_forms()
+        if getattr(sys.gettrace(), "__self__", None) is self:
+            sys.settrace(None)
+
+    def _look(self, line: str) -> None:
+        with suppress(
+            RecursionError
+        ):  # the program's stack is nearly full; a later look will succeed
+            self._tree.update(line)
+
+    # ---- Tracing ---------------------------------------------------------------------------------
+
+    def _on_call(self, frame: FrameType, event: str, arg: object) -> Tracer | None:
+        code = frame.f_code
+        try:
+            is_own = self._is_own[code.co_filename]
+        except KeyError:
+            is_own = self._classify(code.co_filename)
+        if is_own is None or not self._is_running:
+            if self._job is not None and code is _run_job_untraced.__code__:
+                self._job()
+            return None
+        if is_own:
+            self._note_entry(frame)
+        writes = self._writing_lines(code, is_own)
+        return self._line_tracer(writes, frame.f_lineno) if writes and self._lines_left else None
+
+    def _classify(self, file: str) -> bool | None:
+        is_journal = file.replace(os.sep, ".").endswith(f".{JOURNAL}.py")
+        is_own = self._roots.own(file) and not is_journal
+        is_library = is_journal or (not is_own and file.startswith((LIBRARY_DIR, STDLIB_DIR, "<")))
+        return self._is_own.setdefault(file, None if is_library else is_own)
+
+    def _note_entry(self, frame: FrameType) -> None:
+        """Name the program's outermost new call, or the innermost function of a task that resumes."""
+        code, caller = frame.f_code, frame.f_back
+        if real_id(caller) == self._entry and frame.f_lineno != code.co_firstlineno:
+            self._ran.pop()
+        else:
+            self._entry = 0
+            while caller is not None and caller.f_code is not _LOOP_STEP:
+                if self._is_own.get(caller.f_code.co_filename):
+                    return
+                caller = caller.f_back
+        name = self._place(frame)
+        is_new = name not in self._ran and len(self._ran) < MAX_RAN
+        self._ran += [name] * is_new
+        self._entry = real_id(frame) if is_new and frame.f_lineno != code.co_firstlineno else 0
+
+    def _place(self, frame: FrameType) -> str:
+        code = frame.f_code
+        return f"{code.co_name}, {self._roots.place(code.co_filename, frame.f_lineno)}"
+
+    def _writing_lines(self, code: CodeType, is_own: bool) -> dict[int, str]:
+        """Return the lines that can modify an object, each with its location and source if it is own."""
+        if real_id(code) not in self._writes:
+            file = code.co_filename
+            lines = set(_lines_that_write(code))
+            linecache.checkcache(file)  # a notebook's process outlives edits to the file
+            described = {line: self._quote(file, line) if is_own else "" for line in lines}
+            self._writes[real_id(code)] = code, described
+        return self._writes[real_id(code)][1]
+
+    def _quote(self, file: str, line: int) -> str:
+        source = linecache.getline(file, line).strip()[:_MAX_SOURCE_CHARS]
+        return f"{self._roots.place(file, line)}  {source}"
+
+    def _line_tracer(self, writes: dict[int, str], current: int) -> Tracer:
+        """Return the trace function for one call, which begins or resumes at the line `current`."""
+
+        def on_line(frame: FrameType, event: str, arg: object) -> Tracer:
+            nonlocal current
+            if current in writes and self._lines_left and self._is_running and event != "exception":
+                self._lines_left -= 1
+                self._look(writes[current])
+            current = frame.f_lineno
+            return on_line
+
+        return on_line
+
+    # ---- Timers and tasks ------------------------------------------------------------------------
+
+    def _name_new_timers(self) -> None:
+        schedule = self._loop._schedule
+
+        def schedule_and_name(when: int, callback: Any, *rest: Any) -> asyncio.TimerHandle:
+            handle = schedule(when, callback, *rest)
+            frame: FrameType | None = sys._getframe()
+            while frame and frame.f_code is not _LOOP_STEP:
+                if self._roots.own(file := frame.f_code.co_filename):
+                    name = function_name(callback)
+                    if name in _LIBRARY_TIMERS or name in ("", "_on_timeout", "_release_waiter"):
+                        name = _LIBRARY_TIMERS.get(name, "timeout")
+                    place = self._roots.place(file, frame.f_lineno)
+                    self._timer_names[real_id(handle)] = f"{name}, set at {place}"
+                    return handle
+                frame = frame.f_back
+            self._timer_names.pop(real_id(handle), None)
+            return handle
+
+        cast(Any, self._loop)._schedule = schedule_and_name
+
+    def _timers(self) -> dict[str, str]:
+        """Return the due times of the pending timers, by their purpose and the line that set them."""
+        pending = [timer for timer in self._loop._timers if not timer[2].cancelled()]
+        times: dict[str, list[str]] = {}
+        for when, _, handle in sorted(pending)[:_MAX_WAITING]:
+            if name := self._timer_names.get(real_id(handle)):
+                times.setdefault(name, []).append(f"{when / SECOND:.6f}")
+        return {
+            name: ", ".join(due[:_MAX_TIMES] + [CUT] * (len(due) > _MAX_TIMES)) + " s"
+            for name, due in times.items()
+        }
+
+    def _tasks(self) -> dict[str, str]:
+        """Count the waiting tasks by their innermost line in the program."""
+        tasks = asyncio.all_tasks(self._loop)
+        if len(tasks) > _MAX_WAITING:
+            return {CUT: f"over {_MAX_WAITING} tasks, which are not listed"}
+        counts: Counter[str] = Counter()
+        for task in tasks:
+            for frame in reversed(list(suspended_frames(task.get_coro()))):
+                if self._is_own.get(frame.f_code.co_filename):
+                    counts[self._place(frame)] += 1
+                    break
+        return {place: f"{count} waiting" for place, count in sorted(counts.items())}
+
+    def _section(self, section: str, new: dict[str, str]) -> list[Change]:
+        old, self._sections[section] = self._sections[section], new
+        return [
+            Change((self._id, section, name), new.get(name), FieldKind.ROUTINE)
+            for name in old | new
+            if old.get(name) != new.get(name)
+        ]
+
+
+def _lines_that_write(code: CodeType) -> Iterator[int]:
+    """Yield the line of each store and of each use of a mutator's name. `dis` would be slow."""
+    bytecode, argument = code.co_code, 0
+    for start, end, line in code.co_lines():
+        for offset in range(start, end, 2):
+            name, argument = dis.opname[bytecode[offset]], argument | bytecode[offset + 1]
+            shift = _NAME_SHIFTS.get(name)
+            is_mutator = shift is not None and code.co_names[argument >> shift] in _MUTATORS
+            if line and (is_mutator or name in _STORES):
+                yield line
+            argument = argument << 8 if name == "EXTENDED_ARG" else 0
+
+
+def _run_job_untraced() -> None:
+    """Do nothing. The trace function sees this call and runs the job, because it is not traced itself.
+
+    Turning tracing off and on instead would make Python 3.12 and later instrument all code again.
+    """

@@ -1,0 +1,214 @@
+"""The tree of a node's fields, which finds the fields that have changed since it last looked.
+
+The tree holds no reference to a mutable object, so it does not keep any alive. It recognizes an
+unchanged collection of constants by their identity, and any other by its *stamp*, a serialization that
+`marshal` computes in C.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import marshal
+from collections.abc import Mapping
+from operator import is_
+from typing import Any
+
+from labs.node.hosts.control import Change, FieldKind
+from labs.node.hosts.state_values import (
+    CUT,
+    MAX_ITEMS,
+    Form,
+    Shape,
+    attributes,
+    describe,
+    form_of,
+    is_constant,
+    last_items,
+    real_id,
+)
+
+MAX_FIELDS = 5_000  # in one node's tree; further values get a description but no children
+MAX_DEPTH = 8
+_MAX_STAMP = 1 << 16  # bytes; a larger value is compared item by item, which is bounded
+_KEY_WIDTH = 60  # characters
+_GIVEN = ("id", "peers")  # the library sets these on every node
+_ROUTINE = (asyncio.TimerHandle, asyncio.Task, asyncio.Event)  # they change in almost every step
+_NOTHING = object()
+# Looking an enum member up in its class is slow.
+_SCALAR, _OBJECT, _OPAQUE, _HIDDEN = Shape.SCALAR, Shape.OBJECT, Shape.OPAQUE, Shape.HIDDEN
+
+Path = tuple[str, ...]
+
+
+class _Field:
+    """A field as it was last seen."""
+
+    __slots__ = ("children", "constant", "items", "path", "size", "stamp", "text")
+
+    def __init__(self, path: Path) -> None:
+        self.path = path
+        self.text: str | None = None
+        self.constant: object = _NOTHING
+        self.size = 0
+        self.items: list[Any] | None = None  # the keys and values, if all are constants
+        self.stamp: bytes | None = None
+        self.children: dict[str, _Field] = {}
+
+
+class StateTree:
+    """The fields of some objects, and their changes.
+
+    A *part* is an object that is reached through attributes alone and is not a record, such as the
+    Raft inside a server. Readers see its fields next to the node's own.
+
+    Args:
+        owners: The node, or the clients in a process, by ID.
+    """
+
+    def __init__(self, owners: Mapping[str, object]) -> None:
+        self._owners = [(_Field((name,)), owner) for name, owner in owners.items()]
+        self._changes: dict[Path, Change] = {}
+        self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
+        self._line = ""
+        self._size = 0
+
+    def update(self, line: str) -> None:
+        """Look for changes, and attribute them to a line of the program, or to none if it is ""."""
+        self._line = line
+        for root, owner in self._owners:
+            self._known = {real_id(owner): f"<{root.path[0]}>"}
+            form = form_of(owner)
+            fields = attributes(owner, form)
+            for name in _GIVEN if form.shape is _HIDDEN else ():
+                fields.pop(name, None)
+            self._update_children(root, fields, is_part=True)
+
+    def take(self) -> list[Change]:
+        """Return the changes since the last call."""
+        changes, self._changes = self._changes, {}
+        return list(changes.values())
+
+    def _update_children(
+        self, field: _Field, values: dict[str, Any], is_part: bool = False, is_cut: bool = False
+    ) -> str | None:
+        """Update a field's children. Return the line of a change, or None if there was none."""
+        children, changed, present = field.children, None, 0
+        for name, value in values.items():
+            child = children.get(name)
+            if child is not None and child.constant is value:
+                present += 1
+                continue
+            form = form_of(value)
+            if is_part and form.shape is _HIDDEN:
+                if child is not None:
+                    changed = self._remove(children.pop(name))
+                continue
+            if child is None:
+                child = children[name] = _Field((*field.path, name))
+                self._size += 1
+            present += 1
+            line = self._update(child, value, form, is_part)
+            changed = changed if line is None else changed or line
+        if present < len(children):
+            for name in [name for name in children if name not in values]:
+                changed = self._remove(children.pop(name), is_cut)
+        return changed
+
+    def _update(self, field: _Field, value: object, form: Form, in_part: bool) -> str | None:
+        """Update a field. Return the line of a change, or None if there was none."""
+        shape, known, key = form.shape, self._known, real_id(value)
+        is_fixed = shape is _SCALAR or (form.is_frozen and not field.stamp and is_constant(value))
+        field.constant = value if is_fixed else _NOTHING
+        if shape is _SCALAR or shape is _OPAQUE or shape is _HIDDEN or key in known:
+            field.stamp = field.items = None
+            if field.children:
+                self._update_children(field, {})
+            text = describe(value, known)
+            # The event loop changes the state of a future or a lock between the program's lines.
+            is_unattributed = shape is _OPAQUE and (field.text or "")[:5] == text[:5]
+            kind = FieldKind.ROUTINE if form.base in _ROUTINE else FieldKind.VALUE
+            return self._set(field, text, kind, "" if is_unattributed else self._line)
+        has_room = len(field.path) < MAX_DEPTH and (self._size < MAX_FIELDS or bool(field.children))
+        if in_part and shape is _OBJECT and not form.is_record and has_room:
+            field.stamp = field.items = None
+            known[key] = f"<{form.name}: see {field.path[-1]}>"
+            self._update_children(field, attributes(value, form), is_part=True)
+            return self._set(field, form.name, FieldKind.PART, self._line)
+        return self._update_value(field, value, form, has_room)
+
+    def _update_value(self, field: _Field, value: object, form: Form, has_room: bool) -> str | None:
+        """Update a collection or a record, which has both a description and children."""
+        if form.shape is _OBJECT:
+            fields = attributes(value, form)
+            size, keys, values = len(fields), list(fields), list(fields.values())
+        else:
+            size, keys, values = last_items(value, form)
+        items = [form, *keys, *values]
+        if field.items is None:
+            stamp = _stamp(form, size, keys, values) if field.constant is _NOTHING else None
+            if stamp is not None and stamp == field.stamp:
+                return None
+            field.stamp = stamp
+        elif (size, len(items)) == (field.size, len(field.items)) and all(
+            map(is_, items, field.items)
+        ):
+            return None
+        text = describe(value, self._known)
+        is_small = (form.is_record or form.shape is Shape.SET) and CUT not in text
+        children = {} if is_small or not has_room else self._named(form, size, keys, values)
+        self._known[real_id(value)] = f"<cycle to {field.path[-1]}>"
+        line = self._update_children(field, children, is_cut=size > MAX_ITEMS)
+        del self._known[real_id(value)]
+        inner = field.children.values()
+        if len(inner) == len(values) and all(each.constant is not _NOTHING for each in inner):
+            field.items = items if all(map(is_constant, keys)) else None
+        else:
+            field.items = None
+        field.size, field.stamp = size, field.stamp if field.items is None else None
+        return self._set(field, text, FieldKind.VALUE, self._line if line is None else line, line)
+
+    def _named(self, form: Form, size: int, keys: list[Any], values: list[Any]) -> dict[str, Any]:
+        """Return the children of a collection or record by name: `[3]`, `['n2']` or `term`."""
+        if form.shape is _OBJECT:
+            return dict(zip(keys[:MAX_ITEMS], values, strict=False))
+        if form.shape is Shape.SEQUENCE:
+            return {f"[{index}]": each for index, each in enumerate(values, size - len(values))}
+        children: dict[str, Any] = {}
+        for key, each in zip(keys or values, values, strict=True):
+            name = f"[{describe(key, self._known, _KEY_WIDTH)}]"
+            children[f"{name}#{len(children)}" if name in children else name] = each
+        return children
+
+    def _set(
+        self, field: _Field, text: str, kind: FieldKind, line: str, otherwise: str | None = None
+    ) -> str | None:
+        if text == field.text:
+            return otherwise
+        field.text = text
+        self._changes[field.path] = Change(field.path, text, kind, line)
+        return line
+
+    def _remove(self, field: _Field, is_cut: bool = False) -> str:
+        for child in field.children.values():
+            self._remove(child, is_cut)
+        self._size -= 1
+        kind = FieldKind.ROUTINE if is_cut else FieldKind.VALUE
+        self._changes[field.path] = Change(field.path, None, kind, self._line)
+        return self._line
+
+
+def _stamp(form: Form, size: int, keys: list[Any], values: list[Any]) -> bytes | None:
+    """Serialize built-in values, or objects of one class that hold only those. Otherwise return None."""
+    try:
+        stamp = marshal.dumps((form.name, size, keys, values))
+    except ValueError:
+        item = form_of(values[0])
+        if item.shape is not _OBJECT or len(set(map(real_id, map(type, values)))) > 1:
+            return None
+        readers = [*item.slots.values(), *filter(None, [item.read_dict])]
+        try:
+            columns = [list(map(read, values)) for read in readers]
+            stamp = marshal.dumps((form.name, size, keys, item.name, columns))
+        except (ValueError, AttributeError):
+            return None
+    return stamp if len(stamp) <= _MAX_STAMP else None
