@@ -207,7 +207,7 @@
       return make("ul", {}, ...(parent ? this.existing(parent) : []).map((field) => {
         const isGroup = field.isSection || field.at(this.cursor).kind === PART, { id, path } = field;
         const canOpen = this.existing(field).length > 0, isOpen = canOpen && isGroup !== this.toggled.has(path), isPinned = this.pins.has(path);
-        const name = field.isSection ? field.name.slice(1, -1) : field.name, text = field.isSection ? "" : ` ${field.text(this.cursor)}`;
+        const name = field.isSection ? field.name.slice(1, -1) : field.name, text = field.isSection ? "" : `${isGroup || field.parent.isSection ? ":" : " ="} ${field.text(this.cursor)}`;
         const opener = canOpen ? button(`o${id}`, () => this.toggle(this.toggled, path), { class: "state-open", "aria-expanded": isOpen, "aria-label": `Items of ${name}` }, isOpen ? "▾" : "▸") : make("span");
         const value = isGroup ? make("span", { class: "state-value" }, make("b", {}, name), make("i", {}, text))
           : button(`f${id}`, () => this.follow(field, 0), { class: `state-value${this.isChanged(field) ? " changed" : ""}` }, make("i", {}, name), text);

@@ -26,6 +26,7 @@ from labs.node.hosts.waiting_tasks import suspended_frames
 
 MAX_RAN = 6  # handlers and tasks that are named for one step
 MAX_TRACED_LINES = 100  # in one step; later changes are recorded without their line
+_DESCRIPTIONS_PER_LINE = 10  # a look that describes this many values counts as one more line
 _MAX_WAITING = 200  # tasks and timers that are looked at
 _MAX_TIMES = 5  # due times that are listed for the timers from one line
 _MAX_SOURCE_CHARS = 120
@@ -103,7 +104,8 @@ class StateRecorder:
         with suppress(
             RecursionError
         ):  # the program's stack is nearly full; a later look will succeed
-            self._tree.update(line)
+            cost = 1 + self._tree.update(line) // _DESCRIPTIONS_PER_LINE
+            self._lines_left = max(0, self._lines_left - cost)
 
     # ---- Tracing ---------------------------------------------------------------------------------
 
@@ -168,7 +170,6 @@ class StateRecorder:
         def on_line(frame: FrameType, event: str, arg: object) -> Tracer:
             nonlocal current
             if current in writes and self._lines_left and self._is_running and event != "exception":
-                self._lines_left -= 1
                 self._look(writes[current])
             current = frame.f_lineno
             return on_line

@@ -21,13 +21,14 @@ from labs.node.hosts.state_values import (
     Shape,
     attributes,
     describe,
+    encodable,
     form_of,
     is_constant,
     last_items,
     real_id,
 )
 
-MAX_FIELDS = 5_000  # in one node's tree; further values get a description but no children
+MAX_FIELDS = 3_000  # in one node's tree; further values get a description but no children
 MAX_DEPTH = 8
 _MAX_STAMP = 1 << 16  # bytes; a larger value is compared item by item, which is bounded
 _KEY_WIDTH = 60  # characters
@@ -70,11 +71,15 @@ class StateTree:
         self._changes: dict[Path, Change] = {}
         self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
         self._line = ""
-        self._size = 0
+        self._size = self._described = 0
 
-    def update(self, line: str) -> None:
-        """Look for changes, and attribute them to a line of the program, or to none if it is ""."""
-        self._line = line
+    def update(self, line: str) -> int:
+        """Look for changes, and attribute them to a line of the program, or to none if it is "".
+
+        Returns:
+            The number of collections and records that had to be described again.
+        """
+        self._line, self._described = line, 0
         for root, owner in self._owners:
             self._known = {real_id(owner): f"<{root.path[0]}>"}
             form = form_of(owner)
@@ -82,6 +87,7 @@ class StateTree:
             for name in _GIVEN if form.shape is _HIDDEN else ():
                 fields.pop(name, None)
             self._update_children(root, fields, is_part=True)
+        return self._described
 
     def take(self) -> list[Change]:
         """Return the changes since the last call."""
@@ -104,7 +110,7 @@ class StateTree:
                     changed = self._remove(children.pop(name))
                 continue
             if child is None:
-                child = children[name] = _Field((*field.path, name))
+                child = children[name] = _Field((*field.path, encodable(name)))
                 self._size += 1
             present += 1
             line = self._update(child, value, form, is_part)
@@ -153,6 +159,7 @@ class StateTree:
             map(is_, items, field.items)
         ):
             return None
+        self._described += 1
         text = describe(value, self._known)
         is_small = (form.is_record or form.shape is Shape.SET) and CUT not in text
         children = {} if is_small or not has_room else self._named(form, size, keys, values)
@@ -185,7 +192,7 @@ class StateTree:
         if text == field.text:
             return otherwise
         field.text = text
-        self._changes[field.path] = Change(field.path, text, kind, line)
+        self._changes[field.path] = Change(field.path, encodable(text), kind, line)
         return line
 
     def _remove(self, field: _Field, is_cut: bool = False) -> str:

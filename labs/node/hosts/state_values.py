@@ -33,6 +33,7 @@ MAX_ITEMS = 100  # of a collection; the last ones are kept
 CUT = "…"
 real_id = id  # the inline host replaces `id` with a function that has an effect
 _MIN_WIDTH = 8  # characters; an item is not described in fewer
+_MAX_NESTING = 6
 _MAX_INT_BITS = 400
 _name_of, _bases_of, _members_of = (
     vars(type)[name].__get__ for name in ("__name__", "__mro__", "__dict__")
@@ -114,8 +115,9 @@ def _make_form(cls: type) -> Form:
     module = members.get("__module__", "builtins")
     module = module if type(module) is str else ""
     base = next((known for known in _SHAPES if any(known is each for each in bases)), None)
+    is_record = "__dataclass_fields__" in members or "__struct_fields__" in members
     is_library = module.partition(".")[0] in sys.stdlib_module_names or module == JOURNAL
-    shape = _SHAPES[base] if base else Shape.OPAQUE if is_library else Shape.OBJECT
+    shape = _SHAPES[base] if base else Shape.OPAQUE if is_library and not is_record else Shape.OBJECT
     if f"{module}.{name}" in _PRINTABLE:
         base = cls
     readers = (_members_of(each).get("__dict__") for each in bases)
@@ -127,7 +129,7 @@ def _make_form(cls: type) -> Form:
     }
     if base is tuple and type(fields := members.get("_fields")) is tuple:
         shape, slots = Shape.OBJECT, {key: _tuple_reader(n) for n, key in enumerate(fields)}
-    is_record = base is tuple or "__dataclass_fields__" in members or "__struct_fields__" in members
+    is_record = is_record or base is tuple
     options: Any = members.get("__dataclass_params__")
     is_frozen = base in (tuple, frozenset) or (type(options) is _OPTIONS and options.frozen is True)
     is_frozen = is_frozen and "__del__" not in members
@@ -186,27 +188,32 @@ def is_constant(value: object, depth: int = 3) -> bool:
     return len(items) < MAX_ITEMS and all(is_constant(each, depth - 1) for each in items)
 
 
-def describe(value: Any, known: Known, width: int = WIDTH) -> str:
+def describe(value: Any, known: Known, width: int = WIDTH, depth: int = _MAX_NESTING) -> str:
     """Describe a value in about `width` characters. A description that omits anything contains `CUT`."""
     form = form_of(value)
     if form.shape is Shape.SCALAR:
         return _describe_scalar(value, form, width)
+    if form.base is asyncio.Queue and depth:
+        items = attributes(value, form).get("_queue")
+        return f"<{form.name} {describe(items, known, width - 16, depth - 1)}>"
     if form.shape is Shape.OPAQUE or form.shape is Shape.HIDDEN:
-        return _describe_opaque(value, form, known, width)
+        return _describe_opaque(value, form, width)
     if real_id(value) in known:
         return known[real_id(value)]
+    if not depth:
+        return CUT
     known = {**known, real_id(value): f"<cycle to {form.name}>"}
     if form.shape is Shape.OBJECT:
         fields = attributes(value, form)
         pairs = ((f"{name}=", each) for name, each in fields.items())
-        texts = _fitting(pairs, known, width - len(form.name) - 2)
+        texts = _fitting(pairs, known, width - len(form.name) - 2, depth - 1)
         return f"{form.name}({', '.join(texts + [CUT] * (len(texts) < len(fields)))})"
     size, keys, values = last_items(value, form)
     if form.shape is Shape.SET:
         values.sort(key=_set_order)
-    labels = (f"{describe(key, known, width // 2)}: " for key in reversed(keys))
+    labels = (f"{describe(key, known, width // 2, depth - 1)}: " for key in reversed(keys))
     pairs = ((next(labels, ""), each) for each in reversed(values))
-    texts = _fitting(pairs, known, width - 2)[::-1]
+    texts = _fitting(pairs, known, width - 2, depth - 1)[::-1]
     if len(texts) < size:
         texts.insert(0, f"{CUT} {size - len(texts):,} {'more' if texts else 'items'}")
     if form.shape is Shape.SET and not size:
@@ -219,14 +226,14 @@ def describe(value: Any, known: Known, width: int = WIDTH) -> str:
 
 def _set_order(value: object) -> tuple[int, str]:
     """Return a key that orders a set's scalars in the same way in every process."""
-    return (value, "") if type(value) is int else (0, describe(value, {}, 40))
+    return (value, "") if type(value) is int else (0, describe(value, {}, 40, 1))
 
 
-def _fitting(pairs: Iterator[tuple[str, Any]], known: Known, width: int) -> list[str]:
+def _fitting(pairs: Iterator[tuple[str, Any]], known: Known, width: int, depth: int) -> list[str]:
     """Describe labeled values until the width is used up. Only the first may be cut."""
     texts: list[str] = []
     while width >= _MIN_WIDTH and (pair := next(pairs, None)):
-        text = pair[0] + describe(pair[1], known, width - len(pair[0]))
+        text = pair[0] + describe(pair[1], known, width - len(pair[0]), depth)
         if texts and CUT in text and not pair[0].endswith("="):
             break
         texts.append(text)
@@ -247,7 +254,7 @@ def _describe_scalar(value: Any, form: Form, width: int) -> str:
     return str(base.__repr__(value))
 
 
-def _describe_opaque(value: Any, form: Form, known: Known, width: int) -> str:
+def _describe_opaque(value: Any, form: Form, width: int) -> str:
     base = form.base
     if base is asyncio.Task or base is asyncio.Future:
         failed = vars(asyncio.Future)["_exception"].__get__(value) is not None
@@ -261,8 +268,6 @@ def _describe_opaque(value: Any, form: Form, known: Known, width: int) -> str:
         return (
             f"<{form.name}, {'' if attributes(value, form).get(name) is True else 'not '}{words}>"
         )
-    if base is asyncio.Queue:
-        return f"<{form.name} {describe(attributes(value, form).get('_queue'), known, width - 16)}>"
     if base is bytearray:
         return _describe_scalar(bytes(bytearray.copy(value)), form_of(b""), width)
     if base is FunctionType or base is MethodType:
@@ -270,6 +275,11 @@ def _describe_opaque(value: Any, form: Form, known: Known, width: int) -> str:
     if base is type:
         return f"<class {str.__str__(_name_of(value))}>"
     return repr(value)[:width] if base is form.cls and base not in _SHAPES else f"<{form.name}>"
+
+
+def encodable(text: str) -> str:
+    """Replace lone surrogates, which a report cannot contain."""
+    return text if text.isascii() else text.encode(errors="replace").decode()
 
 
 def function_name(function: Any) -> str:
