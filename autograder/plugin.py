@@ -42,6 +42,7 @@ from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import Shrinker, describe_reduction
+from autograder.grading.failure_reports import FailureReports
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
 from autograder.grading.no_processes import NoProcesses
 from autograder.grading.node_states import (
@@ -60,7 +61,7 @@ from autograder.grading.sweep.sweeps import CORES_HELP, SEEDS_HELP, Sweeps, swee
 from autograder.grading.task_warnings import TaskWarnings, attach_warning
 from autograder.grading.validation import find_blocking_problems
 from autograder.project import default_solution_dir, is_package
-from autograder.sanitize import MAX_EVIDENCE, block
+from autograder.report.failure_text import format_failure
 from autograder.shell import quote, quote_path, quote_test, relative_path
 from autograder.suites.seeds import SEEDS, runs_of
 from autograder.verdict import NEEDS_PROCESSES, PROPERTY, SANDBOX, TestVerdict, Verdict
@@ -154,6 +155,7 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(ForkedWorkers(config.option.forked_workers))
     config.pluginmanager.register(RunLogs(config), RunLogs.NAME)
     config.pluginmanager.register(NodeStates(config), NodeStates.NAME)
+    config.pluginmanager.register(FailureReports())
     config.pluginmanager.register(TaskWarnings())
     config.pluginmanager.register(PlanNotices())
     config.pluginmanager.register(Sweeps(config), Sweeps.NAME)
@@ -431,16 +433,6 @@ def _with_minimized_run(
         command=command,
         smaller=describe_reduction(failed, smaller),
     )
-
-
-def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
-    """Format a failure for the terminal: expected and observed behavior, and how to repeat the run."""
-    observed = block(verdict.evidence, MAX_EVIDENCE).replace("\n", "\n          ")
-    text = f"expected  {verdict.promise}\nobserved  {observed}"
-    text += f"\nhandout   {verdict.rule}" if verdict.rule else ""
-    text += f"\nrepeat    {verdict.command}"
-    text += f"\nminimized {verdict.smaller}" if verdict.smaller else ""
-    return text if picture is None else f"{text}\ndiagram   {picture}"
 
 
 @pytest.hookimpl(wrapper=True)

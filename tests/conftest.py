@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 from collections.abc import Iterator
 from contextlib import ExitStack
@@ -13,6 +14,10 @@ import pytest
 from tests.helpers import SHARED_RUNNERS, runner
 
 pytest_plugins = ["tests.tiers"]
+
+# Without COLUMNS, captured reports are not wrapped, so tests can search them for long phrases.
+os.environ.pop("COLUMNS", None)
+os.unsetenv("COLUMNS")  # readline sets it without updating `os.environ`
 
 if find_spec("hypothesis"):  # absent when the golden test runs with only the grader's dependencies
     from hypothesis import HealthCheck, settings

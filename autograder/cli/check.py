@@ -20,6 +20,7 @@ from autograder.checkers.histories.times import UNITS
 from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.cli import check_output, exits
 from autograder.cli.options import Output
+from autograder.report.failure_text import wrap
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import Verdict
 
@@ -201,7 +202,7 @@ def _check_one(file: Path, options: Options, alone: bool) -> dict[str, Any]:
         )
     judged = _explain(judged, options, preview=alone and prints)
     if prints and (details := "\n".join(check_output.detail_lines(judged, options.order))):
-        exits.emit(details if alone else re.sub("(?m)^", "  ", details))
+        exits.emit(wrap(details, label="" if alone else "  "))
     if options.html is not None:
         options.html.write_text(
             check_output.diagram_page(judged, file.name), encoding="utf-8", errors="replace"

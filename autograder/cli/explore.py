@@ -17,10 +17,11 @@ from autograder.cli.exits import RIGHT, UNDECIDED, WRONG, emit, exit_with
 from autograder.cli.options import Number, Output
 from autograder.cli.runtime import InputError
 from autograder.explorer import loading, session
-from autograder.explorer.report import DEFAULT_SECONDS, OWN_CODE, describe, wrap
+from autograder.explorer.report import DEFAULT_SECONDS, DEFAULT_WIDTH, OWN_CODE, describe
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.simulator import SEED
 from autograder.grading.locations import has_labs, lab_at, labs_in
+from autograder.report.failure_text import terminal_width, wrap
 from autograder.shell import quote, quote_path
 from autograder.verdict import Verdict
 from labs.node.hosts.load import split_program
@@ -92,7 +93,8 @@ def explore_command(
     def run() -> int:
         directory, lab_name = _locate(root, lab)
         scenario, arguments, others = _select(directory, lab_name, selection)
-        emit(f"{wrap(describe(scenario))}\n{wrap(OWN_CODE)}\n")
+        width = terminal_width(DEFAULT_WIDTH)
+        emit(wrap(f"{describe(scenario)}\n{OWN_CODE}\n", width))
         if replay is not None:
             result = session.run_replay(scenario, directory, replay, SEED if seed is None else seed)
             emit(result.log())
@@ -102,11 +104,11 @@ def explore_command(
                 result = session.run_search(
                     scenario, directory, faults, seconds, random, command, progress
                 )
-        emit(result.text())
+        emit(result.text(width))
         if (page := result.diagram()) is not None:
             emit(f"diagram   {_save(page, diagram)}")
         elif others:
-            emit(f"\nOther scenarios, for --scenario: {', '.join(others)}")
+            emit(wrap(f"\nOther scenarios, for --scenario: {', '.join(others)}", width))
         return _EXIT_CODES[result.verdict]
 
     def run_or_reject() -> int:

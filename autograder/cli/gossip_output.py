@@ -13,6 +13,7 @@ from rich.text import Text
 
 from autograder.checkers import labels
 from autograder.cluster.maelstrom.standalone import Trial
+from autograder.report.failure_text import wrap
 from autograder.report.summary import confinement
 from autograder.sanitize import MAX_EVIDENCE, block, line
 
@@ -47,7 +48,9 @@ def print_result(
         details.add_row(Text(name, "dim"), value)
     console.print(details)
     for warning in result["warnings"]:
-        console.print(Text(f"warning: {line(warning, MAX_EVIDENCE)}", "yellow"), soft_wrap=True)
+        console.print(
+            Text(wrap(line(warning, MAX_EVIDENCE), label="warning: "), "yellow"), soft_wrap=True
+        )
     if result["valid"] is not True and result["command"]:
         console.print(Text(f"reproduce: {result['command']}"), soft_wrap=True)
         if trial.config.program.clock == "wall":

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from textwrap import fill, indent
 
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.excerpt import PYTEST_HINT
@@ -16,6 +15,7 @@ from autograder.explorer.search import Search
 from autograder.explorer.simulator import INTERNAL_ERROR, SEED, Execution
 from autograder.explorer.story import scene_of, tell
 from autograder.report.diagram import draw
+from autograder.report.failure_text import format_fields, wrap, wrap_fields
 from autograder.report.logs.text import build_log, log_lines
 from autograder.report.render.html import document
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, block, escaped, line
@@ -23,6 +23,7 @@ from autograder.verdict import Verdict
 
 ReplayCommand = Callable[[Schedule, int], str]  # from a schedule and a seed
 DEFAULT_SECONDS = 10.0
+DEFAULT_WIDTH = 100  # of text that does not go to a terminal
 OWN_CODE = (
     "This runs the program without a sandbox, so use it only on your own code. It earns no points."
 )
@@ -34,8 +35,6 @@ _FAULT_NAMES = {
     "timeout": "early timeouts",
     "partition": "partitions",
 }
-_WIDTH = 100
-_LABEL = " " * 10
 _FRAME_HEIGHT = 760  # pixels
 _DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</style>"
 
@@ -95,23 +94,19 @@ class Exploration:
         items = "".join(f"<li>{escaped(sentence)}</li>" for sentence in self.story)
         return items and f"<p>The faults:</p><ol>{items}</ol>"
 
-    def details(self) -> str:
+    def details(self, width: int = DEFAULT_WIDTH) -> str:
         """Return the story, the failure message and the replay command as text."""
-        lines = [
-            fill(sentence, _WIDTH, initial_indent=f"{f'fault {n}':<10}", subsequent_indent=_LABEL)
-            for n, sentence in enumerate(self.story, 1)
-        ]
-        if self.observed:
-            lines.append(f"observed  {indent(self.observed, _LABEL).lstrip()}")
-        return "\n".join([*lines, f"replay    {self.command}"] if self.command else lines)
+        faults = [(f"fault {n}", sentence) for n, sentence in enumerate(self.story, 1)]
+        fields = format_fields(*faults, ("observed", self.observed), ("replay", self.command))
+        return wrap_fields(fields, width)
 
-    def text(self) -> str:
+    def text(self, width: int = DEFAULT_WIDTH) -> str:
         """Return the result without the description of the scenario."""
-        parts = [*map(wrap, self.summary), self.details(), *map(wrap, self.notes)]
-        return "\n\n".join(filter(None, parts))
+        summary, notes = (wrap("\n\n".join(part), width) for part in (self.summary, self.notes))
+        return "\n\n".join(filter(None, [summary, self.details(width), notes]))
 
     def __repr__(self) -> str:
-        return f"{wrap(describe(self.scenario))}\n\n{self.text()}"
+        return f"{wrap(describe(self.scenario), DEFAULT_WIDTH)}\n\n{self.text()}"
 
     def html(self) -> str:
         """Return the result as HTML, without the diagram."""
@@ -136,11 +131,6 @@ class Exploration:
             style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
         )  # fmt: skip
         return f"{self.html()}<iframe{frame}></iframe>"
-
-
-def wrap(paragraph: str) -> str:
-    """Break a paragraph into lines for a terminal."""
-    return fill(paragraph, _WIDTH, break_long_words=False, break_on_hyphens=False)
 
 
 def describe(scenario: Scenario) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from autograder.grading.tests import skip_reason
+from autograder.report.failure_text import wrap
 from autograder.shell import escape_unencodable_output
 from autograder.verdict import NEEDS_PROCESSES
 
@@ -19,7 +20,9 @@ class NoProcesses:
             raise pytest.UsageError(f"--host {host} needs Linux, macOS or WSL2: omit --host")
 
     def pytest_report_header(self) -> str:
-        return "this system cannot fork processes, so nodes run inline and some tests cannot run"
+        return wrap(
+            "this system cannot fork processes, so nodes run inline and some tests cannot run"
+        )
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         reports = terminalreporter.stats.get("skipped", [])
@@ -30,6 +33,8 @@ class NoProcesses:
         for report in skipped:
             terminalreporter.line(report.nodeid.rpartition("::")[2])
         terminalreporter.line(
-            "These tests need a process for each node. They count in your grade, so run them on "
-            "Linux, macOS or WSL2 before you submit."
+            wrap(
+                "These tests need a process for each node. They count in your grade, so run them on "
+                "Linux, macOS or WSL2 before you submit."
+            )
         )

@@ -9,6 +9,7 @@ import pytest
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan, parse_plan
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
+from autograder.report.failure_text import wrap
 from autograder.verdict import Verdict
 
 _PROPERTY = "plan_notice"
@@ -61,4 +62,4 @@ class PlanNotices:
             for report in terminalreporter.stats.get(outcome, []):
                 for name, text in getattr(report, "user_properties", ()):
                     if name == _PROPERTY:
-                        terminalreporter.line(f"{report.head_line}: {text}", yellow=True)
+                        terminalreporter.line(wrap(f"{report.head_line}: {text}"), yellow=True)

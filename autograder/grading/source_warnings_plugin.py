@@ -12,6 +12,7 @@ from autograder.grading.locations import is_own
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.selection import is_course_file
 from autograder.grading.source_warnings import find_notices
+from autograder.report.failure_text import wrap
 from autograder.sanitize import MAX_SENTENCE, line
 
 
@@ -42,4 +43,4 @@ class Notices:
         if notices:
             terminalreporter.section("warnings about your files", yellow=True)
         for notice in notices:
-            terminalreporter.line(notice, yellow=True)
+            terminalreporter.line(wrap(notice), yellow=True)

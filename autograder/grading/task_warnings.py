@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterable
 import pytest
 
 from autograder.cluster.runner.runs import Outcome
+from autograder.report.failure_text import format_fields, wrap
 
 _PROPERTY = "task_warning"
 
@@ -16,8 +17,7 @@ def attach_warning(
 ) -> None:
     """Attach the first warning of a test's runs to its report. `command` repeats a seed's run."""
     if outcome := next((outcome for outcome in outcomes if outcome.warning), None):
-        text = f"{outcome.warning}\nrepeat    {command(outcome.seed)}"
-        item.user_properties.append((_PROPERTY, text))
+        item.user_properties.append((_PROPERTY, (outcome.warning, command(outcome.seed))))
 
 
 class TaskWarnings:
@@ -29,13 +29,14 @@ class TaskWarnings:
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         """Print the warning below the test results."""
         warnings = [
-            (report.head_line, text)
+            (report.head_line, *warning)
             for report in terminalreporter.stats.get("passed", [])
-            for name, text in report.user_properties
+            for name, warning in report.user_properties
             if name == _PROPERTY
         ]
         if warnings:
-            (test, text), others = warnings[0], len(warnings) - 1
+            (test, text, command), others = warnings[0], len(warnings) - 1
             more = f" (and {others} more)" if others else ""
             terminalreporter.section("warning", yellow=True)
-            terminalreporter.line(f"{test}{more} passed, but {text}")
+            terminalreporter.line(wrap(f"{test}{more} passed, but {text}"))
+            terminalreporter.line(format_fields(("repeat", command)))

@@ -80,6 +80,24 @@ def test_failure_shows_expected_observed_and_a_command(root: Path) -> None:
     assert "Traceback" not in again.stdout
 
 
+@pytest.mark.parametrize("workers", ["0", "1"])
+def test_failure_fits_the_terminal(workers: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "70")
+    output = run("labs/mapreduce", *ONE, *NO_MINIMIZING, "-n", workers).stdout
+    prose, _, rest = output[output.index("\nexpected  ") :].partition("\nrepeat    ")
+    assert all(len(line) <= 70 for line in prose.splitlines())
+    assert re.match(r"\nexpected  .+\n {10}\w", prose)
+    assert re.match(r"pytest labs/mapreduce::test_word_count --seed \d+\n", rest)
+
+
+@pytest.mark.parametrize("workers", ["0", "1"])
+def test_summary_shows_the_observed_behavior(workers: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "300")
+    output = run("labs/mapreduce", *ONE, *NO_MINIMIZING, "-n", workers).stdout
+    (observed,) = re.findall(r"\nobserved  (.+)", output)
+    assert f"::test_word_count - {observed}\n" in output
+
+
 def test_failure_is_printed_once_in_ci(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CI", "true")
     lose_a_word(root)

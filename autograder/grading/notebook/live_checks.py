@@ -10,7 +10,6 @@ import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
-from textwrap import wrap
 from types import TracebackType
 
 import msgspec
@@ -21,6 +20,7 @@ from autograder.grading.notebook.display import Failure, ResultsTable, Screen, c
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
 from autograder.grading.notebook.file_sync import sync_warnings
 from autograder.report.diagram_files import figures_in
+from autograder.report.failure_text import LABEL_WIDTH, wrap_fields
 from autograder.report.summary import group_failures
 from autograder.sanitize import block
 from autograder.shell import WINDOWS, relative_path
@@ -29,7 +29,7 @@ from autograder.verdict import TestVerdict
 _MAX_FAILURES = 2  # different failures that are shown in full
 _MAX_ERROR_LENGTH = 1_500  # characters of the first failure in the exception's message
 _ERROR_WIDTH = 80  # `nbgrader validate` truncates longer lines
-_INDENT = " " * 10  # aligns continuation lines with the text after a failure's labels
+_INDENT = " " * LABEL_WIDTH  # aligns continuation lines with the text after a failure's labels
 _STDERR_TAIL_BYTES = 4_000  # shown if the runner crashes
 
 
@@ -73,17 +73,12 @@ def show_checks(name: str, part: str, tests: Sequence[str] = ()) -> None:
 
 def wrap_failure(verdict: TestVerdict, words: str) -> str:
     """Wrap a failure message into short lines, keeping its `repeat` command valid for a shell."""
-    original = block(words.partition("\nrepeat ")[0], _MAX_ERROR_LENGTH).split("\n")
-    lines = [
-        part
-        for line in original
-        for part in wrap(line, _ERROR_WIDTH, subsequent_indent=_INDENT) or [""]
-    ]
+    fields = block(words.partition("\nrepeat ")[0], _MAX_ERROR_LENGTH)
     command = verdict.command
     # The shells on Windows do not share a way to continue a line.
     if len(command) > _ERROR_WIDTH - len(_INDENT) and not WINDOWS:
         command = command.replace(" --", f" \\\n{_INDENT}--")
-    return "\n".join([*lines, f"repeat    {command}"])
+    return f"{wrap_fields(fields, _ERROR_WIDTH, strict=True)}\nrepeat    {command}"
 
 
 def _find_solution_directory(folder: Path, lab: Lab) -> Path:

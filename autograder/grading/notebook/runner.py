@@ -34,6 +34,7 @@ from autograder.grading.tests import (
     undecided,
     weighted,
 )
+from autograder.report.failure_text import format_failure
 from autograder.suites.marks import needs_processes
 from autograder.verdict import TestVerdict, Verdict
 
@@ -107,8 +108,6 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
         out.flush()
 
     def send_verdict(verdict: TestVerdict) -> None:
-        from autograder.plugin import format_failure  # pytest must be the first to import it
-
         passed = verdict.verdict is Verdict.PASS
         send(Decided(weighted(lab, verdict), "" if passed else format_failure(verdict, None)))
 

@@ -8,6 +8,7 @@ from typing import NamedTuple
 from autograder import sanitize
 from autograder.cluster.runner.runs import shortest_failure
 from autograder.grading.sweep.tally import Tally, count_of, failed_of, headline
+from autograder.report.failure_text import wrap
 
 MAX_GROUPS = 20  # kinds of failure that are listed for one test
 _HEADLINE_LENGTH = 240  # characters
@@ -26,14 +27,14 @@ def summary_lines(tests: Sequence[SweptTest], requested: int) -> Iterator[str]:
     for test in tests:
         tally = test.tally
         if len(tests) == 1 or tally.failures() or len(tally.outcomes()) < tally.planned:
-            yield f"{test.name}: {tally.describe()}"
+            yield wrap(f"{test.name}: {tally.describe()}")
             yield from _group_lines(test)
     if len(tests) > 1:
         failed = sum(len(test.tally.failures()) for test in tests)
         runs = sum(len(test.tally.outcomes()) for test in tests)
         yield f"total for {len(tests):,} tests: {failed_of(failed, runs)}"
     if any(test.tally.planned < requested for test in tests):
-        yield f"Long tests and tests with several variants get fewer than {requested:,} runs."
+        yield wrap(f"Long tests and tests with several variants get fewer than {requested:,} runs.")
 
 
 def _group_lines(test: SweptTest) -> Iterator[str]:
@@ -41,8 +42,8 @@ def _group_lines(test: SweptTest) -> Iterator[str]:
     for group in groups[:MAX_GROUPS]:
         shortest = shortest_failure(group)
         message = sanitize.line(headline(shortest), _HEADLINE_LENGTH)
-        yield f"  {count_of(len(group), 'run'):<9} {message}"
+        yield wrap(message, label=f"  {count_of(len(group), 'run'):<9} ")
         yield f"{'':12}{test.command(shortest.seed)}"
     if rest := groups[MAX_GROUPS:]:
         runs = count_of(sum(map(len, rest)), "run")
-        yield f"  {runs:<9} failed in other ways; --logs DIR saves every failed run"
+        yield wrap("failed in other ways; --logs DIR saves every failed run", label=f"  {runs:<9} ")

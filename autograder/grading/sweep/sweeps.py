@@ -14,6 +14,7 @@ from autograder.cluster.runner.runs import Outcome, Runner, Test, shortest_failu
 from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
+from autograder.report.failure_text import wrap
 from autograder.suites.seeds import SEEDS
 from autograder.verdict import Verdict
 
@@ -139,7 +140,8 @@ class Sweeps:
     def pytest_report_header(self) -> list[str]:
         """Explain that `-n` turns sweeps off."""
         if self.enabled and self._config.getoption("numprocesses", None):
-            return ["omit -n to see progress and count failed runs; --seeds uses all cores anyway"]
+            hint = "omit -n to see progress and count failed runs; --seeds uses all cores anyway"
+            return [wrap(hint)]
         return []
 
     def pytest_sessionfinish(self) -> None:
