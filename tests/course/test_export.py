@@ -64,7 +64,7 @@ def test_handout_contains_no_solutions_mutants_or_history(handout: Path) -> None
     tops = {path.name for path in handout.iterdir()}
     assert tops == {
         "LICENSE", "README.md", "autograder", "labs", "mypy.ini", "pyproject.toml",
-        "pyrightconfig.json", "requirements.txt",
+        "pyrightconfig.json", "requirements.txt", "ruff.toml",
     }  # fmt: skip
     found = texts(handout)
     assert not any(part.startswith(".") for name in found for part in Path(name).parts)

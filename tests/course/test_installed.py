@@ -100,7 +100,7 @@ def test_wheel_contains_the_exported_files_and_no_solutions(site: Path) -> None:
 
 def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None:
     names = {path.name for path in work.iterdir()}
-    assert names == {"README.md", "labs", "mypy.ini", "pyrightconfig.json"}
+    assert names == {"README.md", "labs", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
     assert "pytest labs/" in (work / "README.md").read_text(encoding="utf-8")
     failed = run_module(site, work, "pytest", "labs/kv", "-k", "put_and_get", code=1)
     (command,) = re.findall("repeat +pytest (.*)", failed.stdout)

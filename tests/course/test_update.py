@@ -239,3 +239,26 @@ def test_mypy_finds_only_the_students_error(work: Path) -> None:
     *errors, summary = run_in(work, "mypy", "labs/kv").stdout.splitlines()
     assert summary.startswith("Found 1 error in 1 file"), errors
     assert 'Argument "key" to "Get" has incompatible type "int"' in errors[0]
+
+
+@pytest.mark.parametrize(
+    ("own", "delivered"),
+    [
+        ("setup.cfg", "ruff.toml"),
+        ("ruff.toml", "ruff.toml.new"),
+        ("pyproject.toml", "ruff.toml.new"),
+    ],
+)
+def test_ruff_settings_are_added_without_overriding_the_students(
+    work: Path, own: str, delivered: str
+) -> None:
+    settings = (work / "ruff.toml").read_bytes()
+    (work / "ruff.toml").unlink()
+    manifest = json.loads((work / MANIFEST_FILE).read_bytes())
+    del manifest["files"]["ruff.toml"]
+    (work / MANIFEST_FILE).write_text(json.dumps(manifest))
+    (work / own).write_bytes(b"[tool.ruff]\n")
+    assert delivered in update(work)
+    update(work)
+    found = {name: data for name, data in contents(work).items() if name == own or "ruff" in name}
+    assert found == {own: b"[tool.ruff]\n", delivered: settings}

@@ -13,6 +13,7 @@ from pathlib import Path
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
 from autograder.course.distribution.manifest import MANIFEST_FILE, Manifest
+from autograder.course.distribution.ruff_settings import RUFF_FILE, ruff_settings
 from autograder.course.distribution.student_points import is_student_file, student_files
 from autograder.course.distribution.suite_files import without_other_suites
 from autograder.course.distribution.type_checkers import TYPE_CHECKER_SETTINGS
@@ -138,10 +139,11 @@ def _workspace_files(labs: Sequence[Lab]) -> list[Path]:
 
 
 def _contents(files: Sequence[Path], readme: Path, labs: Sequence[Lab]) -> dict[Path, bytes]:
-    """Read the files, and add a README and the settings for type checkers."""
+    """Read the files, and add a README and the settings for type checkers and ruff."""
     generated = {"README.md": _render_readme(readme, labs), **TYPE_CHECKER_SETTINGS}
     return {
         **{Path(name): text.encode() for name, text in generated.items()},
+        RUFF_FILE: ruff_settings().encode(),
         **{path: exported_bytes(path) for path in files},
     }
 

@@ -23,6 +23,7 @@ from autograder.course.distribution.manifest import (
     read_manifest,
     released_manifest,
 )
+from autograder.course.distribution.ruff_settings import RUFF_FILE
 from autograder.course.distribution.student_points import is_student_file
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
@@ -97,6 +98,8 @@ def plan_update(
     is_handout = (directory / "autograder" / "__init__.py").is_file()
     contents = handout_contents(labs) if is_handout else workspace_contents(labs)
     contents = with_course_points(contents, labs, settings)
+    if _would_hide_ruff_settings(directory, manifest):
+        contents[Path(f"{RUFF_FILE}.new")] = contents.pop(RUFF_FILE)
     knows_points = settings is not None or any(map(is_student_file, contents))
     removals = _removals(directory, manifest, contents)
     changes = [
@@ -133,6 +136,17 @@ def _has_lab(directory: Path, lab: Lab) -> bool:
     """Return whether a directory has a lab itself, rather than only its provided files."""
     names = (*lab.files, f"{lab.name}/README.md", f"{lab.name}/{lab.name}.ipynb")
     return any((directory / "labs" / name).exists() for name in names)
+
+
+def _would_hide_ruff_settings(directory: Path, manifest: Manifest) -> bool:
+    """Return whether a new `ruff.toml` would override the student's settings in `pyproject.toml`."""
+    project = directory / "pyproject.toml"
+    return (
+        not os.path.lexists(directory / RUFF_FILE)
+        and project.is_file()
+        and b"[tool.ruff" in project.read_bytes()
+        and not _is_unedited(project, Path(project.name), manifest)
+    )
 
 
 def _change(directory: Path, manifest: Manifest, path: Path, data: bytes) -> Change | None:
