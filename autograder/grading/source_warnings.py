@@ -16,6 +16,7 @@ from autograder.catalog import GIVEN, LABS, own_files
 from autograder.grading.fingerprints import fingerprint, is_handout_version, provided_files
 from autograder.grading.validation import file_problem
 from autograder.sanitize import MAX_SENTENCE, line
+from autograder.version import current_version
 
 _MAX_NOTICES = 10
 _MAX_FILES = 100  # that are searched in each lab's directory
@@ -90,7 +91,25 @@ def _edited_files(root: Path, labs: set[str], is_given: bool) -> Iterator[str]:
 
 
 class _Manifest(msgspec.Struct):
-    files: dict[str, tuple[str, ...]]
+    files: dict[str, tuple[str, ...]] = {}
+    version: str = ""
+
+
+def _read_manifest(root: Path) -> _Manifest:
+    try:
+        return msgspec.json.decode(_read(root, "manifest.json"), type=_Manifest)
+    except (ValueError, RecursionError):
+        return _Manifest()
+
+
+def is_outdated(root: Path) -> bool:
+    """Return whether an earlier version than the running one last wrote the labs in `root`."""
+    written = _version_numbers(_read_manifest(root).version)
+    return bool(written) and written < _version_numbers(current_version())
+
+
+def _version_numbers(version: str) -> list[int]:
+    return [int(number) for number in re.findall(r"[0-9]{1,20}", version.partition("+")[0])]
 
 
 def _node_library_digests(root: Path) -> dict[str, tuple[str, ...]]:
@@ -98,10 +117,7 @@ def _node_library_digests(root: Path) -> dict[str, tuple[str, ...]]:
 
     For these files, a digest is a prefix of the fingerprint.
     """
-    try:
-        recorded = msgspec.json.decode(_read(root, "manifest.json"), type=_Manifest).files
-    except (ValueError, RecursionError):
-        return {}
+    recorded = _read_manifest(root).files
     files = sorted(path.relative_to(GIVEN).as_posix() for path in (GIVEN / "node").rglob("*.py"))
     return {file: recorded[f"labs/{file}"] for file in files if f"labs/{file}" in recorded}
 

@@ -11,13 +11,15 @@ from autograder.catalog import LABS
 from autograder.grading.locations import is_own
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.selection import is_course_file
-from autograder.grading.source_warnings import find_notices
+from autograder.grading.source_warnings import find_notices, is_outdated
 from autograder.report.failure_text import wrap
 from autograder.sanitize import MAX_SENTENCE, line
 
+_OUTDATED = "Your labs are older than the installed autograder. Run `autograder update`."
+
 
 class Notices:
-    """A pytest plugin that prints `find_notices`, and names test files that were not run."""
+    """A pytest plugin that prints `find_notices`, and reports unrun test files and outdated labs."""
 
     def __init__(self, root: Path) -> None:
         self._root = root
@@ -44,3 +46,5 @@ class Notices:
             terminalreporter.section("warnings about your files", yellow=True)
         for notice in notices:
             terminalreporter.line(wrap(notice), yellow=True)
+        if is_own(self._root) and is_outdated(self._root):
+            terminalreporter.line(wrap(_OUTDATED), yellow=True)

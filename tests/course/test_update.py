@@ -24,6 +24,7 @@ from autograder.course.distribution.manifest import (
 )
 from autograder.grading import fingerprints
 from tests.course.classes import environment
+from tests.grading.test_plugin import run
 
 STUB, PROVIDED = "labs/kv/server.py", "labs/kv/messages.py"
 HANDOUT, NOTEBOOK = "labs/kv/README.md", "labs/kv/kv.ipynb"
@@ -262,3 +263,18 @@ def test_ruff_settings_are_added_without_overriding_the_students(
     update(work)
     found = {name: data for name, data in contents(work).items() if name == own or "ruff" in name}
     assert found == {own: b"[tool.ruff]\n", delivered: settings}
+
+
+def test_pytest_asks_for_an_update_after_an_upgrade(work: Path) -> None:
+    def pytest_output() -> str:
+        return run("labs/kv", "-k", "no_such_test", cwd=work).stdout
+
+    manifest = json.loads((work / MANIFEST_FILE).read_bytes())
+    (work / MANIFEST_FILE).write_text(
+        json.dumps(manifest | {"version": "0.2.20261226155401+gc1c3"})
+    )
+    assert pytest_output().count("Run `autograder update`") == 1
+    update(work)
+    assert "autograder update" not in pytest_output()
+    (work / MANIFEST_FILE).write_text(json.dumps(manifest | {"version": "0.10.1+gc1c3"}))
+    assert "autograder update" not in pytest_output()
