@@ -191,6 +191,17 @@ def test_examples_in_the_book_have_the_verdicts_that_it_describes() -> None:
     assert run_test(names["test_partitioned_leader"], SOLUTIONS, host="inline").seen == ""
 
 
+def test_unit_test_in_the_book_passes_only_if_the_log_is_durable(work: Path) -> None:
+    page = (REPOSITORY / "book" / "own_tests.md").read_text(encoding="utf-8")
+    (example,) = re.findall(r"`labs/raft/test_log.py`:\n\n```python\n(.*?)```", page, re.DOTALL)
+    (work / "labs/raft/test_log.py").write_text(example)
+    log = Path(shutil.copy(SOLUTIONS / "raft/log.py", work / "labs/raft"))
+    assert "1 passed" in run("labs/raft/test_log.py", cwd=work).stdout
+    no_fsync = "\nimport labs.node\nlabs.node.DiskFile.fsync = lambda self: None\n"
+    log.write_text(log.read_text() + no_fsync)
+    assert "assert (0, None) == (1, 'n1')" in run("labs/raft/test_log.py", cwd=work).stdout
+
+
 @pytest.mark.slow
 def test_grade_of_a_lab_directory_ignores_own_tests_and_only_warns(work: Path) -> None:
     lock = work / "labs" / "lock"
