@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 __all__ = ["check", "explore", "load_ipython_extension"]
 
 
-def check(lab: str, part: str = "", *, tests: Sequence[str] = ()) -> None:
+def check(lab: str, part: str = "", *, tests: Sequence[str] = (), pictures: str = "") -> None:
     """Run a lab's tests on your files and display the results.
 
     The tests run on the files on disk, so run a `%%writefile` cell after you edit it. The working
@@ -40,6 +40,8 @@ def check(lab: str, part: str = "", *, tests: Sequence[str] = ()) -> None:
             such as "lost_reply".
         tests: Full test names, as an alternative to `part`. A cell that uses this is not graded.
             With neither `part` nor `tests`, the whole suite runs.
+        pictures: A directory in which to save a page for each failure, with every node's state at
+            every step. The diagram in the cell has room for only the last steps of a long run.
 
     Raises:
         ChecksFailed: If any selected test does not pass. The message describes the first failure
@@ -54,7 +56,7 @@ def check(lab: str, part: str = "", *, tests: Sequence[str] = ()) -> None:
     """
     from autograder.grading.notebook.live_checks import show_checks
 
-    show_checks(lab, part, [tests] if isinstance(tests, str) else tests)
+    show_checks(lab, part, [tests] if isinstance(tests, str) else tests, str(pictures))
 
 
 def explore(

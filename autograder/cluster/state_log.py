@@ -45,9 +45,7 @@ class StateLog:
         self.states = States()
         self._deadline = time.monotonic() + seconds
         self._before_step = before_step
-        self._received: dict[
-            str, list[int]
-        ] = {}  # the messages that wait for each node's next step
+        self._received: dict[str, list[int]] = {}  # the messages for each node's next step
         self._current: dict[str, int] = {}  # each node's latest step
         self._files: dict[str, dict[tuple[str, ...], str]] = {}  # as recorded, by node
         self._disk_users: set[str] = set()  # the nodes whose disk may have changed since then

@@ -6,6 +6,7 @@ import argparse
 import math
 import time
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import cast
 
 import pytest
@@ -18,7 +19,7 @@ from autograder.report.states import text
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.verdict import Verdict
 
-BUDGET = 5.0  # real seconds per process for the replays that no option has asked for
+REPLAY_SECONDS = 5.0  # real time per process for the replays that no option has asked for
 STATE_AT_HELP = (
     "print the nodes' state at a time (1.6869), after a message ('#36') or at the end (end) of the run "
     "with --seed. For one node in full, write n1@MOMENT. May be repeated"
@@ -43,7 +44,7 @@ class NodeStates:
         self._printed = [_parse("--state-at", each) for each in option.state_at]
         self._stop = None if option.break_at is None else _parse("--break-at", option.break_at)
         self._is_requested = bool(self._printed or self._stop or option.pictures or option.logs)
-        self._seconds_left = BUDGET
+        self._seconds_left = REPLAY_SECONDS
         if self._printed or self._stop:
             _select_one_run(option, "--break-at" if self._stop else "--state-at")
 
@@ -54,8 +55,10 @@ class NodeStates:
         if outcome.verdict is not Verdict.FAIL or not outcome.trace.events or outcome.infinite_loop:
             return outcome
         seconds = math.inf if self._is_requested else self._seconds_left
-        if runner.settings.clock != "virtual" or outcome.real_seconds * _SLOWDOWN > seconds:
+        if runner.settings.clock != "virtual":
             return outcome
+        if outcome.real_seconds * _SLOWDOWN > seconds:
+            return replace(outcome, states=States(notice="Not recorded, to save time."))
         started = time.monotonic()
         outcome = with_states(runner, test, outcome, plan, seconds)
         self._seconds_left -= time.monotonic() - started

@@ -17,6 +17,7 @@ from autograder.verdict import TestVerdict
 
 LABEL_WIDTH = 10  # the column at which a field's text starts
 _COPIED_FIELDS = ("repeat", "replay", "diagram", "log")  # commands and paths
+_STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
 _MIN_TEXT_WIDTH = 20  # however narrow the terminal or deep the indentation
 _CARETS = re.compile(r" *[~^]+$")  # a traceback's marks below a line of code
 _UNBREAKABLE = re.compile(r'`[^`]+`|File "[^"]+", line \d+')
@@ -29,10 +30,17 @@ def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
         ("expected", verdict.promise),
         ("observed", block(verdict.evidence, MAX_EVIDENCE)),
         ("handout", verdict.rule),
+        ("state", state_with_hint(verdict.state, "" if picture else verdict.command)),
         ("repeat", verdict.command),
         ("minimized", verdict.smaller),
         ("diagram", picture),
     )
+
+
+def state_with_hint(state: str, command: str) -> str:
+    """Return a verdict's `state`, followed by the way to see more if there is a repeat command."""
+    text = block(state, MAX_EVIDENCE)
+    return f"{text}\n{_STATE_HINT}" if text and command else text
 
 
 def format_fields(*fields: tuple[str, str | Path | None]) -> str:

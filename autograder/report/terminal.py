@@ -11,6 +11,7 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.checkers.labels import counted
+from autograder.report.failure_text import state_with_hint
 from autograder.report.summary import (
     confinement,
     describe_unavailable,
@@ -124,6 +125,8 @@ def _show_failure(group: list[TestVerdict], console: Console, prefix: str = "") 
         grid.add_row(Text(label, "dim"), Text(block(text, MAX_EVIDENCE)))
     if test.rule:
         grid.add_row(Text("handout", "dim"), Text(line(test.rule, MAX_SENTENCE)))
+    if test.state:
+        grid.add_row(Text("state", "dim"), Text(state_with_hint(test.state, test.command)))
     if test.smaller:
         grid.add_row(Text("minimized", "dim"), Text(line(test.smaller, MAX_SENTENCE)))
     if len(group) > 1:

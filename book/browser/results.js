@@ -116,6 +116,7 @@ export class Results {
     field("Expected", test.guarantee);
     field("Observed", test.observed, "pre");
     field("Handout", test.rule);
+    field("State", test.state, "pre");
     const buttons = element("div", "live-bar", runButton("Run only this test", () => this.run({ names: [test.name] })));
     if (failed) buttons.prepend(runButton(`Repeat seed ${test.seed}`, () => this.run({ names: [test.name], seed: test.seed })));
     if (failed && !diagram && test.drawn) buttons.append(note("Repeat the seed to see the diagram again."));

@@ -88,6 +88,7 @@ class _Reporter:
             "guarantee": verdict.promise,
             "observed": block(verdict.evidence, MAX_EVIDENCE),
             "rule": verdict.rule,
+            "state": block(verdict.state, MAX_EVIDENCE),
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
             "output": self._outputs.get(verdict.seed, ""),

@@ -23,6 +23,7 @@ from autograder.course.runner.grade_one import GradingResult, grade_submission
 from autograder.course.settings.course_toml import CourseSettings, Visibility, apply_weights
 from autograder.course.settings.grading_config import UNCONFINED
 from autograder.grading.tests import hidden_test_names
+from autograder.report.failure_text import state_with_hint
 from autograder.report.summary import confinement
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import TestVerdict, Verdict
@@ -156,6 +157,7 @@ def _build_entry(
     if test.verdict is not Verdict.PASS and test.evidence not in problems:
         lines += [f"observed: {block(test.evidence, MAX_EVIDENCE)}"]
         lines += [f"handout: {line(test.rule, MAX_SENTENCE)}"] if test.rule else []
+        lines += [f"state: {state_with_hint(test.state, test.command)}"] if test.state else []
         lines += [f"repeat: {line(test.command, MAX_SENTENCE)}"] if test.command else []
         lines += [f"minimized: {line(test.smaller, MAX_SENTENCE)}"] if test.smaller else []
     name = line(test.name.removeprefix("test_").replace("_", " "), MAX_SENTENCE)

@@ -244,8 +244,9 @@ def build_partial_grade(lab: Lab, decided: Mapping[str, TestVerdict]) -> Grade:
 
 
 def _truncate_evidence(test: TestVerdict) -> TestVerdict:
-    """Shorten a verdict's evidence so that the results of a whole class stay small."""
-    return msgspec.structs.replace(test, evidence=block(test.evidence, MAX_EVIDENCE))
+    """Shorten a verdict's evidence and state so that the results of a whole class stay small."""
+    evidence, state = (block(text, MAX_EVIDENCE) for text in (test.evidence, test.state))
+    return msgspec.structs.replace(test, evidence=evidence, state=state)
 
 
 def _read_journal(file: Path) -> dict[str, TestVerdict]:

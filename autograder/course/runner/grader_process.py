@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -14,6 +15,7 @@ from autograder.catalog import REPOSITORY
 from autograder.course.runner.infinite_loops import wait_for_verdict
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.grading.grade import GradingRequest
+from autograder.grading.node_states import REPLAY_SECONDS
 
 # Files in the work directory.
 REQUEST_FILE = "request.json"
@@ -34,7 +36,8 @@ class ExitInfo:
 def run_grader(work_dir: Path, request: GradingRequest, config: GradingConfig) -> ExitInfo:
     """Grade a request in a subprocess, for at most `config.time_limit` seconds.
 
-    If a node is in an infinite loop at the time limit, its test gets a little more time to fail.
+    Replays that record state do not use up the limit. If a node is in an infinite loop at the time
+    limit, its test gets a little more time to fail.
 
     The subprocess runs in its own session, and its whole process group is killed afterwards. Its
     temporary files go into `work_dir`, so removing that directory cleans up everything.
@@ -47,6 +50,8 @@ def run_grader(work_dir: Path, request: GradingRequest, config: GradingConfig) -
         process = start(work_dir, {**config.environment(), "TMPDIR": str(scratch)}, stderr)
         try:
             code = wait(process, config.time_limit)
+            if code is None and _has_recorded_state(work_dir / JOURNAL):
+                code = wait(process, REPLAY_SECONDS)
             if code is None:
                 code = wait_for_verdict(process, work_dir / JOURNAL, config.jobs)
         finally:
@@ -92,6 +97,10 @@ def wait(process: subprocess.Popen[bytes], limit: float) -> int | None:
         return process.wait(limit)
     except subprocess.TimeoutExpired:
         return None
+
+
+def _has_recorded_state(journal: Path) -> bool:
+    return journal.exists() and re.search(rb'"state":"[^"]', journal.read_bytes()) is not None
 
 
 def _kill_group(process: subprocess.Popen[bytes]) -> None:

@@ -18,6 +18,7 @@ class Checks(msgspec.Struct, frozen=True):
     jobs: int
     tests: tuple[str, ...] = ()  # full test names, as an alternative to `part`
     seed: int | None = None  # run only this seed
+    pictures: str | None = None  # the directory for a full page about each failure
 
 
 class Planned(msgspec.Struct, frozen=True, tag=True):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -52,7 +53,7 @@ class ChecksInterrupted(NoTraceback, KeyboardInterrupt):
     """The run was interrupted, and all of its processes have been stopped."""
 
 
-def show_checks(name: str, part: str, tests: Sequence[str] = ()) -> None:
+def show_checks(name: str, part: str, tests: Sequence[str] = (), pictures: str = "") -> None:
     """Run and display the selected tests. See `autograder.notebook.check`."""
     if name not in LABS:
         raise CannotCheck(f"there is no lab {name!r}: the labs are {', '.join(LABS)}.")
@@ -64,8 +65,11 @@ def show_checks(name: str, part: str, tests: Sequence[str] = ()) -> None:
     screen = create_screen(table)
     messages: dict[str, str] = {}
     with tempfile.TemporaryDirectory(prefix="figures-") as figures:
-        run(_build_request(root, lab, part, figures, tests), table, screen, messages)
+        run(_build_request(root, lab, part, figures, tests, pictures), table, screen, messages)
         show_failures(table, screen, messages, figures_in(Path(figures)))
+    for test in table.failed if pictures else ():
+        if (page := Path(pictures, f"{name}.{test.name}.html")).exists():
+            print(f"diagram   {page}")
     if failed := table.failed:
         first = wrap_failure(failed[0], messages[failed[0].name])
         raise ChecksFailed(f"{table.summary()}.\n{failed[0].name}\n{first}")
@@ -73,7 +77,7 @@ def show_checks(name: str, part: str, tests: Sequence[str] = ()) -> None:
 
 def wrap_failure(verdict: TestVerdict, words: str) -> str:
     """Wrap a failure message into short lines, keeping its `repeat` command valid for a shell."""
-    fields = block(words.partition("\nrepeat ")[0], _MAX_ERROR_LENGTH)
+    fields = block(re.split("\n(?:state|repeat) ", words)[0], _MAX_ERROR_LENGTH)
     command = verdict.command
     # The shells on Windows do not share a way to continue a line.
     if len(command) > _ERROR_WIDTH - len(_INDENT) and not WINDOWS:
@@ -93,7 +97,7 @@ def _find_solution_directory(folder: Path, lab: Lab) -> Path:
 
 
 def _build_request(
-    root: Path, lab: Lab, part: str, figures: str, tests: Sequence[str] = ()
+    root: Path, lab: Lab, part: str, figures: str, tests: Sequence[str] = (), pictures: str = ""
 ) -> Checks:
     """Build the request for the runner process."""
     return Checks(
@@ -104,6 +108,7 @@ def _build_request(
         shown=relative_path(root),
         jobs=1 if part or tests else default_jobs(),
         tests=tuple(map(str, tests)),
+        pictures=os.path.abspath(pictures) if pictures else None,
     )
 
 

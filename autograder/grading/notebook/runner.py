@@ -148,7 +148,7 @@ def pytest_arguments(checks: Checks) -> list[str]:
         shown=checks.shown,
         smaller=1,
     )
-    return request.arguments()
+    return request.arguments() + ([f"--pictures={checks.pictures}"] if checks.pictures else [])
 
 
 def node_ids(modules: dict[Path, list[ListedTest]]) -> list[str]:

@@ -79,7 +79,7 @@ def _enter_sandbox(channel: Channel, start: Start, confinement: Confinement) -> 
     This report is the first frame and is sent before any student code runs, so it cannot be forged.
     """
     try:
-        limits.apply_limits()
+        limits.apply_limits(limits.CPU_WHILE_RECORDED if start.recorded else limits.CPU)
         confine(confinement, _writable_directories(start), start.virtual)
     except Exception as error:
         channel.send(f"{type(error).__name__}: {error}".encode())

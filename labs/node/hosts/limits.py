@@ -8,10 +8,11 @@ MEMORY = 1 << 30  # bytes of address space
 OPEN_FILES = 1_024
 FILE_SIZE = 1 << 28  # bytes
 CPU = 20  # seconds per incarnation
+CPU_WHILE_RECORDED = 200  # in the replay that records state, since the recorder needs time too
 OUTPUT = 1 << 20  # characters that a node may print before the rest is dropped
 
 
-def apply_limits() -> None:
+def apply_limits(cpu: int = CPU) -> None:
     """Limit memory, open files, file sizes, core dumps and CPU time."""
     import resource  # POSIX only; on other systems nodes run inline, without limits
 
@@ -21,7 +22,7 @@ def apply_limits() -> None:
     lower_limit(resource.RLIMIT_FSIZE, FILE_SIZE)
     lower_limit(resource.RLIMIT_CORE, 0)
     # SIGXCPU comes first and shows the cause
-    resource.setrlimit(resource.RLIMIT_CPU, (CPU, CPU + 1))
+    resource.setrlimit(resource.RLIMIT_CPU, (cpu, cpu + 1))
 
 
 def lower_limit(what: int, limit: int) -> None:

@@ -64,6 +64,9 @@ class StateTree:
 
     Args:
         owners: The node, or the clients in a process, by ID.
+
+    Attributes:
+        compared: The number of items that the latest update looked at.
     """
 
     def __init__(self, owners: Mapping[str, object]) -> None:
@@ -71,7 +74,7 @@ class StateTree:
         self._changes: dict[Path, Change] = {}
         self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
         self._line = ""
-        self._size = self._described = 0
+        self._size = self._described = self.compared = 0
 
     def update(self, line: str) -> int:
         """Look for changes, and attribute them to a line of the program, or to none if it is "".
@@ -79,7 +82,7 @@ class StateTree:
         Returns:
             The number of collections and records that had to be described again.
         """
-        self._line, self._described = line, 0
+        self._line, self._described, self.compared = line, 0, 0
         for root, owner in self._owners:
             self._known = {real_id(owner): f"<{root.path[0]}>"}
             form = form_of(owner)
@@ -150,6 +153,7 @@ class StateTree:
         else:
             size, keys, values = last_items(value, form)
         items = [form, *keys, *values]
+        self.compared += len(values)
         if field.items is None:
             stamp = _stamp(form, size, keys, values) if field.constant is _NOTHING else None
             if stamp is not None and stamp == field.stamp:

@@ -117,7 +117,9 @@ def _make_form(cls: type) -> Form:
     base = next((known for known in _SHAPES if any(known is each for each in bases)), None)
     is_record = "__dataclass_fields__" in members or "__struct_fields__" in members
     is_library = module.partition(".")[0] in sys.stdlib_module_names or module == JOURNAL
-    shape = _SHAPES[base] if base else Shape.OPAQUE if is_library and not is_record else Shape.OBJECT
+    shape = (
+        _SHAPES[base] if base else Shape.OPAQUE if is_library and not is_record else Shape.OBJECT
+    )
     if f"{module}.{name}" in _PRINTABLE:
         base = cls
     readers = (_members_of(each).get("__dict__") for each in bases)

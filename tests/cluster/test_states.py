@@ -1,0 +1,293 @@
+"""Recording of the nodes' state: its contents, and that it never changes or trusts a run."""
+
+import asyncio
+import sys
+import textwrap
+from dataclasses import replace
+
+import pytest
+
+from autograder.catalog import GIVEN
+from autograder.cluster import state_log
+from autograder.cluster.member import Member, Program
+from autograder.cluster.runner.recording import DIFFERS, with_states
+from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.state_log import StateLog
+from autograder.report.states import text
+from autograder.testing import DIE, Verdict, run_test, variants
+from labs.node.hosts.control import Change, Report, StepState
+
+HOSTS = pytest.mark.parametrize("host", ["process", "inline"])
+HEADER = """\
+import asyncio, collections, dataclasses, enum, os, time, typing, weakref
+from labs.node import Node, Part
+"""
+BANK = """
+class Ledger(Part):
+    def __init__(self, node):
+        self.entries = []
+
+    def add(self, amount):
+        self.entries.append(amount)  # the change
+
+class Server(Node):
+    def __init__(self):
+        self.ledger, self.balance = Ledger(self), 0
+
+    async def main(self):
+        asyncio.get_running_loop().call_later(5, self.audit)
+        await asyncio.sleep(60)  # the wait
+
+    def audit(self):
+        self.audited = True
+
+    async def deposit(self, amount):
+        self.ledger.add(amount)
+        with self.disk.open("ledger", "ab") as file:
+            file.write(b"%d\\n" % amount)
+        await asyncio.sleep(0.1)  # the pause
+        self.balance += amount
+
+class Client:
+    def __init__(self, node):
+        self.calls = 0
+
+    async def go(self):
+        self.calls += 1
+"""
+
+
+@pytest.fixture
+def record(tmp_path):
+    def run(source, test, host="inline"):
+        (tmp_path / "app").mkdir(exist_ok=True)
+        (tmp_path / "app/node.py").write_text(HEADER + textwrap.dedent(source))
+        return run_test(test, tmp_path, host=host, states=True)
+
+    return run
+
+
+def line_of(marker):
+    lines = (HEADER + BANK).splitlines()
+    return f"app/node.py:{next(n for n, line in enumerate(lines, 1) if marker in line)}"
+
+
+def fields(states, owner="n1", step=None):
+    step = len(states.steps) - 1 if step is None else step
+    return {field.path: field.text(step) for field in states.owners[owner].values(step)}
+
+
+async def deposit(cluster):
+    server = await cluster.start("app/node.py:Server")
+    await cluster.ask(server, "deposit", 7)
+    return server
+
+
+async def poke(cluster):
+    await cluster.ask(await cluster.start("app/node.py:Server"), "poke")
+
+
+@HOSTS
+def test_a_step_has_its_code_its_changes_and_their_lines(record, host):
+    states = record(BANK, deposit, host).states
+    assert fields(states, step=0) == {"ledger.entries": "[]", "balance": "0"}
+    assert list(text.describe_step(states, 1))[1:] == [
+        f"  ran deposit, {line_of('def deposit')}",
+        "  ledger.entries[0] = 7",
+        f"    by {line_of('the change')}  self.entries.append(amount)  # the change",
+    ]
+    assert list(text.describe_step(states, 2))[1:3] == [
+        f"  ran deposit, {line_of('the pause')}",
+        "  balance = 7 (was 0)",
+    ]
+    assert sys.gettrace() is None
+
+
+@HOSTS
+def test_timers_tasks_and_files_are_recorded(record, host):
+    states = record(BANK, deposit, host).states
+    shown = "\n".join(text.describe_owner(states, "n1", 2, in_full=True))
+    assert f"audit, set at {line_of('call_later')}: 5.000000 s" in shown
+    assert f"main, {line_of('the wait')}: 1 waiting" in shown
+    assert shown.endswith("ledger: 2 bytes, 2 not synced\n      7")
+
+
+@HOSTS
+def test_a_crash_leaves_only_the_disk(record, host):
+    async def test(cluster):
+        await cluster.restart(await deposit(cluster))
+
+    states = record(BANK, test, host).states
+    assert list(text.describe_owner(states, "n1", 3, in_full=False)) == [
+        "n1 (not running):",
+        "  disk:",
+        "    ledger: 2 bytes, 2 not synced",
+    ]
+    assert fields(states) == {"ledger.entries": "[]", "balance": "0"}
+
+
+@HOSTS
+def test_a_crash_inside_a_step_omits_the_rest_of_the_step(record, host):
+    source = """
+    class Server(Node):
+        async def poke(self):
+            self.before = 1
+            self.disk.open("file", "wb").write(b"x")
+            self.after = 1
+    """
+
+    async def test(cluster):
+        server = await cluster.start("app/node.py:Server")
+        cluster.on_file(lambda access: DIE)
+        asking = asyncio.ensure_future(cluster.ask(server, "poke"))
+        await asyncio.wait([asking])
+
+    outcome = record(source, test, host)
+    assert (outcome.seen, list(outcome.states.owners["n1"].children)) == ("", ["before"])
+
+
+def test_each_client_has_its_own_fields(record):
+    async def test(cluster):
+        clients = await cluster.clients(3, "app/node.py:Client")
+        await clients[2].invoke("go")
+
+    states = record(BANK, test).states
+    assert [fields(states, id)["calls"] for id in ("c1", "c2", "c3")] == ["0", "0", "1"]
+
+
+@HOSTS
+def test_no_code_of_the_program_is_called(record, host):
+    source = """
+    calls, hooks = [], {}
+    for name in "repr str eq len iter bool getattr index reversed contains format".split():
+        hooks[f"__{name}__"] = lambda *args, name=name: calls.append(name)
+    hooks["__hash__"] = lambda self: calls.append("hash") or 1
+    hooks["__getattribute__"] = lambda self, name: calls.append(name)
+    hooks["__class__"] = hooks["__dict__"] = hooks["size"] = property(lambda _: calls.append("property"))
+    for name in "items values keys copy".split():
+        hooks[name] = lambda *args, name=name: calls.append(name)
+
+    class Meta(type):
+        def __getattribute__(cls, name):
+            calls.append(name)
+            return type.__getattribute__(cls, name)
+
+        def __hash__(cls):
+            calls.append("class hash")
+            return 1
+
+    BASES = object, dict, list, tuple, set, frozenset, str, int, float, bytes, bytearray
+    BASES += collections.deque, collections.OrderedDict, Exception, asyncio.Event, asyncio.Queue
+
+    class Server(Node):
+        async def poke(self):
+            self.things = [base.__new__(Meta("Spy", (base,), dict(hooks))) for base in BASES]
+            self.part, self.keys = self.things[0], {self.things[0]: 1}
+            self.members, self.cls = {self.things[0]}, type(self.part)
+            calls.clear()
+            self.more = self.things[:]
+            await asyncio.sleep(1)
+            self.calls = calls[:]
+    """
+    outcome = record(source, poke, host)
+    assert (outcome.seen, outcome.states.notice) == ("", "")
+    assert fields(outcome.states)["calls"] == "[]"
+
+
+@HOSTS
+def test_recording_keeps_no_object_alive(record, host):
+    source = """
+    class Thing:
+        pass
+
+    class Server(Node):
+        async def poke(self):
+            self.things = [(Thing(), 1)]
+            alive = weakref.ref(self.things[0][0])
+            await asyncio.sleep(1)
+            self.is_freed = self.things.clear() or alive() is None
+    """
+    assert fields(record(source, poke, host).states)["is_freed"] == "True"
+
+
+@pytest.mark.parametrize(
+    ("value", "expected"),
+    [
+        ("'x' * 10**6", "'" + "x" * 136 + "'… (1,000,000 characters)"),
+        ("10**5000", "… (an integer of 16,610 bits)"),
+        ("(a := [1], a.append(a))[0]", "[1, <cycle to list>]"),
+        ("{3, 10, 2}", "{2, 3, 10}"),
+        ("enum.Enum('Role', 'LEADER').LEADER", "LEADER"),
+        ("collections.namedtuple('Pair', 'a b')(1, [2])", "Pair(a=1, b=[2])"),
+        ("dataclasses.make_dataclass('Slot', ['a'], slots=True)(1)", "Slot(a=1)"),
+        ("collections.defaultdict(list, a=[self])", "{'a': [<Server>]}"),
+        ("asyncio.get_running_loop().create_future()", "<Future, pending>"),
+        ("'\\x1b[31m\\ud800'", "'\\x1b[31m\\ud800'"),
+        ("type('Odd\\n', (), {'__module__': 'os'})()", "<Odd⏎>"),
+    ],
+)
+def test_values_are_described(record, value, expected):
+    source = f"class Server(Node):\n    async def poke(self):\n        self.value = {value}\n"
+    assert fields(record(source, poke).states)["value"] == expected
+
+
+@HOSTS
+def test_huge_and_deep_values_are_cut(record, host):
+    source = """
+    class Server(Node):
+        async def poke(self):
+            deep = shared = [self.poke]
+            for _ in range(5000):
+                deep = [deep]
+            for _ in range(60):
+                shared = [shared] * 4
+            self.long, self.deep, self.shared = list(range(10**6)), deep, shared
+            setattr(self, "\\ud800", 1)
+    """
+    outcome = record(source, poke, host)
+    assert outcome.states.notice == ""
+    assert fields(outcome.states)["long"].startswith("[… 999,9")
+    assert list(outcome.states.owners["n1"].children["long"].children)[0] == "[999900]"
+    assert len(outcome.states.steps[1].changed) < 6_000
+
+
+def test_a_replay_that_differs_gives_a_notice_and_keeps_the_verdict(record):
+    source = """
+    import sys
+    class Server(Node):
+        async def poke(self):
+            assert sys.gettrace() is None
+    """
+    outcome = record(source, poke, "process")
+    assert (outcome.verdict, outcome.states.notice, outcome.states.steps) == (
+        Verdict.PASS,
+        DIFFERS,
+        [],
+    )
+
+
+def test_the_failing_variant_is_recorded_within_a_time_limit(record, tmp_path):
+    @variants(amount={"small": 1, "large": 9, "not reached": 2})
+    async def test(cluster, amount):
+        await cluster.ask(await cluster.start("app/node.py:Server"), "deposit", amount)
+        assert amount < 9, "too much"
+
+    outcome = record(BANK, test)
+    assert fields(outcome.states)["balance"] == "9"
+    runner = Runner(Settings(tmp_path, GIVEN, "inline"))
+    late = with_states(runner, test, replace(outcome, states=None), seconds=-1)
+    runner.close()
+    assert (late, late.states.notice) == (outcome, "Recording the state took too long.")
+
+
+def test_a_node_cannot_forge_the_state_of_another_or_flood_the_log(monkeypatch):
+    monkeypatch.setattr(state_log, "MAX_VERSIONS", 5)
+    log, one, two = StateLog(), Member("n1", Program()), Member("n2", Program())
+    log.begin_step(two, 0)
+    log.begin_step(one, 0)
+    changes = [Change(path, "1") for path in [(), ("n1",), ("n2", "x"), ("n9", "x"), ("n1",) * 99]]
+    changes += [Change(("n1", str(n)), "\x1b[2J" + "y" * 999) for n in range(9)]
+    log.add(one, Report(0, None, [], [], state=StepState(["z"] * 99, changes)), 0)
+    assert fields(log.states, "n2") == {}
+    assert fields(log.states) == {str(n): "y" * 299 + "…" for n in range(5)}
+    assert "over 5 changes" in log.states.notice
