@@ -18,6 +18,7 @@ __all__ = ["Diagram", "Scene", "draw"]
 
 MAX_SVG_BYTES = 100_000
 _FRAME_EXTRA_HEIGHT = 420  # pixels for the heading and controls in a notebook's frame
+_MAX_FRAME_HEIGHT = 900  # pixels; the rows of a longer diagram scroll
 
 
 @dataclass(frozen=True)
@@ -57,7 +58,7 @@ class Diagram:
             sandbox="allow-scripts",
             title=f"Message diagram of {self.drawing.title}",
             loading="lazy",
-            style=f"width: 100%; height: {height:.0f}px; border: 0;",
+            style=f"width: 100%; height: {min(height, _MAX_FRAME_HEIGHT):.0f}px; border: 0;",
         )
         return f"<iframe{frame}></iframe>"
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import xml.etree.ElementTree as ET
 
-from autograder.report.diagram import Scene, draw
+from msgspec.structs import replace
+
+from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.render.diagram_data import Drawing, Row
 
 SVG = "{http://www.w3.org/2000/svg}"
@@ -20,3 +22,10 @@ def texts(picture: str) -> list[str]:
 
 def people(drawing: Drawing, row: Row) -> list[str]:
     return [drawing.lanes[lane].id for lane in (row.src, row.dest) if lane >= 0]
+
+
+def with_changes(diagram: Diagram, *changes: str) -> Diagram:
+    """Give every row the same changes of state: by default a short one and one that must wrap."""
+    changes = changes or ("held = ['Yes.']", f"log = {list(range(30))}")
+    changed = [replace(row, changes=changes) for row in diagram.drawing.rows]
+    return Diagram(diagram.scene, replace(diagram.drawing, rows=changed))

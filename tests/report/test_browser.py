@@ -13,6 +13,7 @@ from autograder.report.diagram import Scene, draw
 from book.figures.figure_8 import lost_entry
 from tests.report import scenes
 from tests.report.conftest import Reader, Watched
+from tests.report.helpers import with_changes
 
 LIVE = ".run-live .run-window > svg"
 Elements = list[tuple[str, list[float], str]]
@@ -29,8 +30,9 @@ def test_diagram_renders_without_errors(reader: Reader) -> None:
 
 # Returns the class, coordinates and text of every element, for comparing two renderings.
 ELEMENTS = """(selector) => [...document.querySelectorAll(`${selector} :is(path, text)`)]
-  .filter((each) => !each.matches(".hit, .here"))
-  .map((each) => [`${each.parentNode.getAttribute("class")}/${each.getAttribute("class")}`,
+  .filter((each) => !each.matches(".hit, .here, .box > *"))
+  .map((each) => [each.parentNode.getAttribute("class").replace(" selected", "")
+                    + `/${each.getAttribute("class")}`,
                   (each.getAttribute("d") ?? `${each.getAttribute("x")} ${each.getAttribute("y")}`),
                   each.textContent])"""
 
@@ -45,19 +47,29 @@ SCENES: dict[str, Callable[[], Scene]] = {
 
 
 @pytest.mark.parametrize("name", SCENES)
-def test_static_and_interactive_diagrams_match(reader: Reader, name: str) -> None:
-    scene = SCENES[name]()
+@pytest.mark.parametrize("has_changes", [False, True])
+def test_static_and_interactive_diagrams_match(
+    reader: Reader, name: str, has_changes: bool
+) -> None:
+    diagram = draw(SCENES[name]())
 
     def elements(watched: Watched, selector: str) -> Elements:
         found = watched.page.evaluate(ELEMENTS, selector)
         number = re.compile(r"-?\d+(?:\.\d+)?")
         return [(look, [float(n) for n in number.findall(d)], text) for look, d, text in found]
 
-    with reader.opens(draw(scene).page()) as watched:
+    with reader.opens((with_changes(diagram) if has_changes else diagram).page()) as watched:
         watched.page.evaluate("document.querySelector('.run-live').style.width = '760px'")
+        watched.settle()
         watched.settle()
         static = elements(watched, ".run-static > svg")
         live = elements(watched, LIVE)
+        for look in ("", ".at-fault"):
+            names = watched.page.locator(f".run-static .box{look}").all_text_contents()
+            boxes = watched.page.locator(f".run-box{look}").all_text_contents()
+            assert ["".join(name.split()) for name in names] == [
+                "".join(name.split()) for name in boxes
+            ]
     assert len(static) > 30
     assert [(look, text) for look, _, text in static] == [(look, text) for look, _, text in live]
     for (look, drawn, _), (_, again, _) in zip(static, live, strict=True):
@@ -67,10 +79,26 @@ def test_static_and_interactive_diagrams_match(reader: Reader, name: str) -> Non
 # ---- stepping and folds --------------------------------------------------------------------------
 
 
+def counter(watched: Watched) -> str:
+    return watched.page.locator(".run-counter").inner_text()
+
+
+def cursor(watched: Watched) -> int:
+    row: int = watched.page.evaluate("document.querySelector('figure').diagram.cursor")
+    return row
+
+
+def is_selection_in_view(watched: Watched) -> bool:
+    row, window = (watched.page.locator(each).bounding_box() for each in (".here", ".run-window"))
+    assert row
+    assert window
+    return window["y"] - 1 <= row["y"] <= window["y"] + window["height"] - row["height"] + 1
+
+
 def test_only_step_buttons_are_visible_initially(reader: Reader) -> None:
     with reader.opens(draw(scenes.stale_read()).page()) as watched:
         buttons = watched.page.locator(".run-picture button:visible")
-        assert buttons.all_inner_texts() == ["◂ Back", "Forward ▸"]
+        assert buttons.all_inner_texts() == ["Start", "◂ Back", "Forward ▸"]
         assert watched.page.locator(".run-detail").is_hidden(), "no empty box"
         watched.page.locator(".run-more summary").click()
         assert buttons.count() > 4
@@ -79,12 +107,12 @@ def test_only_step_buttons_are_visible_initially(reader: Reader) -> None:
 def test_forward_and_back_step_through_the_rows(reader: Reader) -> None:
     with reader.opens(draw(scenes.stale_read()).page()) as watched:
         forward = watched.page.get_by_role("button", name="Step forward")
-        forward.click()
+        watched.page.get_by_role("button", name="Start").click()
         first, future = watched.detail, watched.rows("future")
         assert future > 5
         forward.click()
         assert watched.detail != first
-        assert watched.rows("future") == future - 1
+        assert counter(watched).startswith("event 2 of ")
         watched.page.get_by_role("button", name="Step back").click()
         assert watched.detail == first
         watched.page.locator(LIVE).focus()
@@ -96,7 +124,7 @@ def test_forward_and_back_step_through_the_rows(reader: Reader) -> None:
 
 def test_stepping_shows_the_logs_at_each_row(reader: Reader) -> None:
     with reader.opens(draw(SCENES["figure_8"]()).page()) as watched:
-        watched.show_all()
+        watched.page.get_by_role("button", name="Start").click()
         cells = watched.page.locator(".run-detail .cell:not(.broken) text")
         seen = []
         for _ in range(60):
@@ -111,6 +139,7 @@ def test_stepping_shows_the_logs_at_each_row(reader: Reader) -> None:
 def test_stepping_moves_the_window_along(reader: Reader) -> None:
     with reader.opens(draw(scenes.many(400)).page()) as watched:
         watched.show_all()
+        watched.page.get_by_role("button", name="Start").click()
         window = watched.page.locator(".run-window")
         assert window.evaluate("(each) => each.scrollHeight > 5 * each.clientHeight")
         for _ in range(60):
@@ -129,6 +158,121 @@ def test_a_fold_opens_by_click_and_by_key(reader: Reader) -> None:
         watched.page.locator(f"{LIVE} .fold").first.focus()
         watched.press("Enter")
         assert watched.rows("fold") == folds - 2
+
+
+@pytest.mark.parametrize(("width", "height"), [(1280, 800), (700, 800), (390, 844)])
+def test_failure_opens_at_its_end_and_fits_the_screen(
+    reader: Reader, width: int, height: int
+) -> None:
+    diagram = draw(SCENES["figure_8"]())
+    rows = diagram.drawing.rows
+    with reader.opens(diagram.page(), width) as watched:
+        page = watched.page
+        page.set_viewport_size({"width": width, "height": height})
+        watched.settle()
+        watched.settle()
+        assert counter(watched) == f"event {len(rows)} of {len(rows)}"
+        assert (watched.rows("found", "selected"), watched.rows("future")) == (1, 0)
+        assert page.locator(".run-window").evaluate("(each) => each.scrollTop") > 0
+        assert is_selection_in_view(watched)
+        assert page.locator(".run-box.at-fault").get_attribute("data-lane") == str(rows[-1].src)
+        assert page.evaluate("document.documentElement.scrollHeight") == height
+
+
+def test_short_diagram_does_not_scroll(reader: Reader) -> None:
+    with reader.opens(draw(scenes.duplicate_append()).page(), 700) as watched:
+        watched.press("ArrowLeft")
+        assert watched.page.locator(".run-window").evaluate(
+            "(each) => each.scrollHeight === each.clientHeight"
+        )
+
+
+# Fills the boxes and the inspector with content whose height changes at each step.
+FILL = """() => addEventListener("run-select", ({ target }) => {
+  const lines = "line\\n".repeat(1 + target.diagram.cursor % 4);
+  for (const each of target.querySelectorAll(".run-fields, .run-state")) each.innerText = lines;
+  target.querySelector(".run-ran").textContent = lines.repeat(20);
+  window.selections = (window.selections ?? 0) + 1;
+})"""
+
+
+@pytest.mark.parametrize("width", [1280, 390])
+def test_step_buttons_stay_under_the_mouse(reader: Reader, width: int) -> None:
+    figure = draw(SCENES["figure_8"]()).html()
+    html = f'<!doctype html><meta charset=utf-8><p style="height: 50vh"></p>{figure}'
+    with reader.opens(html, width) as watched:
+        page = watched.page
+        page.evaluate(FILL)
+        for name, direction in (("Step back", -1), ("Step forward", 1)):
+            page.evaluate("scrollTo(0, document.body.scrollHeight)")
+            button = page.get_by_role("button", name=name)
+            button.hover()
+            place, first = button.bounding_box(), cursor(watched)
+            for step in range(1, 13):
+                page.mouse.down()
+                page.mouse.up()
+                watched.settle()
+                assert button.bounding_box() == place
+                assert cursor(watched) == first + direction * step
+                assert is_selection_in_view(watched)
+
+
+@pytest.mark.parametrize("part", [".run-title", ".run-box", ".run-steps button", f"{LIVE} .fold"])
+def test_arrow_keys_work_after_a_click_in_the_figure(reader: Reader, part: str) -> None:
+    html = f"<!doctype html><meta charset=utf-8>{draw(scenes.many(40)).html()}"
+    with reader.opens(html) as watched:
+        watched.page.locator(part).first.click()
+        watched.press("ArrowRight")
+        watched.press("ArrowRight")
+        before = cursor(watched)
+        watched.press("ArrowLeft")
+        assert cursor(watched) == before - 1
+
+
+def test_arrow_keys_work_at_once_but_not_in_a_filter(reader: Reader) -> None:
+    with reader.opens(draw(scenes.stale_read()).page()) as watched:
+        last = cursor(watched)
+        watched.press("ArrowLeft")
+        assert cursor(watched) == last - 1
+        watched.page.locator(".run-more summary").click()
+        watched.page.get_by_role("combobox", name="key").focus()
+        watched.press("ArrowUp")
+        assert cursor(watched) == last - 1
+
+
+def test_stepping_into_a_fold_reveals_one_event(reader: Reader) -> None:
+    with reader.opens(draw(scenes.many(40)).page()) as watched:
+        watched.page.get_by_role("button", name="Start").click()
+        before = watched.rows() - watched.rows("fold")
+        for _ in range(3):
+            watched.press("ArrowRight")
+        assert watched.rows() - watched.rows("fold") == before + 3
+        assert watched.page.locator(f"{LIVE} .row.selected").get_attribute("data-row") == "3"
+
+
+def test_other_scripts_can_select_rows_and_show_state(reader: Reader) -> None:
+    with reader.opens(draw(scenes.stale_read()).page(), 1280) as watched:
+        page = watched.page
+        assert page.locator(".run-state").is_hidden()
+        watched.show_all()
+        page.get_by_role("combobox", name="key").select_option("y")
+        page.evaluate(FILL)
+        page.evaluate("document.querySelector('figure').diagram.selectRow(0)")
+        watched.settle()
+        assert page.get_by_role("combobox", name="key").input_value() == ""
+        assert (cursor(watched), is_selection_in_view(watched)) == (0, True)
+        page.evaluate("window.selections = 0; window.box = document.querySelector('.run-box')")
+        page.locator(f"{LIVE} .row").nth(1).click()
+        assert page.evaluate("[selections, box.isConnected]") == [1, True]
+        for width, is_beside in ((1280, True), (700, False)):
+            page.set_viewport_size({"width": width, "height": 800})
+            watched.settle()
+            state, view = (
+                page.locator(each).bounding_box() for each in (".run-state", ".run-view")
+            )
+            assert state
+            assert view
+            assert (state["x"] >= view["x"] + view["width"]) == is_beside
 
 
 def test_click_shows_message_body(reader: Reader) -> None:
@@ -257,7 +401,8 @@ def test_diagrams_on_one_page_are_independent(reader: Reader) -> None:
         drawings = page.locator(LIVE)
         before = [drawings.nth(n).inner_html() for n in range(3)]
         drawings.nth(0).focus()
-        page.locator("figure").nth(0).get_by_role("button", name="Step forward").click()
+        page.locator("figure").nth(0).get_by_role("button", name="Step back").click()
+        watched.press("ArrowLeft")
         watched.settle()
         after = [drawings.nth(n).inner_html() for n in range(3)]
         assert after[0] != before[0]

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
+import itertools
 import subprocess
 import sys
 import xml.etree.ElementTree as ET
 from collections import Counter
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.report.diagram import MAX_SVG_BYTES, Scene, draw
-from autograder.report.render.layout import LINE_HEIGHT, compute_layout
+from autograder.report.render.diagram_data import Drawing
+from autograder.report.render.html import render_failure
+from autograder.report.render.layout import compute_layout
 from autograder.suites.mapreduce.test_network import test_unreliable_network as unreliable_network
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.report import scenes
-from tests.report.helpers import SVG, rows
+from tests.report.helpers import SVG, rows, with_changes
 
 SCENES = [scenes.stale_read, scenes.lock_held_by_two, scenes.duplicate_append]
 
@@ -73,10 +77,38 @@ def test_diagram_of_a_real_run(tmp_path: Path) -> None:
 @pytest.mark.parametrize("scene", [*SCENES, lambda: scenes.many(400)])
 def test_labels_do_not_overlap(scene: object, width: float) -> None:
     assert callable(scene)
-    places = compute_layout(draw(scene()).drawing, width)
-    assert max(places.lanes.values()) < places.text, "labels are to the right of all lanes"
-    for above, below in zip(places.items, places.items[1:], strict=False):
-        half = LINE_HEIGHT * (len(above.lines) + len(below.lines)) / 2
-        assert below.y - above.y >= half
-    for item in places.items:
-        assert max(map(len, item.lines)) * 7.23 <= width - places.text
+    layout = compute_layout(with_changes(draw(scene())).drawing, width)
+    labels = [label for item in layout.items for label in item.labels]
+    assert all(above.bottom < below.y for above, below in itertools.pairwise(labels))
+    assert all(layout.text <= label.x <= width - label.width for label in labels)
+    assert max(layout.lanes.values()) + layout.apart / 2 == pytest.approx(width)
+
+
+def test_labels_are_at_their_arrows_and_changes_at_their_lanes() -> None:
+    drawing = with_changes(draw(scenes.duplicate_append()), "n = 1").drawing
+    first = next(n for n in drawing.open if drawing.rows[n].has("message"))
+    drawing.rows[first] = msgspec.structs.replace(drawing.rows[first], look="message lost")
+    layout = compute_layout(drawing, 1150)
+    arrows = [(item, drawing.rows[item.row]) for item in layout.items if not item.folded]
+    arrows = [(item, row) for item, row in arrows if row.has("message")]
+    assert {row.has("lost") for _, row in arrows} == {True, False}
+    for item, row in arrows:
+        label, change = item.labels
+        src, dest = layout.lanes[row.src], layout.lanes[row.dest]
+        assert label.x + label.width / 2 == pytest.approx((src + dest) / 2)
+        assert change.x + change.width / 2 == pytest.approx(src if row.has("lost") else dest)
+        assert label.bottom < item.y < change.y
+
+
+def test_drawing_stored_without_states_and_changes_still_loads() -> None:
+    drawing = draw(scenes.stale_read()).drawing
+    stored = msgspec.json.decode(msgspec.json.encode(drawing))
+    assert "states" not in stored
+    stored["rows"] = [row[:10] for row in stored["rows"]]
+    assert msgspec.json.decode(msgspec.json.encode(stored), type=Drawing) == drawing
+
+
+def test_backticks_in_the_expected_line_become_code() -> None:
+    html = render_failure("The clerk raises `Maybe`, not `<b>`, or ` alone.", "`seen`", "")
+    assert "raises <code>Maybe</code>, not <code>&lt;b&gt;</code>, or ` alone." in html
+    assert "`seen`" in html

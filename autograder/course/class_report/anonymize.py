@@ -97,7 +97,14 @@ class Anonymizer:
         """Return a drawing for `render_svg`, with text only in the rows that are initially visible."""
         text, visible = self.text, set(drawing.open)
         rows = [
-            replace(row, text=text(row.text) if n in visible else "", title="", detail="", key="")
+            replace(
+                row,
+                text=text(row.text) if n in visible else "",
+                title="",
+                detail="",
+                key="",
+                changes=(),
+            )
             for n, row in enumerate(drawing.rows)
         ]
         board = drawing.board
@@ -112,4 +119,5 @@ class Anonymizer:
             spans=[replace(span, title="", label=text(span.label)) for span in drawing.spans],
             folds=[text(fold) for fold in drawing.folds],
             board=board,
+            states=None,
         )

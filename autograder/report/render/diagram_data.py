@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
+from typing import Any
 
 import msgspec
 
@@ -22,7 +23,8 @@ MAX_EVENTS = 15_000  # events that a diagram includes, around the selected ones
 class Row(msgspec.Struct, frozen=True, array_like=True):
     """One event. `src` and `dest` are lane indexes, or -1 for none, and `look` holds CSS classes.
 
-    `cause` is the row after which a message was sent. See `DiagramEvent` for the other fields.
+    `cause` is the row after which a message was sent. `changes` holds short texts about the state
+    that the event changed, such as `held = ['Yes.']`. See `DiagramEvent` for the other fields.
     """
 
     at: int
@@ -35,6 +37,7 @@ class Row(msgspec.Struct, frozen=True, array_like=True):
     detail: str
     key: str
     name: str
+    changes: Sequence[str] = ()
 
     def has(self, word: str) -> bool:
         """Return whether the row has a CSS class."""
@@ -53,6 +56,7 @@ class Drawing(msgspec.Struct, frozen=True, omit_defaults=True):
         folds: A label for the hidden events before each of those rows and after the last, or "".
         left_out: The number of hidden events that are not included in `rows`.
         board: The table of node states, if the lab has one.
+        states: The recorded state of the nodes as JSON, which the drawing code does not read.
     """
 
     title: str
@@ -63,6 +67,7 @@ class Drawing(msgspec.Struct, frozen=True, omit_defaults=True):
     folds: list[str]
     left_out: int
     board: Board | None = None
+    states: Any = None
 
 
 def build_drawing(scene: Scene, limit: int = MAX_EVENTS) -> Drawing:

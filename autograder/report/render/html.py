@@ -34,9 +34,15 @@ CSS = "".join(
 _STATES = files("autograder.report.states")
 CSS += _STATES.joinpath("states.css").read_text(encoding="utf-8")
 STATES_JS = _STATES.joinpath("states.js").read_text(encoding="utf-8")
-JS = _FILES.joinpath("diagram.js").read_text(encoding="utf-8") + STATES_JS
+_SCRIPTS = "".join(
+    _FILES.joinpath(name).read_text(encoding="utf-8")
+    for name in ("layout.js", "svg.js", "diagram.js")
+)
+JS = f'(() => {{\n"use strict";\n{_SCRIPTS}}})();\n'  # one scope, since a page may include it twice
+JS += STATES_JS
 ASSETS = f"<style>{CSS}</style><script>{JS}</script>"
 _COLOR_PAIR = re.compile(r"(--[\w-]+): light-dark\((#\w+), #\w+\)")
+_CODE = re.compile(r"`([^`\n]+)`")
 
 
 def standalone_css() -> str:
@@ -75,7 +81,7 @@ def render_failure(promise: str, seen: str, command: str, smaller: str = "", rul
     state = " open" if without_tasks(seen) != seen else ""  # the tasks often show the cause
     more = f"<details{state}><summary>full message</summary><pre>{escaped(rest)}</pre></details>"
     parts = [
-        ("expected", escaped(block(promise, MAX_SENTENCE)), ""),
+        ("expected", _CODE.sub(r"<code>\1</code>", escaped(block(promise, MAX_SENTENCE))), ""),
         ("observed", escaped(first) + (more if rest.strip() else ""), "reason"),
         ("handout", escaped(line(rule, MAX_SENTENCE)), ""),
         ("repeat", f"<code>{escaped(line(command, MAX_SENTENCE))}</code>" if command else "", ""),
@@ -137,13 +143,13 @@ _LEGEND_SPANS = [
 def _legend(drawing: Drawing) -> str:
     """Render the collapsed legend, to which the script adds its controls."""
     span_layout = Layout(
-        40, {0: 4, 1: 20}, [], 44, [Item(0, False, [], 3), Item(1, False, [], 17)], 20
+        40, {0: 4, 1: 20}, [], 0, [Item(0, False, [], 3), Item(1, False, [], 17)], 20
     )
     items = []
     for look, is_arrow, meaning in _LEGEND_ROWS:
         row = Row(0, 0, 0 if is_arrow else 1, 1 if is_arrow else -1, look, "", "", "", "", "")
         row_layout = Layout(
-            40, {0: 4, 1: 36 if is_arrow else 20}, [], 44, [Item(0, False, [], 10)], 20, 32
+            40, {0: 4, 1: 36 if is_arrow else 20}, [], 0, [Item(0, False, [], 10)], 20, 32
         )
         items.append(
             _legend_item(

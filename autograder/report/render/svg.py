@@ -1,4 +1,4 @@
-"""The static diagram: an SVG without scripts. `diagram.js` draws the same, and a test compares them."""
+"""The static diagram: an SVG without scripts. `svg.js` draws the same, and a test compares them."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board, Cell
 from autograder.report.render.diagram_data import Drawing, Row
 from autograder.report.render.layout import (
+    BOX_GAP,
     CELL_HEIGHT,
     CHAR_WIDTH,
     LINE_HEIGHT,
@@ -18,8 +19,10 @@ from autograder.report.render.layout import (
     ROW_PADDING,
     TIME_WIDTH,
     Item,
+    Label,
     Layout,
     compute_layout,
+    wrap_name,
 )
 from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 
@@ -32,8 +35,8 @@ _SPAN_WIDTHS = {
     "term": 5.0,
 }  # pixels, by a span's first CSS class
 _MAX_CELL_WIDTH, _MAX_LINE_NAME = 90.0, 7  # pixels; characters
-# a lost message's arrow covers at most this fraction and never ends on a lane
-_LOST_FRACTION = 0.45
+_LOST_FRACTION = 0.7  # a lost message's arrow covers this fraction of the last gap between lanes
+_MAX_TAIL_WIDTH = 40.0  # pixels
 _SYMBOLS = {
     "start": "m-4 -5l9 5l-9 5z", "crash": "m-5 -5l10 10m0 -10l-10 10",
     "found": "m-8 0a8 8 0 1 0 16 0a8 8 0 1 0 -16 0m8 -4.5v5m0 2.5v1.5",
@@ -51,8 +54,9 @@ def render_svg(drawing: Drawing, words: Scene | None = None, style: str = "") ->
         style: CSS to embed, which makes the SVG self-contained.
     """
     title = [] if words is None else [*_heading_lines(words, drawing)]
-    top = LINE_HEIGHT * len(title) + (ROW_PADDING if title else 0)
     layout = compute_layout(drawing, WIDTH)
+    top = LINE_HEIGHT * len(title) + (ROW_PADDING if title else 0)
+    top += BOX_GAP - min((y for _, y in layout.names), default=0)
     height = top + layout.height
     size = attributes(
         class_="run-svg", viewBox=f"0 {-top:g} {WIDTH:g} {height:g}", width=f"{WIDTH:g}",
@@ -63,7 +67,7 @@ def render_svg(drawing: Drawing, words: Scene | None = None, style: str = "") ->
     heading = (_text(MARGIN, LINE_HEIGHT * (n + 1) - top, *row) for n, row in enumerate(title))
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg"{size}>{rules}{"".join(heading)}'
-        f"{''.join(_elements(drawing, layout))}</svg>"
+        f"{''.join(_boxes(drawing, layout))}{''.join(_elements(drawing, layout))}</svg>"
     )
 
 
@@ -86,6 +90,18 @@ def _heading_lines(scene: Scene, drawing: Drawing) -> Iterator[tuple[str, str]]:
             yield f"{term if n == 0 else ' ' * len(term)}  {part}", look
 
 
+def _boxes(drawing: Drawing, layout: Layout) -> Iterator[str]:
+    """Render the box above each lane, and mark the lane of the failure."""
+    at_fault = {row.src for row in drawing.rows if row.has("found")}
+    width = layout.apart - BOX_GAP
+    for (name, top), (lane, x) in zip(layout.names, layout.lanes.items(), strict=True):
+        lines = wrap_name(name, layout.apart)
+        y = (top - LINE_HEIGHT * len(lines)) / 2 + 11.5
+        texts = (_text(x, y + LINE_HEIGHT * n, text, "name") for n, text in enumerate(lines))
+        box = _path(_rounded(x - width / 2, top, width, -top))
+        yield f'<g class="box{" at-fault" * (lane in at_fault)}">{box}{"".join(texts)}</g>'
+
+
 def _elements(drawing: Drawing, layout: Layout) -> Iterator[str]:
     """Yield the SVG elements from back to front."""
     for item in layout.items:
@@ -95,27 +111,27 @@ def _elements(drawing: Drawing, layout: Layout) -> Iterator[str]:
     for span in drawing.spans:
         yield render_span(span, layout)
     for item in layout.items:
+        if not item.folded:
+            yield _tail(drawing.rows[item.row], item, layout)
+    for item in layout.items:
         if drawing.board and item.board:
             yield from _board(drawing.board, item, layout)
     previous_time = ""
     for item in layout.items:
-        time = "" if item.folded else _timestamp(drawing.rows[item.row].at)
+        has_time = not item.folded and layout.text == TIME_WIDTH
+        time = _timestamp(drawing.rows[item.row].at) if has_time else ""
         yield _row(drawing, item, layout, "" if time == previous_time else time)
         previous_time = time or previous_time
 
 
 def _highlight(item: Item, layout: Layout) -> str:
     """Render the background of a row in the evidence."""
-    height = LINE_HEIGHT * len(item.lines) + ROW_PADDING
-    return _path(
-        f"M0 {item.y - height / 2 + 1:.1f}H{layout.width:g}v{height - 2:g}H0z", "contradicts"
-    )
+    return _path(f"M0 {item.top:.1f}H{layout.width:g}V{item.bottom:.1f}H0z", "contradicts")
 
 
 def _lifelines(layout: Layout) -> Iterator[str]:
-    for (name, y), x in zip(layout.names, layout.lanes.values(), strict=True):
-        yield _path(f"M{x:.1f} {y + 4:g}V{layout.height:.1f}", "life")
-        yield _text(x, y, name, "name" if len({y for _, y in layout.names}) < 2 else "name stairs")
+    for x in layout.lanes.values():
+        yield _path(f"M{x:.1f} 0V{layout.height:.1f}", "life")
 
 
 def _timestamp(at: int) -> str:
@@ -138,11 +154,9 @@ def render_span(span: Span, places: Layout) -> str:
     x = places.lanes[span.lane] - width / 2 + (width + 4 if span.look == "holds" else 0)
     end = "" if span.last < 0 else "z"
     title = f"<title>{escaped(span.title)}</title>"
-    lines = len(places.items[places.item(span.first)].board)
-    below = CELL_HEIGHT * lines + ROW_PADDING if lines else 0
-    label = (
-        _text(x + width / 2, y0 + LINE_HEIGHT + below, span.label, "label") if span.label else ""
-    )
+    label_y = places.items[places.item(span.first)].end - 3
+    label_x = x + (width + 4 if span.look == "holds" else width / 2)
+    label = _text(label_x, label_y, span.label, "label") if span.label else ""
     return (
         f'<g class="lasts {span.look}">{title}'
         f"{_path(f'M{x:.1f} {y1:.1f}V{y0:.1f}h{width:g}V{y1:.1f}{end}')}{label}</g>"
@@ -154,7 +168,7 @@ def render_span(span: Span, places: Layout) -> str:
 
 def _board(board: Board, item: Item, layout: Layout) -> Iterator[str]:
     """Render the table of node states, such as Raft logs, below a row."""
-    top = item.y + (LINE_HEIGHT * len(item.lines) + ROW_PADDING) / 2
+    top = item.bottom + BOX_GAP
     middles = {
         number: top + CELL_HEIGHT * (position + 0.5) for position, number in enumerate(item.board)
     }
@@ -185,36 +199,62 @@ def render_cell(cell: Cell, x: float, y: float, room: float) -> str:
 
 
 def _row(drawing: Drawing, item: Item, layout: Layout, time: str) -> str:
-    """Render a row's timestamp, shape and label."""
-    y = item.y - LINE_HEIGHT * (len(item.lines) - 1) / 2 + 4
-    look, title, shapes = (
-        "fold",
-        "",
-        [_path(f"M{TIME_WIDTH:g} {item.y:.1f}H{layout.text - MARGIN:.1f}", "folded")],
-    )
+    """Render a row's timestamp, shape and labels."""
+    look, title = "fold", ""
+    shapes = [_path(f"M{layout.text:g} {item.y:.1f}H{layout.width:g}", "folded")]
     if not item.folded:
         row = drawing.rows[item.row]
         look, title, shapes = row.look, row.title, [*render_shape(row, item, layout)]
-    label_lines = [
-        _text(layout.text, y + LINE_HEIGHT * n, text) for n, text in enumerate(item.lines)
-    ]
+    label, *changes = map(_label, item.labels)
+    chips = [f'<g class="change">{change}</g>' for change in changes]
     tooltip = f"<title>{escaped(title)}</title>" if title else ""
     timestamp = [_text(TIME_WIDTH - MARGIN - 4, item.y + 4, time, "time")] if time else []
-    return f'<g class="row {look}">{tooltip}{"".join([*timestamp, *shapes, *label_lines])}</g>'
+    return f'<g class="row {look}">{tooltip}{"".join([*timestamp, *shapes, label, *chips])}</g>'
+
+
+def _label(label: Label) -> str:
+    """Render a label on a backing that hides the lines behind it."""
+    outline = _rounded(label.x - 4, label.y - 1, label.width + 8, label.bottom - label.y + 2)
+    x, look = (label.x + label.width / 2, "centered") if label.centered else (label.x, "")
+    return _path(outline, "backing") + "".join(
+        _text(x, label.y + 11.5 + LINE_HEIGHT * n, text, look) for n, text in enumerate(label.lines)
+    )
 
 
 def render_shape(told: Row, item: Item, places: Layout) -> Iterator[str]:
     """Render an arrow between two lanes, a symbol on one lane, or a line across all lanes."""
     x0, x1 = places.lanes.get(told.src), places.lanes.get(told.dest)
     if x0 is None:
-        yield _path(f"M{TIME_WIDTH:g} {item.y:.1f}H{places.text - MARGIN:.1f}", "through")
+        yield _path(f"M{places.text:g} {item.y:.1f}H{places.width:g}", "through")
     elif x1 is None or x0 == x1:
         kind = next(kind for kind in (*told.look.split()[::-1], "mark") if kind in _SYMBOLS)
         yield _path(f"M{x0:.1f} {item.y:.1f}{_SYMBOLS[kind]}", "symbol")
     else:
-        near = places.item(item.row) - places.item(told.cause) <= 1
-        fraction = min(_LOST_FRACTION, places.apart / 2 / abs(x1 - x0))
-        yield from _arrow(told, x0, item.y if near else places.y(told.cause), x1, item.y, fraction)
+        x0 += _tail_width(told, item, places)
+        fraction = 1 - (1 - _LOST_FRACTION) * places.apart / abs(x1 - x0)
+        yield from _arrow(told, x0, item.y, x1, item.y, fraction)
+
+
+def _tail_width(row: Row, item: Item, layout: Layout) -> float:
+    """Return the signed width of a message's tail, or 0 if its arrow starts in its own row."""
+    x0, x1 = layout.lanes.get(row.src), layout.lanes.get(row.dest)
+    rows_in_flight = layout.item(item.row) - layout.item(row.cause)
+    if x0 is None or x1 is None or x0 == x1 or rows_in_flight < (1 if row.has("late") else 2):
+        return 0
+    return math.copysign(min(layout.apart / 4, _MAX_TAIL_WIDTH), x1 - x0)
+
+
+def _tail(row: Row, item: Item, layout: Layout) -> str:
+    """Render the line from the row where a message was sent to its arrow, or nothing.
+
+    Tails are separate from their rows so that they pass behind the labels of other rows.
+    """
+    if not (width := _tail_width(row, item, layout)):
+        return ""
+    x, y = layout.lanes[row.src], layout.y(row.cause)
+    curve = _path(f"M{x:.1f} {y:.1f}Q{x + width / 2:.1f} {item.y:.1f} {x + width:.1f} {item.y:.1f}")
+    dot = _path(f"M{x:.1f} {y:.1f}h0", "sent")
+    return f'<g class="tail {row.look}">{curve}{dot}</g>'
 
 
 def _arrow(row: Row, x0: float, y0: float, x1: float, y1: float, fraction: float) -> Iterator[str]:
@@ -225,7 +265,7 @@ def _arrow(row: Row, x0: float, y0: float, x1: float, y1: float, fraction: float
     angle = math.atan2(y1 - y0, x1 - x0)
     if row.has("lost"):
         yield _path(f"M{x1 - 5:.1f} {y1 - 5:.1f}l10 10m0 -10l-10 10", "head")
-    elif not row.has("pending"):
+    else:
         yield _path(_arrowhead(x1, y1, angle) + ("z" if row.has("request") else ""), "head")
     if row.has("copy"):
         yield _path(_arrowhead(x1 - 7 * math.cos(angle), y1 - 7 * math.sin(angle), angle), "head")
@@ -238,6 +278,12 @@ def _arrowhead(x: float, y: float, angle: float) -> str:
 
 
 # ---- elements ------------------------------------------------------------------------------------
+
+
+def _rounded(x: float, y: float, width: float, height: float) -> str:
+    """Return the outline of a rectangle with rounded corners."""
+    across, down = f"{width - 8:.1f}", f"{height - 8:.1f}"
+    return f"M{x + 4:.1f} {y:.1f}h{across}q4 0 4 4v{down}q0 4 -4 4h-{across}q-4 0 -4 -4v-{down}q0 -4 4 -4z"
 
 
 def _path(d: str, class_: str = "") -> str:

@@ -1,0 +1,123 @@
+// The positions of everything in a diagram, by the rules of layout.py. html.py joins the scripts in one scope.
+const TIME_WIDTH = 64, MARGIN = 8, CHAR_WIDTH = 7.23, LINE_HEIGHT = 15, ROW_PADDING = 9, CELL_HEIGHT = 18, BOX_GAP = 4; // pixels
+const NARROW_WIDTH = 520, LINE_NUMBER_WIDTH = 30, MIN_LANE_GAP = 14, MAX_LANE_GAP = 600, LABEL_WIDTH = 460, SYMBOL_ROOM = 16;
+const MAX_LINES = 12, WRAP_SLACK = 5;
+
+const clamp = (least, value, most) => Math.min(Math.max(value, least), most);
+
+// Return the index of the last entry whose key is at most `row`, or -1.
+function lastAtOrBefore(entries, key, row) {
+  let [low, high] = [0, entries.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (entries[middle][key] <= row) low = middle + 1;
+    else high = middle;
+  }
+  return low - 1;
+}
+
+// Return the board lines that are visible at a row.
+const linesAt = (board, row) => board.views[lastAtOrBefore(board.views, 0, row)]?.[1] ?? [];
+
+function wrap(words, characters) {
+  let lines = [[]];
+  const last = () => lines[lines.length - 1];
+  for (const word of words.split(" ")) {
+    let rest = [...word];
+    if (last().length && last().length + 1 + rest.length > characters) lines.push([]);
+    else if (last().length) rest.unshift(" ");
+    while (last().length + rest.length > characters) {
+      last().push(...rest.splice(0, characters - last().length));
+      lines.push([]);
+    }
+    last().push(...rest);
+  }
+  if (lines.length > MAX_LINES) lines = [...lines.slice(0, MAX_LINES - 1), [...lines[MAX_LINES - 1].slice(0, characters - 1), "…"]];
+  return lines.map((line) => line.join(""));
+}
+
+function makeLabel(words, room, y) {
+  const characters = Math.max(Math.trunc(room / CHAR_WIDTH), 1), longest = (texts) => Math.max(...texts.map((each) => [...each].length));
+  let lines = wrap(words, characters);
+  if (lines.length > 1 && lines.length < MAX_LINES) {
+    const even = Math.max(Math.trunc([...words].length / lines.length) + WRAP_SLACK, longest(words.split(" ")));
+    const shorter = wrap(words, Math.min(even, characters));
+    if (shorter.length === lines.length) lines = shorter;
+  }
+  return { lines, y, width: longest(lines) * CHAR_WIDTH, bottom: y + LINE_HEIGHT * lines.length };
+}
+
+class Layout {
+  // `shown` lists the displayed rows as `{ row, fold }`, where `fold` is the label of hidden events.
+  constructor(data, shown, width, scale) {
+    const { rows } = data, used = new Set(data.board?.lanes);
+    for (const item of shown) if (!item.fold) for (const lane of [rows[item.row].src, rows[item.row].dest]) if (lane >= 0) used.add(lane);
+    this.width = width;
+    this.text = width >= NARROW_WIDTH ? TIME_WIDTH : data.board ? LINE_NUMBER_WIDTH : 0;
+    this.apart = clamp(MIN_LANE_GAP, (width - this.text) / Math.max(used.size, 1), MAX_LANE_GAP);
+    this.lanes = new Map([...used].sort((a, b) => a - b).map((lane, place) => [lane, this.text + this.apart * (place + 0.5)]));
+    this.items = shown;
+    this.items = scale ? this.timed(rows, scale) : this.ordered(data);
+    this.height = (this.items.at(-1)?.end ?? BOX_GAP) + ROW_PADDING;
+  }
+
+  ordered({ rows, spans, board }) {
+    const withSpanLabel = new Set(spans
+      .filter(([lane, first, last, , , label]) => label && this.lanes.has(lane) && (last < 0 || this.item(last) !== this.item(first)))
+      .map(([, first]) => this.item(first)));
+    let end = BOX_GAP;
+    return this.items.map((item, index) => {
+      const placed = this.place(item, rows[item.row], end), lines = !item.fold && board?.rows.includes(item.row) ? linesAt(board, item.row) : [];
+      end = placed.bottom + (lines.length ? CELL_HEIGHT * lines.length + ROW_PADDING : 0) + (withSpanLabel.has(index) ? LINE_HEIGHT : 0);
+      return { ...placed, board: lines, end };
+    });
+  }
+
+  // Space the rows by time. A row has no labels if they would overlap the previous ones.
+  timed(rows, scale) {
+    const items = this.items.filter((item) => !item.fold), first = rows[items[0]?.row]?.at;
+    const length = Math.max(rows[items.at(-1)?.row]?.at - first, 1);
+    let free = 0, start;
+    return items.map((item) => {
+      const row = rows[item.row], above = this.place(item, row, 0).y;
+      start ??= BOX_GAP + above;
+      const y = start + ((row.at - first) / length) * scale;
+      const placed = y - above < free ? { ...item, labels: [], y, top: y - 6, bottom: y + 6 } : this.place(item, row, y - above);
+      free = Math.max(free, placed.bottom);
+      return { ...placed, board: [], end: free };
+    });
+  }
+
+  place(item, row, top) {
+    const middle = (this.text + this.width) / 2;
+    if (item.fold) {
+      const label = this.centered(item.fold, middle, top + 7, this.width);
+      return { ...item, labels: [label], top, y: (label.y + label.bottom) / 2, bottom: label.bottom + 7 };
+    }
+    const x0 = this.lanes.get(row.src) ?? middle, x1 = this.lanes.get(row.dest) ?? x0, isSymbol = this.lanes.has(row.src) && x0 === x1;
+    const beside = isSymbol && this.beside(row.text, x0, top + 5);
+    const label = beside || this.centered(row.text, (x0 + x1) / 2, top + 3, Math.max(Math.abs(x1 - x0), LABEL_WIDTH)), labels = [label];
+    const y = beside ? (label.y + label.bottom) / 2 : label.bottom + (isSymbol ? 10 : 5);
+    let bottom = beside ? label.bottom + 5 : y + (isSymbol ? 11 : 8);
+    for (const change of row.changes) {
+      labels.push(this.centered(change, row.has("lost") || row.has("pending") ? x0 : x1, bottom + 1, LABEL_WIDTH));
+      bottom = labels.at(-1).bottom + 4;
+    }
+    return { ...item, labels, top, y, bottom };
+  }
+
+  centered(words, x, y, room) {
+    const left = this.text + MARGIN, right = this.width - MARGIN, label = makeLabel(words, Math.min(room, right - left), y);
+    return { ...label, centered: true, x: clamp(left, x - label.width / 2, right - label.width) };
+  }
+
+  beside(words, x, y) {
+    const left = x - SYMBOL_ROOM - this.text - MARGIN, right = this.width - MARGIN - x - SYMBOL_ROOM;
+    const isRight = right >= Math.min([...words].length * CHAR_WIDTH, left), label = makeLabel(words, isRight ? right : left, y);
+    return label.lines.length > 2 ? null : { ...label, x: isRight ? x + SYMBOL_ROOM : x - SYMBOL_ROOM - label.width };
+  }
+
+  item(row) { return Math.max(lastAtOrBefore(this.items, "row", row), 0); }
+
+  y(row) { return this.items[this.item(row)]?.y ?? 0; }
+}
