@@ -16,7 +16,7 @@ from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
 MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
-_MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 100 KB
+_MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
 NAME = 120  # maximum characters in the name of a test or student
 Pictures = Mapping[tuple[str, str], str]
 
@@ -90,9 +90,16 @@ def _failure(lab: str, test: TestVerdict, pictures: Pictures) -> str:
     """Render a failure with its diagram, or as text if it has none."""
     content = pictures.get((lab, test.name)) or (
         f'<div class="run-picture">{render_heading(test.verdict, line(test.name, NAME))}'
-        f"{render_failure(test.promise, test.evidence, test.command, test.smaller, test.rule)}</div>"
+        f"{render_details(test)}</div>"
     )
     return f"<section{attributes(id=_anchor(lab, test))}>{content}</section>"
+
+
+def render_details(test: TestVerdict) -> str:
+    """Render the text of a failure."""
+    return render_failure(
+        test.promise, test.evidence, test.command, test.smaller, test.rule, test.state
+    )
 
 
 def _anchor(lab: str, test: TestVerdict) -> str:

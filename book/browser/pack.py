@@ -37,7 +37,8 @@ LEFT_OUT = ("cli", "course", "services")
 UNUSED_FILES = (
     "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml",
     # Only commands import these.
-    "__main__.py", "report/terminal.py", "notebook/nbval_support.py", "hosts/stdio.py",
+    "__main__.py", "report/terminal.py", "grading/debugger.py",
+    "notebook/nbval_support.py", "hosts/stdio.py",
     "maelstrom/options.py", "maelstrom/overload.py", "maelstrom/results.py", "maelstrom/standalone.py",
     # These start processes, or run in a node's own process.
     "grading/parallel.py", "storage/sigkill.py", "hosts/standalone_processes.py", "hosts/pickling.py",

@@ -247,7 +247,7 @@ def test_huge_and_deep_values_are_cut(record, host):
     outcome = record(source, poke, host)
     assert outcome.states.notice == ""
     assert fields(outcome.states)["long"].startswith("[… 999,9")
-    assert list(outcome.states.owners["n1"].children["long"].children)[0] == "[999900]"
+    assert next(iter(outcome.states.owners["n1"].children["long"].children)) == "[999900]"
     assert len(outcome.states.steps[1].changed) < 6_000
 
 

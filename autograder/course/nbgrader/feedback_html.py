@@ -10,8 +10,8 @@ from collections.abc import Iterable, Mapping
 
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
-from autograder.report.page import NAME, failures, table, tests_to_illustrate
-from autograder.report.render.html import CSS, render_failure, render_heading
+from autograder.report.page import NAME, failures, render_details, table, tests_to_illustrate
+from autograder.report.render.html import CSS, render_heading
 from autograder.report.summary import confinement
 from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
@@ -49,8 +49,7 @@ def _render_illustrated_failure(test: TestVerdict, drawings: Mapping[str, str]) 
         style="max-width: 100%",
     )
     heading = render_heading(test.verdict, line(test.name, NAME))
-    details = render_failure(test.promise, test.evidence, test.command, test.smaller, test.rule)
-    return f'<div class="run-picture">{heading}{details}<img{image}></div>'
+    return f'<div class="run-picture">{heading}{render_details(test)}<img{image}></div>'
 
 
 def _undecided_note(tests: list[TestVerdict]) -> str:

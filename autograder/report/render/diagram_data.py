@@ -15,6 +15,8 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board
 from autograder.report.events.timeline import timeline_for
+from autograder.report.states.diagram_rows import diagram_states
+from autograder.report.states.page_data import EMBEDDED_BYTES, PAGE_BYTES
 from autograder.sanitize import line
 
 MAX_EVENTS = 15_000  # events that a diagram includes, around the selected ones
@@ -79,15 +81,18 @@ def build_drawing(scene: Scene, limit: int = MAX_EVENTS) -> Drawing:
     indexes = _included_indexes(len(events), selected, limit)
     included = [events[index] for index in indexes]
     first_view = [bisect_left(indexes, index) for index in selected]
+    size = PAGE_BYTES if limit >= MAX_EVENTS else EMBEDDED_BYTES
+    states, changes = diagram_states(scene, included, list(lanes), size)
     return Drawing(
         title=line(scene.title, 120),
         lanes=list(lanes.values()),
-        rows=_build_rows(included, lane_indexes),
+        rows=_build_rows(included, lane_indexes, changes),
         spans=list(timeline.spans(included, lane_indexes)),
         open=first_view,
         folds=list(_fold_labels(events, selected)),
         left_out=len(events) - len(indexes),
         board=timeline.board(included, lane_indexes, first_view),
+        states=states,
     )
 
 
@@ -106,7 +111,9 @@ def _participants(events: Sequence[DiagramEvent], selected: Sequence[int]) -> It
         yield from filter(None, (event.src, event.dest))
 
 
-def _build_rows(events: Sequence[DiagramEvent], lanes: dict[str, int]) -> list[Row]:
+def _build_rows(
+    events: Sequence[DiagramEvent], lanes: dict[str, int], changes: Sequence[Sequence[str]]
+) -> list[Row]:
     times = [event.at for event in events]
     return [
         Row(
@@ -120,6 +127,7 @@ def _build_rows(events: Sequence[DiagramEvent], lanes: dict[str, int]) -> list[R
             event.detail,
             event.key,
             event.name,
+            changes[row],
         )
         for row, event in enumerate(events)
     ]

@@ -11,6 +11,7 @@ from autograder.cluster.runner.task_report import without_tasks
 from autograder.report.diagram_input import Scene
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Cell
+from autograder.report.failure_text import state_with_hint
 from autograder.report.render.cycle import cycle_figure
 from autograder.report.render.diagram_data import Drawing, Row
 from autograder.report.render.layout import Item, Layout
@@ -75,8 +76,10 @@ def document(title: str, inside: str, style: str = "", script: str = JS) -> str:
     )
 
 
-def render_failure(promise: str, seen: str, command: str, smaller: str = "", rule: str = "") -> str:
-    """Render the fields of a failure, omitting empty ones. `Scene` describes the arguments."""
+def render_failure(
+    promise: str, seen: str, command: str, smaller: str = "", rule: str = "", state: str = ""
+) -> str:
+    """Render the fields of a failure, omitting empty ones. `TestVerdict` describes the arguments."""
     first, _, rest = block(seen, MAX_EVIDENCE).partition("\n")
     state = " open" if without_tasks(seen) != seen else ""  # the tasks often show the cause
     more = f"<details{state}><summary>full message</summary><pre>{escaped(rest)}</pre></details>"
@@ -84,6 +87,7 @@ def render_failure(promise: str, seen: str, command: str, smaller: str = "", rul
         ("expected", _CODE.sub(r"<code>\1</code>", escaped(block(promise, MAX_SENTENCE))), ""),
         ("observed", escaped(first) + (more if rest.strip() else ""), "reason"),
         ("handout", escaped(line(rule, MAX_SENTENCE)), ""),
+        ("state", state and f"<pre>{escaped(state_with_hint(state, command))}</pre>", ""),
         ("repeat", f"<code>{escaped(line(command, MAX_SENTENCE))}</code>" if command else "", ""),
         ("minimized", escaped(line(smaller, MAX_SENTENCE)), ""),
     ]
@@ -100,10 +104,12 @@ def render_figure(scene: Scene, drawing: Drawing) -> str:
     data = script_json(drawing)
     name = f"run-{hashlib.sha256(data.encode()).hexdigest()[:12]}"
     label = f"Message diagram of {drawing.title}"
+    notice = scene.states.notice if scene.states and not scene.states.steps else ""
+    finding = (scene.promise, scene.seen, scene.command, scene.smaller, scene.rule, notice)
     return (
         f"<figure{attributes(class_='run-picture', id=name, role='group', aria_label=label)}>"
         f"{render_heading(scene.verdict, drawing.title)}"
-        f"{render_failure(scene.promise, scene.seen, scene.command, scene.smaller, scene.rule)}"
+        f"{render_failure(*finding)}"
         f"{cycle_figure(scene.cycle, 'dependency cycle')}"
         f'<div class="run-live"></div><div class="run-static">{render_svg(drawing)}</div>{_legend(drawing)}'
         f'<script type="application/json" class="run-data">{data}</script></figure>'

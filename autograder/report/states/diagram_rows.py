@@ -3,15 +3,35 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from typing import Any
 
 from autograder.cluster.states import Field, States
 from autograder.cluster.trace import Event, Message
+from autograder.report.diagram_input import Scene
+from autograder.report.events.blame import nodes_at_fault
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
-from autograder.report.states.page_data import Position, position
+from autograder.report.states.page_data import Position, page_data, position
 from autograder.sanitize import line
 
 
-def positions(states: States, events: Sequence[DiagramEvent]) -> list[Position]:
+def diagram_states(
+    scene: Scene, events: Sequence[DiagramEvent], lanes: Sequence[str], size: int
+) -> tuple[dict[str, Any] | None, Sequence[Sequence[str]]]:
+    """Return a diagram's data for `states.js`, in about `size` bytes, and the changes for each row.
+
+    Only a figure that names its fields has changes on its rows.
+    """
+    states = scene.states or States()
+    fields = _named_fields(states, scene.fields)
+    if not states.steps:
+        return None, [()] * len(events)
+    rows = _positions(states, events)
+    involved = nodes_at_fault(scene.seen, scene.events, scene.operations)
+    data = page_data(states, rows, involved, size, fields)
+    return {**data, "lanes": list(lanes)}, list(_change_labels(fields, events, rows))
+
+
+def _positions(states: States, events: Sequence[DiagramEvent]) -> list[Position]:
     """Return the position of each row. A later row never shows an earlier state."""
     found, cursor = [], -1
     for event in events:
@@ -37,7 +57,7 @@ def _position(states: States, event: DiagramEvent) -> Position:
     return position(states, event.at, states.step_for_event(event.src, event.at, kind))
 
 
-def named_fields(states: States, names: Sequence[str]) -> list[Field]:
+def _named_fields(states: States, names: Sequence[str]) -> list[Field]:
     """Return the fields of all nodes whose path is one of `names`, or ends with one.
 
     Raises:
@@ -57,7 +77,7 @@ def _matches(field: Field, name: str) -> Iterator[Field]:
         yield from [child] if f".{child.path}".endswith(f".{name}") else _matches(child, name)
 
 
-def change_labels(
+def _change_labels(
     fields: Sequence[Field], events: Sequence[DiagramEvent], rows: Sequence[Position]
 ) -> Iterator[list[str]]:
     """Yield for each row the new values of some fields. Their first values are not changes."""

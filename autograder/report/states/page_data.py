@@ -9,7 +9,7 @@ from autograder.cluster.states import SECTIONS, Field, States, Version
 from autograder.report.states.ranking import last_step_alive, telling_fields
 
 PAGE_BYTES = 3_000_000  # for a page of its own
-EMBEDDED_BYTES = 200_000  # for one of many figures in a report
+EMBEDDED_BYTES = 100_000  # for one of many figures in a report
 MAX_PINS = 4
 _LISTED = 3  # in the data, the kind of a version that `States.changes` returns
 _VERSION_BYTES, _STEP_BYTES = 24, 16  # estimates, apart from text

@@ -163,9 +163,10 @@
 
     describeStep(hasState) {
       const step = this.steps[this.step], note = (text) => make("p", { class: "state-note" }, text);
-      const omitted = `State before ${seconds(this.steps[this.data.first])} is not on this page. To print it, add --state-at TIME to the repeat command.`;
+      const omitted = `State before ${seconds(this.steps[this.data.first])} is not on this page. To see more, add --pictures DIR or --state-at TIME to the repeat command.`;
       if (!step) return [note(hasState ? "None of your code ran for this event. The state after it is below." : this.data.first ? omitted : "No state is recorded for this event.")];
-      const changes = step.listed.slice(0, MAX_CHANGES).map((field) => {
+      const hasLine = (field) => Boolean(field.at(this.step).line); // changes by the student's own code come first
+      const changes = step.listed.toSorted((a, b) => hasLine(b) - hasLine(a)).slice(0, MAX_CHANGES).map((field) => {
         const { text, line } = field.at(this.step), old = field.text(this.step - 1);
         const value = text === null ? `removed (was ${old})` : old === null ? `= ${text}` : `${old} → ${text}`;
         const name = `${field.owner === step.node ? "" : `${field.owner}.`}${field.label}`;
