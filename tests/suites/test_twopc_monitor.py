@@ -38,7 +38,7 @@ def test_a_split_decision_is_named() -> None:
     outcome = run_test(split, GIVEN, host="inline")
     assert outcome.verdict is Verdict.FAIL
     assert outcome.seen.startswith(
-        "T1 committed at A but aborted at B: TC1 sent Commit to A, and later TC2 sent Abort to B"
+        "T1 committed at A but aborted at B: TC2 sent Abort to B after TC1 sent Commit to A"
     )
 
 
@@ -46,7 +46,11 @@ def test_a_split_decision_is_named() -> None:
     ("mutant", "test", "seen"),
     [
         ("no_read_locks", "test_conflicting_transactions", r"voted yes on T\d+.*read lock.*rule 1"),
-        ("get_ignores_locks", "test_read_after_commit", r"B replied to Get for 'bob' with a value"),
+        (
+            "get_ignores_locks",
+            "test_read_after_commit",
+            r"B1 replied to Get for 'bob' with a value",
+        ),
         ("read_only_abort_is_not_sent", "test_one_no_aborts", r"where it only reads .*\(rule 8\)"),
         ("single_read_is_not_validated", "test_get_and_commit", r"sent no Transact and returned"),
     ],

@@ -30,6 +30,7 @@ from autograder.suites.raft.wire import (
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)
+_STATE_MACHINE_SAFETY = "State Machine Safety (§5.4.3)"
 _REPORT_DECODER = msgspec.json.Decoder(list[Any])
 
 
@@ -63,7 +64,11 @@ class Figure3:
         # The servers that have sent or acknowledged each entry.
         self._holders: dict[Place, set[str]] = {_LOG_START: set(servers)}
         self._requests: dict[tuple[str, int | None], _SentRequest] = {}
-        self._skipped: dict[int, str] = {}  # by index, the first server that skipped it
+        self._first_sender: dict[Place, str] = {}
+        self._first_applier: dict[int, str] = {}  # by index
+        self._voters: dict[tuple[int, str], set[str]] = {}  # by term and candidate
+        # By index, the first server that applied no command there, and the next entry that it applied.
+        self._skipped: dict[int, tuple[str, Place]] = {}
         cluster.trace.watchers.append(self._on_event)
 
     @property
@@ -94,6 +99,8 @@ class Figure3:
         asked = self._requests.get((message.dest, message.in_reply_to))
         if asked is not None and asked.dest == message.src:
             self._on_reply(message.src, asked.body, body)
+            if isinstance(body, Vote) and body.vote_granted:
+                self._voters.setdefault((asked.body.term, message.dest), set()).add(message.src)
 
     def _on_leader_request(self, leader: str, sent: AppendEntries | InstallSnapshot) -> None:
         self._check_leader(leader, sent.term)
@@ -102,9 +109,7 @@ class Figure3:
             self._record_holder(leader, sent.last)
 
     def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
-        # A server that knows a leader may disregard a candidate and its term (§6).
-        disregarded = isinstance(reply, Vote) and not reply.vote_granted
-        if reply.term < request.term and not disregarded:  # it is safe, so only its effects fail
+        if wire.has_old_term(reply, request):  # it is safe, so only its effects fail
             trace = self._cluster.trace
             trace.first_mistake = trace.first_mistake or (
                 f"§5.1: at {self._cluster.now:.4f} s, {server} replied {reply} to "
@@ -117,11 +122,25 @@ class Figure3:
 
     def _check_leader(self, server: str, term: int) -> None:
         first = self._leaders.setdefault(term, server)
-        assert first == server, (
-            f"Election Safety (§5.2): {first} and {server} both sent requests as the leader of term {term}"
-        )
+        assert first == server, f"Election Safety (§5.2): {self._two_leaders(term, first, server)}"
         self._term = max(self._term, term)
         self.last_led[server] = self._cluster.engine.now
+
+    def _two_leaders(self, term: int, first: str, second: str) -> str:
+        """Describe two leaders of one term, beginning with the server at fault."""
+        votes = {each: {each, *self._voters.get((term, each), ())} for each in (second, first)}
+        weaker, other = sorted(votes, key=lambda leader: len(votes[leader]))
+        both = f"both sent requests as the leader of term {term}"
+        twice = sorted(votes[first] & votes[second])
+        if twice and 2 * len(votes[weaker]) > len(self.machines):
+            return (
+                f"{twice[0]} voted for {first} and for {second}, which {both}; expected one vote "
+                "per term"
+            )
+        return (
+            f"{weaker} and {other} {both}; {weaker} had {len(votes[weaker])} of "
+            f"{len(self.machines)} votes; expected a majority"
+        )
 
     def _check_log_matching(self, leader: str, sent: AppendEntries) -> None:
         before = sent.prev_log_index, sent.prev_log_term
@@ -129,6 +148,7 @@ class Figure3:
             place = before[0] + 1, entry.term
             if place not in self._entries:
                 self._entries[place], self._previous[place] = entry.command, before
+                self._first_sender[place] = leader
                 # These servers acknowledged the entry before its predecessor was known.
                 for server in [*self._holders.get(place, ())]:
                     self._record_holder(server, before)
@@ -137,8 +157,9 @@ class Figure3:
             same = known == entry.command and self._previous[place] == before
             assert same, (
                 f"Log Matching (§5.3): in {leader}'s log, entry {place[0]} of term {place[1]} is "
-                f"{short(entry.command)} and follows an entry of term {before[1]}; in another log, "
-                f"it is {short(known)} and follows an entry of term {self._previous[place][1]}"
+                f"{short(entry.command)} and follows an entry of term {before[1]}; in "
+                f"{self._first_sender[place]}'s earlier request, it is {short(known)} and follows "
+                f"an entry of term {self._previous[place][1]}"
             )
             before = place
 
@@ -150,8 +171,9 @@ class Figure3:
         applied = self.applied[index]
         assert applied[0] == place[1], (
             f"Leader Completeness (§5.4): {leader} is the leader of term {term}, and its entry "
-            f"{index} has term {place[1]}; expected term {applied[0]}, because that entry was "
-            "already applied"
+            f"{index} is {_describe_command(self._entries[place])} of term {place[1]}; expected "
+            f"{short(applied[1])} of term {applied[0]}, which {self._first_applier[index]} had applied "
+            "at that index"
         )
 
     def _record_holder(self, server: str, place: Place) -> None:
@@ -170,7 +192,7 @@ class Figure3:
             case ["applied", int(index), int(term), command]:
                 self._check_apply(server, index, term, command)
                 self._check_committed(server, index, term)
-                self._record_skipped(server, range(machine.index + 1, index))
+                self._record_skipped(server, range(machine.index + 1, index), (index, term))
                 machine.apply(server, index, command)
             case ["restored", int(index), str(snapshot)]:
                 self._check_restore(server, index, snapshot)
@@ -187,32 +209,53 @@ class Figure3:
         )
 
     def _check_apply(self, server: str, index: int, term: int, command: Any) -> None:
-        assert index not in self._skipped, (
-            f"{server} applied entry {index}, which {self._skipped[index]} had skipped"
-        )
         first = self.applied.setdefault(index, (term, command))
+        applier = self._first_applier.setdefault(index, server)
         self._applied_in.setdefault(index, self._term)
+        assert index not in self._skipped, self._command_and_none(index, *self._skipped[index])
         assert first == (term, command), (
-            f"State Machine Safety (§5.4.3): {server} applied {short(command)} of term {term} at index "
-            f"{index}, but {short(first[1])} of term {first[0]} was already applied at that index"
+            f"{_STATE_MACHINE_SAFETY}: {server} applied {short(command)} of term {term} at index "
+            f"{index}, where {applier} had applied {short(first[1])} of term {first[0]}"
         )
 
     def _check_committed(self, server: str, index: int, term: int) -> None:
         holders = self._holders.get((index, term), set())
-        acknowledged_by = f"only {', '.join(sorted(holders))}" if holders else "no server"
+        count = f"{len(holders)} of {len(self.machines)} servers"
+        acknowledged_by = f"only {count} ({', '.join(sorted(holders))})" if holders else "no server"
         assert 2 * len(holders) > len(self.machines), (
             f"§5.3: {server} applied entry {index} of term {term}, which {acknowledged_by} had sent or "
             "acknowledged; a majority must store an entry before it is applied"
         )
 
-    def _record_skipped(self, server: str, indexes: range) -> None:
-        """Record that a server skipped these indexes, which is correct only for no-op entries."""
+    def _record_skipped(self, server: str, indexes: range, following: Place) -> None:
+        """Record that a server applied nothing at these indexes, which is correct only for no-ops."""
         for index in indexes:
-            assert index not in self.applied, (
-                f"{server} skipped entry {index}, {short(self.applied[index][1])}, although that "
-                "command was already applied by a server"
+            assert index not in self.applied, self._command_and_none(index, server, following)
+            self._skipped.setdefault(index, (server, following))
+
+    def _command_and_none(self, index: int, skipper: str, following: Place) -> str:
+        """Describe an index at which one server applied a command and `skipper` applied none.
+
+        `skipper` is at fault if its own entry there has a command. The entry that it applied next,
+        `following`, determines that entry.
+        """
+        place = following
+        while place[0] > index and place in self._previous:
+            place = self._previous[place]
+        own = self._entries.get(place) if place[0] == index else None
+        term, command = self.applied[index]
+        applied = f"{self._first_applier[index]} applied {short(command)} of term {term}"
+        if own is not None:
+            return (
+                f"{_STATE_MACHINE_SAFETY}: {skipper} applied entry {following[0]} without entry "
+                f"{index}, {short(own)} of term {place[1]}, although {applied} at that index; "
+                "expected every committed command to be applied"
             )
-            self._skipped.setdefault(index, server)
+        no_op = f" (its entry is a no-op of term {place[1]})" if place[0] == index else ""
+        return (
+            f"{_STATE_MACHINE_SAFETY}: {applied} at index {index}, where {skipper} applied no "
+            f"command{no_op}"
+        )
 
 
 class ScriptedFigure3(Figure3):
@@ -238,6 +281,7 @@ class ScriptedFigure3(Figure3):
             for entry in sent.entries:
                 place = before[0] + 1, entry.term
                 self._entries[place], self._previous[place], before = entry.command, before, place
+                self._first_sender[place] = leader
             while committed[0] > sent.leader_commit:
                 committed = self._previous.get(committed, _LOG_START)
         for server in self.machines:
@@ -263,6 +307,10 @@ class ScriptedFigure3(Figure3):
         )
 
 
+def _describe_command(command: Any) -> str:
+    return "a no-op" if command is None else short(command)
+
+
 class Machine:
     """The commands that a server has applied or restored since it last started."""
 
@@ -274,7 +322,7 @@ class Machine:
         """Record the next command. Indexes may skip no-op entries."""
         assert index > self.index, (
             f"{server} applied entry {index} after entry {self.index}; expected each entry once, "
-            "in log order"
+            "in log order (rule 5)"
         )
         self.index = index
         self.commands.append(command)

@@ -90,7 +90,7 @@ async def earlier_terms(harness: Harness, requests: Requests) -> None:
             assert rejected, f"{event}; it replied {reply}; expected a rejection with its own term"
             status = await harness.status()
             unchanged = status == (term, True) if become is become_leader else status.term >= term
-            assert unchanged, f"{event}; now it has {status}; expected no change"
+            assert unchanged, f"{event}; now n1 reports {status}; expected no change"
         if harness.log.commands:  # the requests must have left the log and the state machine alone
             if become is not become_leader:
                 await _must_reject_commands(harness, f"n1 has not won term {term}")
@@ -136,7 +136,7 @@ async def _grant_old_requests(harness: Harness, term: int) -> None:
 async def _must_step_down(harness: Harness, term: int, event: str) -> None:
     status = await harness.status()
     stepped_down = status.term >= term and not status.leads
-    assert stepped_down, f"{event}; now it has {status}; expected a follower in term {term}"
+    assert stepped_down, f"{event}; now n1 reports {status}; expected a follower in term {term}"
 
 
 async def later_term_in_a_reply(

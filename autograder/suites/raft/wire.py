@@ -117,6 +117,13 @@ def read(message: Message) -> Request | Reply | None:
         ) from None
 
 
+def has_old_term(reply: Request | Reply, request: Request | Reply) -> bool:
+    """Return whether a reply shows that its sender did not adopt the request's term (§5.1)."""
+    # A server that knows a leader may disregard a candidate and its term (§6).
+    disregarded = isinstance(reply, Vote) and not reply.vote_granted
+    return reply.term < request.term and not disregarded
+
+
 def describe_entry(place: tuple[int, int]) -> str:
     """Name an entry by its index and term, for a failure message."""
     return f"entry {place[0]} of term {place[1]}" if place[0] else "index 0 (no entry)"

@@ -41,6 +41,7 @@ class MoveCheckingGroups(FakeGroupsBase):
         self._steps: set[tuple[str, str, Move]] = set()  # the type, group and move of each step
         self._states: dict[Move, str] = {}  # the state that each freeze returned
         self._frozen: dict[Move, str] = {}  # the group that has yet to delete the shard
+        self._sender = "the test"  # of the request that is being handled
         self.policy = board.store.policy
         board.store.policy = self._check_write
 
@@ -74,21 +75,22 @@ class MoveCheckingGroups(FakeGroupsBase):
 
     def _receive(self, group: str, message: Message) -> None:
         body = _decode(decode_envelope(message.line).body)
+        self._sender = message.src
         send_reply(self._cluster, message, self.do(group, **body))
 
     def do(
         self, group: str, type: str, shard: int, config: int, state: str = "", msg_id: int = 0
     ) -> dict[str, Any]:
         """Handle a freeze, install or delete, and return the reply. A wrong new one fails the test."""
-        move = Move(shard, config)
+        move, sent = Move(shard, config), f"{self._sender} sent group {group}"
         if not 0 <= shard < SHARDS:
-            self.fail(f"group {group} received a {type} of {move}; expected a shard below {SHARDS}")
+            self.fail(f"{sent} a {type} of {move}; expected a shard below {SHARDS}")
             return {"type": f"{type}_ok", "state": ""}
         has_effect = type != "delete" or self._frozen.get(move) == group
         if has_effect and (type, group, move) not in self._steps:
             self._steps.add((type, group, move))
             if problem := self._problem(group, type, move, state):
-                self.fail(f"group {group} received the first {type} of {move} {problem}")
+                self.fail(f"{sent} the first {type} of {move} {problem}")
             self._record(group, type, move)
         if type != "freeze":
             return {"type": f"{type}_ok"}
@@ -107,7 +109,7 @@ class MoveCheckingGroups(FakeGroupsBase):
                 f"{move.config} with `before`"
             )
         if type == "freeze" and owner != group:
-            return "although it did not serve that shard; expected a freeze only at the old group"
+            return "although that group did not serve the shard; expected a freeze only at the old group"
         if len(current.owners) != SHARDS:
             return f"while the configuration had {len(current.owners)} owners; expected {SHARDS}"
         if (type == "install") != (current.owners[move.shard] == group):

@@ -12,6 +12,7 @@ from autograder.checkers.history import short
 from autograder.cluster.trace import Event, Message
 from labs.node.messages import DECODE_ERRORS
 
+_UNSENT = "a new transaction"  # the name of a transaction that the test has yet to send
 COORDINATOR = "TC"
 GROUPS = "ABZ"
 DECISIONS = "commit", "abort"
@@ -80,7 +81,7 @@ class Transaction:
     """A transaction, and the progress of its two phases.
 
     Attributes:
-        name: Its name in failure messages and diagrams, such as "T7".
+        name: Its name in failure messages and diagrams, such as "T7", once it has been sent.
         asked: The time in microseconds of the first `Prepare` to each group.
         votes: The first vote that each group has sent.
         yes_received: The groups whose yes vote has reached a server of the coordinator.
@@ -176,22 +177,33 @@ class Ledger:
         body = body_of(message)
         group = "" if message.type == "transact" else group_of_server(message.dest)
         sighting = Sighting(self.find(body, message.operation), group, body)
+        self._assign_name(sighting.transaction, None)
         self._requests[message.src, message.msg_id] = sighting
         return sighting
 
-    def find(self, body: Body, operation: int | None = None) -> Transaction:
-        """Return the transaction with the ID in `body`, and add it if it is new.
+    def _assign_name(self, transaction: Transaction, operation: int | None) -> None:
+        """Name a transaction when it is first sent, so that a diagram derives the same name.
 
         A client's transaction is named after its position in the history where possible, because
         the transaction checker uses that name.
         """
-        id = body.client, body.number
-        if id not in self.transactions:
+        if transaction.name == _UNSENT:
             while self._next_name in self._names:
                 self._next_name += 1
             name = self._next_name if operation is None or operation in self._names else operation
             self._names.add(name)
-            self.transactions[id] = Transaction(f"T{name}", *id, body.checks, body.writes)
+            transaction.name = f"T{name}"
+
+    def find(self, body: Body, operation: int | None = None) -> Transaction:
+        """Return the transaction with the ID in `body`, and add it if it is new.
+
+        `operation` is its position in the history, if that is known.
+        """
+        id = body.client, body.number
+        if id not in self.transactions:
+            self.transactions[id] = Transaction(_UNSENT, *id, body.checks, body.writes)
+        if operation is not None:
+            self._assign_name(self.transactions[id], operation)
         transaction = self.transactions[id]
         if not transaction.keys:  # an `Abort` has overtaken the `Prepare`
             transaction.checks, transaction.writes = body.checks, body.writes

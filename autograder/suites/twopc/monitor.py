@@ -171,7 +171,7 @@ class Monitor:
         first = self.decisions.setdefault(transaction, decision)
         if first.commit != decision.commit:
             return (
-                f"{transaction} {_contradiction(first, decision)}: {first}, and later {decision}; "
+                f"{transaction} {_contradiction(first, decision)}: {decision} after {first}; "
                 "expected one decision, which never changes (rule 7)"
             )
         if first is not decision:

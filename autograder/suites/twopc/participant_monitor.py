@@ -16,7 +16,6 @@ from autograder.suites.twopc.ledger import (
     Ledger,
     Transaction,
     body_of,
-    group_of_server,
     list_accesses,
 )
 
@@ -53,7 +52,6 @@ class ParticipantMonitor:
     def __init__(self, cluster: Cluster, ledger: Ledger, group: SimulatedGroup) -> None:
         self._cluster, self._ledger, self._group = cluster, ledger, group
         self._servers = {*group.names}
-        self._name = group_of_server(group.names[0])
         self._arrivals: dict[tuple[str, str, int | None], _Arrival] = {}
         self._elections: Counter[str] = Counter()
         self._latest: dict[str, int] = {}  # the highest number of each client that has arrived
@@ -98,27 +96,28 @@ class ParticipantMonitor:
         if not (arrival.led or self._leads(server) or self._elections[server] > arrival.elections):
             subject = sighting.transaction if sighting else short(body_of(request).key)
             return (
-                f"{server} replied to {request.type.title()} for {subject} with {reply.type} although "
+                f"{server} replied to {request.type.title()} for {subject} with "
+                f"{reply.type.title().replace('_', '')} although "
                 "it is not a leader with a majority; expected the error that `Log.submit` raises "
                 "(rule 5)"
             )
         if request.type == "get":
-            return self._get_problem(body_of(request).key, arrival.prepared)
+            return self._get_problem(server, body_of(request).key, arrival.prepared)
         if sighting and request.type == "prepare" and (vote := self._ledger.about(reply)):
-            return self._vote_problem(sighting.transaction, sighting.body, vote.body.yes)
+            return self._vote_problem(server, sighting.transaction, sighting.body, vote.body.yes)
         return ""
 
-    def _get_problem(self, key: str, prepared: Iterable[Transaction]) -> str:
+    def _get_problem(self, server: str, key: str, prepared: Iterable[Transaction]) -> str:
         for holder in prepared:
             if holder in self._prepared and key in holder.writes:
                 return (
-                    f"{self._name} replied to Get for {short(key)} with a value; expected "
+                    f"{server} replied to Get for {short(key)} with a value; expected "
                     f"TransactionConflict, because {holder} is prepared to write that key and has "
                     "had no decision (rules 2 and 3)"
                 )
         return ""
 
-    def _vote_problem(self, transaction: Transaction, share: Body, yes: bool) -> str:
+    def _vote_problem(self, server: str, transaction: Transaction, share: Body, yes: bool) -> str:
         if transaction in self._decided or transaction.number < self._latest[transaction.client]:
             return ""  # rule 4 allows either vote
         given, other = ("yes", "no") if yes else ("no", "yes")
@@ -130,6 +129,6 @@ class ParticipantMonitor:
                 why = f"{conflict} (rule 1)"
             self._prepared[transaction] = share
         return why and (
-            f"{self._name} voted {given} on {transaction}, which {list_accesses(share)}; expected "
+            f"{server} voted {given} on {transaction}, which {list_accesses(share)}; expected "
             f"{other}, because {why}"
         )

@@ -64,6 +64,7 @@ class ScriptedCoordinator:
         self.group = group
         self.client = harness.attach_client(cluster, "TC", "scripted coordinator")
         self._fault = fault
+        self._replier = ""  # the server that answered the latest call
         self._ledger = Ledger()
         self._keys, self._clients = itertools.count(1), itertools.count(1)
         cluster.trace.watchers.append(self._observe)
@@ -124,30 +125,33 @@ class ScriptedCoordinator:
     async def get(self, key: str) -> tuple[str, int] | None:
         """Return a key's value and version, or None if it is write-locked."""
         try:
-            reply = await self._call({"type": "get", "key": key}, f"Get for {short(key)}")
+            reply = await self._call({"type": "get", "key": key}, short(key))
         except TransactionConflict:
             return None
         return harness.field_of(reply, "value", str), harness.field_of(reply, "version", int)
 
     async def _ask(self, type: str, transaction: Transaction) -> dict[str, Any]:
-        what = f"{type.title()} for {transaction}"
-        return await self._call(request(type, transaction), what)
+        return await self._call(request(type, transaction), transaction)
 
-    async def _call(self, body: dict[str, Any], what: str) -> dict[str, Any]:
-        leader = await self.group.wait_for_leader()
+    async def _call(self, body: dict[str, Any], subject: Transaction | str) -> dict[str, Any]:
+        leader, name = await self.group.wait_for_leader(), body["type"].title()
         if absent := self.group.absent:  # `Ask` may try it first, and the monitor checks its reply
             asyncio.ensure_future(self._try(absent.id, body))  # noqa: RUF006
         try:
             return await self.client.call(leader.id, body, _REPLY_LIMIT + SLACK)
         except CallTimeout:
-            problem = f"did not reply to {what}; expected a reply within {_REPLY_LIMIT:g} s"
+            problem = (
+                f"did not reply to {name} for {subject}; expected a reply within {_REPLY_LIMIT:g} s"
+            )
         except RPCError as error:
             if body["type"] == "get" and isinstance(error, TransactionConflict):
                 raise
             problem = (
-                f"replied to {what} with {error_name(error.code)} ({error.text:.200}); expected "
-                f"{body['type'].title()}Ok"
+                f"replied to {name} for {subject} with {error_name(error.code)} "
+                f"({error.text:.200}); expected {name}Ok"
             )
+        finally:
+            self._replier = leader.id
         raise AssertionError(f"{leader.id} {problem}")
 
     async def _try(self, server: str, body: dict[str, Any]) -> None:
@@ -160,7 +164,7 @@ class ScriptedCoordinator:
         """Send `Prepare`, and require this vote."""
         vote = await self.prepare(transaction)
         assert vote == yes, (
-            f"A voted {'yes' if vote else 'no'} on {transaction}, which "
+            f"{self._replier} voted {'yes' if vote else 'no'} on {transaction}, which "
             f"{list_accesses(transaction)}; expected {'yes' if yes else 'no'}, because {why}"
         )
 
@@ -183,8 +187,8 @@ class ScriptedCoordinator:
         """Require that a `Get` returns this value and version, or fails if `expected` is None."""
         found = await self.get(key)
         assert found == expected, (
-            f"Get for {short(key)} ended with {_describe_entry(found)}; expected "
-            f"{_describe_entry(expected)}, because {why}"
+            f"{self._replier} replied to Get for {short(key)} with {_describe_entry(found)}; "
+            f"expected {_describe_entry(expected)}, because {why}"
         )
 
     async def must_hold_locks(self, transaction: Transaction) -> None:

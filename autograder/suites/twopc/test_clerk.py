@@ -136,8 +136,8 @@ class _Servers:
             self._check_name(clerk, sent[0].client)
         expected = "returned" if self.commits else f"raised {error_name(TransactionConflict.code)}"
         assert result == expected, (
-            f"{clerk}'s commit {result}; expected that it {expected}, because the coordinator's "
-            f"outcome is {'committed' if self.commits else 'aborted'}"
+            f"{clerk}'s commit {result}; expected it to have {expected}, because the "
+            f"coordinator's outcome is {'committed' if self.commits else 'aborted'}"
         )
 
     def _check_name(self, clerk: Session, name: str) -> None:

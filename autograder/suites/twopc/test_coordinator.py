@@ -270,9 +270,10 @@ async def _vote_after_timeout(peers: ScriptedPeers, transaction: Transaction) ->
     cluster = peers.cluster
     with cluster.network.hold(_is_vote_of_b) as votes:
         sent = peers.send(transaction)
-        what = f"the coordinator decides {transaction} without B's vote"
         await cluster.until(
-            lambda: transaction in peers.monitor.decisions, REPLY_LIMIT + SLACK, what
+            lambda: transaction in peers.monitor.decisions,
+            REPLY_LIMIT + SLACK,
+            lambda: f"the coordinator decides {transaction} without B's vote",
         )
     votes.release()
     await peers.outcome(transaction, REPLY_LIMIT, sent)
@@ -303,7 +304,9 @@ async def _vote_during_next(peers: ScriptedPeers, transaction: Transaction) -> T
     with peers.cluster.network.hold(_is_vote_of_b) as votes:
         await peers.outcome(transaction, REPLY_LIMIT)
     following = peers.new(after=transaction)
-    with peers.lose([following], "B", ["prepare"], f"each Prepare of {following} to B is lost"):
+    with peers.lose(
+        [following], "B", ["prepare"], "each Prepare of the next transaction to B is lost"
+    ):
         sent = peers.send(following)
         await asyncio.sleep(0.02)
         votes.release()

@@ -70,11 +70,11 @@ async def test_no_blocking(cluster: Cluster) -> None:
 async def _check_failover(store: Deployment, title: str) -> None:
     cluster, reader = store.cluster, store.clients[-1]
     await asyncio.sleep(_WARM_UP)
-    server = await strand_transaction(store)
+    await strand_transaction(store)
     crashed = cluster.now
     reading = store.begin(reader, read("bob"))
     await store.wait_for_leaders()
-    await store.monitor.must_release(f"{server.id} crashed and another server took over")
+    await store.monitor.must_release("the leader crashed and another server took over")
     await store.end(reading, "the get of 'bob'", READ_LIMIT)
     blocked = (reader.last.returned or 0) / 1e6 - crashed
     await store.check()

@@ -117,7 +117,7 @@ async def test_conflicting_locks(cluster: Cluster, fault: Fault) -> None:
                 newcomer = tc.new(checks, {free: "10", **values}, latest if same_client else None)
                 latest = newcomer if same_client else latest
                 if writes or holder_writes:
-                    with in_time(cluster, f"A's no vote on {newcomer}"):
+                    with in_time(cluster, f"A's no vote because of {holder}"):
                         await tc.must_vote(newcomer, False, why)
                     await tc.must_get(free, NEVER_WRITTEN, f"{newcomer} got a no vote")
                 else:
