@@ -978,7 +978,7 @@ NAMES: dict[str, str] = {
     "report.raft.weights": """
         CHANGES=_LOG_CHANGES FATAL=_DISRUPTIONS FEW=_MIN_OPEN Judge=Selector KINDS=_BASE_SCORES
         LEAST=_MIN_SCORE NEVER=_NEVER_SHOWN NOISE=_ROUTINE OFTEN=_MANY_REPEATS OPEN=_MAX_OPEN
-        QUIET=_MINOR alike=_duplicate_key stopped=_is_undelivered""",
+        QUIET=_MINOR alike=_duplicate_key stopped=is_undelivered""",
     "report.raft.words": """
         NAME=_MAX_NAME Said=Label after=_append_arguments answered=_describe_reply
         command=_entry_command entry_in=_entry_key listed=_join_names place=_position
@@ -1007,7 +1007,7 @@ NAMES: dict[str, str] = {
     "report.weighing": """
         CHANGES=_WRITES FATAL=_NODE_FAULTS Judge=Scorer KEEPING=_DISK_BOOKKEEPING
         MANY=_MUCH_EVIDENCE NAMED=_DIGIT OFTEN=_FLOOD alike=_duplicate_key befalls=_hits_server
-        changes=_is_write kind=_category named=_quoted_keys struck=_hit_by_fault""",
+        changes=_is_write kind=_category named=quoted_keys struck=_hit_by_fault""",
     "report.words": """
         BRIEF=SHORT_VERSION FULL=_MAX_FULL LAST=_LIST_TAIL LIST=_MAX_LIST MICROS=_MAX_MICRO_OPS
         SHORT=_MAX_VALUE SPELLED=LONG_VERSION SPOKEN=_DISPLAY_NAMES asked=describe_call

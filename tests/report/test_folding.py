@@ -57,6 +57,17 @@ def test_key_in_failure_message_is_shown() -> None:
     assert "put cup=a" in shown
 
 
+def test_faults_of_cases_that_passed_are_folded() -> None:
+    story = started("n1")
+    for n, label in enumerate(("first", "second", "third")):
+        story.happens(100 * n + 1, "case", "", label)
+        story.happens(100 * n + 2, "pause", "n1", f"in the {label} case")
+        for step in range(10):
+            story.sends(100 * n + 3 + step, "c1", "n1", {"type": "ping"}, 100 * n + 3.5 + step)
+    shown = opened(story.scene("test", seen="[a variant; third] n1 did not reply"))
+    assert [text for text in shown if "paused" in text] == ["is paused in the third case"]
+
+
 def test_a_short_run_is_open() -> None:
     story = started("n1", "p1")
     story.asks("c1", "p1", "get", "x", at=1, until=2)

@@ -106,7 +106,7 @@ def test_message_in_flight_at_the_end() -> None:
     story = started("n1", "n2")
     story.sends(1, "n1", "n2", {"type": "ping"})
     (pending,) = rows(story.scene("test"), "pending")
-    assert pending.text == "ping, still in flight when the test ended"
+    assert pending.text == "ping, still in flight"
 
 
 def test_a_reply_is_about_the_key_of_its_request() -> None:

@@ -13,6 +13,7 @@ from autograder.cluster.runner.runs import Test, seeds_for
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.folding import MAX_OPEN
 from autograder.report.events.lanes import readable_names
+from autograder.report.render.diagram_data import Drawing
 from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
@@ -108,13 +109,12 @@ def find(lab: str, test: str) -> Test:
     return found
 
 
-@pytest.mark.parametrize(("mutant", "test", "expected"), CASES, ids=[name for name, _, _ in CASES])
-def test_first_rows_explain_the_failure(
-    tmp_path: Path, mutant: str, test: str, expected: list[str]
-) -> None:
+def draw_failure(directory: Path, mutant: str, test: str, host: str = "process") -> Drawing:
+    """Return the drawing of a mutant's failure in a test."""
     recipe = read(HERE / f"{mutant}.toml")
     [seed] = seeds_for(test, None, 1)
-    outcome = run_on(apply(recipe, SOLUTIONS, tmp_path / "root"), find(recipe.lab, test), seed)
+    root = apply(recipe, SOLUTIONS, directory / "root")
+    outcome = run_on(root, find(recipe.lab, test), seed, host)
     assert outcome.verdict is Verdict.FAIL
     assert not re.search(r"@[0-9a-f]{8} ", outcome.seen), (
         "the marker of the test's own notes must be hidden"
@@ -123,7 +123,55 @@ def test_first_rows_explain_the_failure(
         test, seen=outcome.seen, events=outcome.trace.events, operations=list(outcome.history),
         evidence=outcome.evidence, names=readable_names(outcome.trace.names),
     )  # fmt: skip
-    drawing = draw(scene).drawing
+    return draw(scene).drawing
+
+
+@pytest.mark.parametrize(("mutant", "test", "expected"), CASES, ids=[name for name, _, _ in CASES])
+def test_first_rows_explain_the_failure(
+    tmp_path: Path, mutant: str, test: str, expected: list[str]
+) -> None:
+    drawing = draw_failure(tmp_path, mutant, test)
     labels = [drawing.rows[place].text for place in drawing.open]
     assert len(labels) <= MAX_OPEN
     assert [words for words in expected if not any(words in text for text in labels)] == [], labels
+
+
+# A mutant, the node at fault, and labels that must be visible in this order.
+CAUSES = [
+    ("raft/old_answers_count", "n1", ["(stale, from term 2)", "applies z"]),
+    ("raft/old_votes_count", "n1", ["in term 1 (stale)", "becomes leader in term 2"]),
+    ("raft/old_snapshot_of_a_new_leader", "n1", ["InstallSnapshot", "(with term 2, not 12)"]),
+    ("raft/answers_have_no_term", "n1", ["rejects: already in term"]),
+    ("raft/follows_once_it_has_room", "n1", ["AppendEntries with zzz", "Unavailable"]),
+    (
+        "replicated/restore_keeps_old_clients",
+        "n1",
+        ["client=ann", "old=''", "installs a snapshot", "client=ann", "old=bcdef"],
+    ),
+    ("replicated/stays_with_the_silent", "c1", ["① put", "retry, one of "]),
+    (
+        "shards/numbers_travel_without_answers",
+        "B1",
+        ["client=bob", "KeyDoesNotExist", "no longer owns", "now owns", "client=bob", "→ ok"],
+    ),
+    ("shards/told_at_the_end", "m1", ["install shard="]),
+    ("twopc/duplicate_prepare_skips_the_log", "A1", ["votes yes on T3", "votes yes on T3"]),
+    ("twopc/outcome_is_forgotten", "TC1", ["T1 committed", "Transact T1", "T1 aborted"]),
+    ("twopc/restore_keeps_old_outcomes", "TC1", ["installs a snapshot", "T1 aborted"]),
+    ("twopc/no_recovery", "TC1", ["crashes", "votes yes"]),
+]
+
+
+@pytest.mark.parametrize(("mutant", "node", "expected"), CAUSES, ids=[case[0] for case in CAUSES])
+def test_failure_opens_at_its_cause_and_marks_the_node_at_fault(
+    tmp_path: Path, mutant: str, node: str, expected: list[str]
+) -> None:
+    test = read(HERE / f"{mutant}.toml").recipe.caught_by[0]
+    drawing = draw_failure(tmp_path, mutant, test, "inline")
+    *rows, failure = (drawing.rows[place] for place in drawing.open)
+    lane = drawing.lanes[failure.src]
+    assert failure.src >= 0
+    assert (lane.id or lane.name) == node
+    labels = [row.text for row in rows]
+    remaining = iter(labels)
+    assert all(any(words in text for text in remaining) for words in expected), labels

@@ -215,6 +215,18 @@ def test_repeated_message_takes_one_row() -> None:
     assert len([text for text in shown if "one of " in text]) == 1, shown
 
 
+@pytest.mark.parametrize("real", [["n1"], ["n1", "n2"]])
+def test_a_failure_does_not_begin_with_heartbeats(real: list[str]) -> None:
+    story = group_of(*real)
+    for n in range(3):
+        story.appends(1 + 4 * n, "n1", "n2", 1, (0, 0))
+    story.appends(20, "n1", "n2", 1, (0, 0), (1, "a"), success=None)
+    story.applies(22, "n1", 1, 1, "a")
+    drawing = story.draw("n1 applied entry 1 of term 1 too early")
+    shown = [drawing.rows[place].text for place in drawing.open]
+    assert [text for text in shown if text.startswith("heartbeat")] == [], shown
+
+
 def test_leader_bars_show_term_and_color() -> None:
     story = group_of("n1", "n2")
     story.appends(1, "n1", "n2", 3, (0, 0), (3, "a"))

@@ -6,7 +6,7 @@ The others are hidden, and consecutive hidden events are collapsed into one row,
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 
 from autograder.report.diagram_input import Scene
 from autograder.report.events.model import DiagramEvent
@@ -50,16 +50,24 @@ _NOUNS = {
 }
 
 
-def select_events(scene: Scene, moments: Sequence[DiagramEvent]) -> list[int]:
-    """Return the sorted indexes of the events that best explain the run."""
+def select_events(
+    scene: Scene, moments: Sequence[DiagramEvent], causes: Iterable[int] = ()
+) -> list[int]:
+    """Return the sorted indexes of the events that best explain the run.
+
+    `causes` holds the indexes of events that a lab knows to be relevant.
+    """
     indexes = range(len(moments))
     if len(indexes) <= (MAX_OPEN if scene.evidence or scene.seen else _MAX_OPEN_IF_PASSED):
         return list(indexes)
-    scorer = Scorer(scene, moments)
+    scorer = Scorer(scene, moments, causes)
     scores = [scorer.score(i) for i in indexes]
     best = sorted(indexes, key=lambda i: (-scores[i], -i))[:MAX_OPEN]
-    for i in scorer.floods.intersection(best):
-        moments[i].note = scorer.describe_frequency(moments[i])
+    for i in best:
+        if i in scorer.floods:
+            moments[i].note = scorer.describe_frequency(moments[i])
+        elif count := scorer.count_retries(moments[i]):
+            moments[i].note += f", one of {count:,}"
     min_score = _STRICT_MIN_SCORE if len(scene.evidence) > 1 or scorer.floods else _MIN_SCORE
     selected = [i for i in best if scores[i] >= min_score]
     if len(selected) < _MIN_OPEN and not scorer.floods:

@@ -59,6 +59,11 @@ class MessageIndex:
 
         self._origins = dict(self._long_values())
 
+    def lane(self, node: str) -> str:
+        """Return the lane of a node's events, which is its client's if it runs only one client."""
+        clients = self.by_sender.get(node, {})
+        return next(iter(clients)) if len(clients) == 1 else node
+
     def _long_values(self) -> Iterator[tuple[str, str]]:
         """Yield each long string in a message body with its sender, latest message first.
 
@@ -274,13 +279,7 @@ def message_events(mail: MessageIndex) -> Iterator[DiagramEvent]:
             note = _LOST if why in ("", _LOST) else f"{_LOST}: {line(why, MAX_DETAIL)}"
             yield _message_event(mail, number, when, [*again, note], ["lost", *retry])
         if not transmission.arrived and not transmission.lost:
-            yield _message_event(
-                mail,
-                number,
-                transmission.sent,
-                ["still in flight when the test ended"],
-                ["pending"],
-            )
+            yield _message_event(mail, number, transmission.sent, ["still in flight"], ["pending"])
 
 
 def _message_event(

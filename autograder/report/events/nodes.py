@@ -44,11 +44,6 @@ def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
     recoveries that end the run. An event of a process with a single client appears in that client's lane.
     """
     end, seen_nodes = end_time(scene), set[str]()
-    sole_client = {
-        sender: next(iter(clients))
-        for sender, clients in mail.by_sender.items()
-        if len(clients) == 1
-    }
     begin = next((event.now for event in scene.events if event.message is not None), end)
     for event in scene.events:
         at_end, at_start = event.now >= end, event.now <= begin and event.node not in seen_nodes
@@ -60,7 +55,7 @@ def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
         ):
             seen_nodes.add(event.node)
             continue
-        lane = sole_client.get(event.node, event.node)
+        lane = mail.lane(event.node)
         yield _node_event(event, lane, again=event.kind == "start" and event.node in seen_nodes)
         seen_nodes.add(event.node)
 

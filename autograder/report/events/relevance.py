@@ -20,13 +20,15 @@ from typing import Any
 from autograder.checkers.history import Operation, short
 from autograder.checkers.labels import format_duration, format_value
 from autograder.report.diagram_input import Scene
+from autograder.report.events.blame import split_failure
+from autograder.report.events.causes import direct_causes, earlier_cases, quoted_keys
 from autograder.report.events.model import BADGES, WORD, DiagramEvent, number_evidence, operation_id
-from autograder.sanitize import MAX_SENTENCE
 
 # Fixed scores, highest first.
 _FAILURE = 1_000
 _EVIDENCE_RETURN = 880
 _EVIDENCE_CALL = 800
+_DIRECT_CAUSE = 760
 _SERVER_FAULT = 750  # a crash or lost message at the server while it handled a relevant operation
 _INTERVENING_WRITE = 740  # another operation wrote the key between two operations in the evidence
 _WRITE_OF_VALUE_READ = 720
@@ -58,7 +60,9 @@ _NO_FIELDS_PENALTY = 150
 _BEFORE_EVIDENCE_FACTOR = 0.5
 
 _MUCH_EVIDENCE = 4  # with more operations than this, their returns matter more than their calls
+_MANY_RETRIES = 3  # more equal retries than this share one row
 _FLOOD = 100  # with more messages of one type than this, their number is itself of interest
+_TRAFFIC = re.compile(r"\b(?:messages|requests|times)\b")  # in a failure about their number
 _DIGIT = re.compile(r"\d")  # a word with a digit identifies something, such as `n1` or `book-0`
 _NODE_FAULTS = ("crash", "pause", "timeout", "again")  # "again" is a restart
 _WRITES = {"put", "append", "write", "add", "cas", "acquire", "release"}
@@ -71,25 +75,35 @@ KeyValue = tuple[str, str]  # a key and a value, both formatted so that they can
 class Scorer:
     """A scorer that rates how much each event of a run helps to explain the run's failure."""
 
-    def __init__(self, scene: Scene, moments: Sequence[DiagramEvent]) -> None:
+    def __init__(
+        self, scene: Scene, moments: Sequence[DiagramEvent], causes: Iterable[int] = ()
+    ) -> None:
         self.events = events = moments
+        self.causes = {*causes, *direct_causes(scene, events)}
+        self.earlier_cases = earlier_cases(scene, events)
         self.evidence = set(number_evidence(scene))
         indexes = [i for i, event in enumerate(events) if self._is_evidence(event.operation)]
         self.evidence_indexes = indexes or [len(events)]
         self.begin = events[indexes[0]].at if indexes else 0
         self.end = events[indexes[-1] if indexes else -1].at
-        self.quoted_keys = set() if indexes else _quoted_keys(scene.seen, events)
+        self.quoted_keys = set() if indexes else quoted_keys(scene.seen, events)
         self.keys = {events[i].key for i in indexes} - {""} or self.quoted_keys
         self.participants = {events[i].src for i in indexes} | {events[-1].src}
         self.category_counts = Counter(map(_category, events))
         self.word_scores = self._word_scores(scene)
         self.message_counts = Counter(event.name for event in events if event.has("message"))
         has_faults = any(event.has(fault) for event in events for fault in _NODE_FAULTS)
-        self.floods = set() if indexes or has_faults else set(self._flooding_messages())
+        may_flood = not (indexes or has_faults) and (not scene.seen or _TRAFFIC.search(scene.seen))
+        self.floods = set(self._flooding_messages() if may_flood else ())
         self.triggers = set(
             self._replies_acted_on() if indexes else self._messages_before_crashes()
         )
         self.last_duplicate = {_duplicate_key(event): i for i, event in enumerate(events)}
+        self.retries: dict[tuple[object, ...], list[int]] = {}
+        for i, event in enumerate(events):
+            if event.has("retry") and not event.has("operation"):
+                self.retries.setdefault(_retry_key(event), []).append(i)
+        self.first_message = next((i for i, e in enumerate(events) if e.has("message")), 0)
         self.values_read = values_read(scene.evidence)
         self.gap = self._evidence_gap(scene.evidence)
         self.intervals = [(op.invoked, op.returned) for op in scene.evidence]
@@ -103,7 +117,7 @@ class Scorer:
         event = self.events[number]
         if event.has("found"):
             return _FAILURE
-        if self._follows_simulated_crash(event):
+        if self._follows_simulated_crash(event) or self._is_noise(number):
             return 0
         repeats = self.last_duplicate[_duplicate_key(event)] != number and not event.has("mark")
         penalty = _DUPLICATE_PENALTY * repeats
@@ -111,6 +125,10 @@ class Scorer:
             bonus = _EVIDENCE_MESSAGE_FAULT * _hit_by_fault(event)
             return self._score_evidence(number, event, penalty) + bonus
         if event.name in ("start", "heal", "exit") and not event.has("again"):
+            return 0
+        if number in self.causes:
+            return _DIRECT_CAUSE
+        if number in self.earlier_cases and event.key not in self.keys:
             return 0
         if number in self.floods:
             return _MESSAGE_FLOOD
@@ -133,6 +151,18 @@ class Scorer:
         times = [event.at for event in self.events if event.name == moment.name]
         interval = format_duration((times[-1] - times[0]) / (len(times) - 1))
         return f"one of {len(times):,}, every {interval}"
+
+    def count_retries(self, event: DiagramEvent) -> int:
+        """Return the number of equal retries that an event represents, or 0 if they are only a few."""
+        count = len(self.retries.get(_retry_key(event), ()))
+        return count if count > _MANY_RETRIES else 0
+
+    def _is_noise(self, index: int) -> bool:
+        """Return whether an event is a disk operation at startup, or one of many retries but the last."""
+        event = self.events[index]
+        if self.count_retries(event):
+            return index != self.retries[_retry_key(event)][-1] and index not in self.causes
+        return event.has("disk") and index < self.first_message
 
     def _score_evidence(self, index: int, event: DiagramEvent, penalty: int) -> float:
         """Score the call, the return or a message of an operation in the evidence."""
@@ -191,7 +221,7 @@ class Scorer:
         A word scores higher if it appears in fewer events' labels.
         """
         texts = [format_value(arg) for op in scene.evidence for arg in op.args]
-        texts = texts or [scene.seen.partition("\n")[0][:MAX_SENTENCE]]
+        texts = texts or [split_failure(scene.seen)[1]]
         words = {word for text in texts for word in WORD.findall(text) if _DIGIT.search(word)}
         counts = Counter(
             word for event in self.events[:-1] for word in words & {*WORD.findall(event.text)}
@@ -277,10 +307,6 @@ def decay(points: float, count: int) -> float:
     return points / (1 + math.log2(count))
 
 
-def _quoted_keys(failure: str, events: Sequence[DiagramEvent]) -> set[str]:
-    return {event.key for event in events if event.key and repr(event.key) in failure}
-
-
 def _is_write(event: DiagramEvent) -> bool:
     return (event.verb or event.name).rpartition("_")[2] in _WRITES  # includes `fenced_write`
 
@@ -304,6 +330,10 @@ def _category(event: DiagramEvent) -> tuple[str, ...]:
 
 def _duplicate_key(event: DiagramEvent) -> tuple[str, ...]:
     return event.src, event.dest, event.label.lstrip(BADGES)
+
+
+def _retry_key(event: DiagramEvent) -> tuple[object, ...]:
+    return id(event.operation), *_duplicate_key(event)
 
 
 def values_written(operation: Operation) -> Iterator[KeyValue]:

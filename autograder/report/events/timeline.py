@@ -7,9 +7,10 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from autograder.report.diagram_input import Scene, end_time, find_transmissions
+from autograder.report.events.blame import nodes_at_fault, split_failure
 from autograder.report.events.folding import select_events
 from autograder.report.events.messages import MessageIndex, message_events
-from autograder.report.events.model import MAX_LABEL, WORD, DiagramEvent
+from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.events.nodes import node_events
 from autograder.report.events.operations import merge_with_messages, operation_events
 from autograder.report.events.spans import Span, find_spans
@@ -75,7 +76,7 @@ def build_events(scene: Scene) -> list[DiagramEvent]:
     messages = MessageIndex(find_transmissions(scene.events), scene.operations)
     events = [*node_events(scene, messages), *message_events(messages), *operation_events(scene)]
     events.sort(key=lambda event: (event.at, event.rank))
-    return [*merge_with_messages(events), *_failure_event(scene)]
+    return [*merge_with_messages(events), *_failure_event(scene, messages)]
 
 
 def _shorten_failure(message: str) -> str:
@@ -85,10 +86,9 @@ def _shorten_failure(message: str) -> str:
     return line(claim if len(text) > MAX_LABEL and len(claim) >= _MIN_CLAIM else text, MAX_LABEL)
 
 
-def _failure_event(scene: Scene) -> Iterator[DiagramEvent]:
-    """Yield the failure, if any, in the lane of the first client or node that its message names."""
-    text = _shorten_failure(line(scene.seen.partition("\n")[0], MAX_SENTENCE))
+def _failure_event(scene: Scene, messages: MessageIndex) -> Iterator[DiagramEvent]:
+    """Yield the failure, if any, in the lane of the node at fault, or across all if that is unknown."""
+    text = _shorten_failure(line(split_failure(scene.seen)[1], MAX_SENTENCE))
     if text:
-        ids = {item.node for item in scene.events} | {item.client for item in scene.operations}
-        lane = next((word for word in WORD.findall(text) if word in ids), "")
-        yield DiagramEvent(end_time(scene), 9, ["found"], lane, "", text, text)
+        node = next(iter(nodes_at_fault(scene.seen, scene.events, scene.operations)), "")
+        yield DiagramEvent(end_time(scene), 9, ["found"], messages.lane(node), "", text, text)

@@ -9,13 +9,14 @@ from collections.abc import Iterator, Sequence
 from autograder.checkers.labels import describe_error, key_of
 from autograder.cluster.trace import Event
 from autograder.report.diagram_input import Scene
-from autograder.report.events.folding import MAX_OPEN
-from autograder.report.events.model import DiagramEvent
+from autograder.report.events.blame import split_failure
+from autograder.report.events.folding import select_events
+from autograder.report.events.model import WORD, DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
 from autograder.suites.shards.configs import KEY, shard_of
 
-_WORD = re.compile(r"\w+")
+_SHARD = re.compile(r"\bshard \d+")
 _CLIENT_REQUESTS = "get", "put"
 _INSTALLED, _FROZEN = (
     "install_ok",
@@ -76,36 +77,32 @@ class ShardsTimeline(Timeline):
                     yield number
 
     def _shard(self) -> str:
-        """Return the shard of a key in the failure, or else of the last key requested, or else ""."""
+        """Return the shard that the failure concerns, or else that of the last key requested, or ""."""
+        message = split_failure(self.scene.seen)[1]
+        if named := _SHARD.search(message):
+            return named[0]
         requested = [
             event.key
             for event in self.events
             if event.name in _CLIENT_REQUESTS and event.key not in ("", KEY)
         ]
-        words = set(_WORD.findall(self.scene.seen.partition("\n")[0]))
+        words = set(WORD.findall(message))
         keys = [key_of(operation) for operation in self.scene.evidence]
         keys += [key for key in requested if key in words] + requested[-1:]
         return f"shard {shard_of(keys[0])}" if keys else ""
 
     def select(self) -> list[int]:
-        """Select events as usual, and add the moves that show the shard's owner if there is room."""
-        selected = super().select()
-        if not self._steps:
-            return selected
-        evidence = [n for n in selected if self.events[n].has("evidence")] or selected[-1:]
-        position = bisect_left(self._steps, evidence[0])  # the two steps before it show the owner
-        moves = [
-            n for n in self._steps[max(position - 2, 0) :] if n < evidence[-1] and n not in selected
-        ]
-        steps = [
-            number
-            for number, event in enumerate(self.events[: evidence[-1]])
+        """Select events as usual, but prefer the shard's last move and the last request to move it."""
+        evidence = [n for n, event in enumerate(self.events) if event.has("evidence")]
+        end = evidence[-1] if evidence else len(self.events)
+        moves = [n for n in self._steps if n < end][-2:]
+        requests = [
+            n
+            for n, event in enumerate(self.events[:end])
             if event.name in _CONTROLLER_REQUESTS and event.key == self.shard
         ]
-        # it may have been delayed
-        if steps and steps[-1] not in selected and not self.scene.evidence:
-            selected = [steps[-1], *selected[1 - MAX_OPEN :]]
-        return sorted([*selected, *moves[: max(MAX_OPEN - len(selected), 0)]])
+        delayed = [] if evidence else requests[-1:]
+        return select_events(self.scene, self.events, [*moves, *delayed])
 
     def spans(self, told: Sequence[DiagramEvent], lanes: LaneIndexes) -> Iterator[Span]:
         """Yield the generic bars, and one for each owner of the shard from its install to its freeze."""

@@ -7,7 +7,9 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
-from autograder.report.events.model import MAX_LABEL, WORD, DiagramEvent
+from autograder.report.events.blame import unquoted_words
+from autograder.report.events.causes import direct_causes
+from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
 from autograder.sanitize import line
@@ -84,7 +86,7 @@ class TransactionTimeline(Timeline):
 
     def _find_focus(self) -> list[Transaction]:
         """Return the transactions that the failure names, or else the one that held locks longest."""
-        words = set(WORD.findall(self.scene.seen.partition("\n")[0]))
+        words = set(unquoted_words(self.scene.seen))
         if named := [each for each in self._sent if each.name in words]:
             return named[-_MAX_FOCUS:]
         if self.scene.seen:
@@ -113,7 +115,15 @@ class TransactionTimeline(Timeline):
         steps = self._without_repeats([*messages, *self._reads(begin, end)])
         minor = [n for n in steps if self.events[n].name in _ACKNOWLEDGMENTS]
         major = [n for n in steps if n not in minor]
-        ranked = [*required, *faults[:3], *reversed(major), *reversed(minor), *faults[3:]]
+        causes = direct_causes(self.scene, self.events)
+        ranked = [
+            *required,
+            *sorted(causes),
+            *faults[:3],
+            *reversed(major),
+            *reversed(minor),
+            *faults[3:],
+        ]
         return sorted([*dict.fromkeys(ranked)][:_MAX_OPEN])
 
     def _reads(self, begin: int, end: int) -> Iterator[int]:

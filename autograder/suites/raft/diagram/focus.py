@@ -6,11 +6,15 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
+from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
+from autograder.report.events.blame import split_failure
+from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
 from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
+from autograder.suites.raft.wire import has_old_term
 
-_CASE_PREFIX = re.compile(r"^\[[^]]*\] ")  # the name of the test case
+_OLD_TERM = "§5.1: at "  # the start of the failure that `Figure3` records as the first mistake
 _INDEX = re.compile(r"(?:entry |index |prevLogIndex=)(\d{1,9})\b")
 _TERM = re.compile(r"\bterm (\d{1,9})\b")
 _WORD = re.compile(r"[\w-]+")
@@ -20,6 +24,14 @@ _LOCAL_EVENTS = {
     "command",
     "",
 }  # invisible to peers; "" is the failure
+# The words with which a failure message refers to an action, by the name of its event.
+_MENTIONED_ACTIONS = {
+    "restored": "restored",
+    "request_vote": "RequestVote shows",
+    "applied": "applied",
+    "snapshot": "as its snapshot",
+}
+_MAX_CAUSES = 3  # of each kind
 _MIN_COMMAND_LENGTH = 6  # a shorter word could match a command by accident
 
 
@@ -32,6 +44,8 @@ class Focus(NamedTuple):
         near: Those indexes, and the last index of a command that it names.
         servers: The servers that it names.
         terms: The terms that it names.
+        reply: The number of the message that it describes, if that is a reply with an old term.
+            The run goes on after such a reply, so the later events are only symptoms.
     """
 
     seen: str
@@ -39,6 +53,7 @@ class Focus(NamedTuple):
     near: set[int]
     servers: set[str]
     terms: set[str]
+    reply: int | None = None
 
 
 def find_focus(scene: Scene, group: GroupHistory) -> Focus:
@@ -46,7 +61,7 @@ def find_focus(scene: Scene, group: GroupHistory) -> Focus:
 
     If it names no index, use that of the first applied entry that a server deleted.
     """
-    message = _CASE_PREFIX.sub("", scene.seen.partition("\n")[0])
+    message = split_failure(scene.seen)[1]
     words = set(_WORD.findall(message))
     indexes = {int(index) for index in _INDEX.findall(message)}
     indexes = indexes or {loss.index for loss in group.losses[:1]}
@@ -59,6 +74,13 @@ def find_focus(scene: Scene, group: GroupHistory) -> Focus:
         )
     } - {0}
     servers = group.servers & words or _sole_server(group.servers & group.started)
+    old_terms = (
+        reply
+        for reply, request in group.request_of.items()
+        if has_old_term(group.bodies[reply], group.bodies[request])
+    )
+    if message.startswith(_OLD_TERM):
+        return Focus(message, set(), set(), servers, set(), next(old_terms, None))
     return Focus(message, indexes, indexes | near, servers, set(_TERM.findall(message)))
 
 
@@ -80,9 +102,45 @@ def highlight_evidence(moments: Sequence[DiagramEvent], group: GroupHistory, fau
     """Mark the events in which a rule was violated as evidence."""
     if not fault.seen:
         return
-    for event in [*_violating_events(moments, group, fault), *_last_action(moments, group, fault)]:
+    replies = [event for event in moments if message_number(event) == fault.reply][:1]
+    for event in replies or [
+        *_violating_events(moments, group, fault),
+        *_last_action(moments, group, fault),
+    ]:
         if not event.has("evidence"):
             event.look.append("evidence")
+
+
+def message_number(event: DiagramEvent) -> int:
+    """Return the number of an event's message in the trace, or -1 if it has no message."""
+    return event.source.number if isinstance(event.source, Message) else -1
+
+
+def find_causes(
+    scene: Scene, events: Sequence[DiagramEvent], group: GroupHistory, focus: Focus
+) -> set[int]:
+    """Return the indexes of the messages that provoked the evidence at the server at fault.
+
+    They include the last message from each fake peer that the failure names, and the last stale
+    replies, because the effect of such a reply on `matchIndex` or on a vote count may show only later.
+    """
+    server = events[-1].src
+    own = [i for i, event in enumerate(events) if event.has("evidence") and event.src == server]
+    if not own:
+        return set()
+    earlier = earlier_cases(scene, events)
+    received = [
+        i
+        for i, event in enumerate(events[: own[-1] if focus.reply else None])
+        if event.dest == server and i not in earlier and not is_undelivered(event)
+    ]
+    named_peers = focus.servers - group.started
+    from_peers = {events[i].src: i for i in received if events[i].src in named_peers}
+    stale = [
+        i for i in received if events[i].has("reply") and message_number(events[i]) in group.stale
+    ]
+    triggers = (trigger_of(scene, events, i) for i in own[-_MAX_CAUSES:])
+    return {*from_peers.values(), *stale[-_MAX_CAUSES:], *(i for i in triggers if i is not None)}
 
 
 def _violating_events(
@@ -98,8 +156,7 @@ def _violating_events(
         if (
             places & {(event.src, event.at), (event.dest, event.at)}
             and event.key in entries
-            and not event.has("pending")
-            and not event.has("lost")
+            and not is_undelivered(event)
         )
         or ({event.src, event.dest} & focus.servers and _is_mentioned(event, focus))
     ]
@@ -117,10 +174,14 @@ def _last_action(
 ) -> Iterator[DiagramEvent]:
     """Yield the last visible action of a test's only real server.
 
-    If the failure message mentions restoring or applying, prefer the last action of that kind.
+    Prefer an action of the kind that the failure message mentions, and then one to a peer that it names.
     """
     own = [event for event in events if event.src in _sole_server(group.servers & group.started)]
-    mentioned = {name: [item for item in own if item.name == name and name in focus.seen]
-            for name in ("restored", "applied")}  # fmt: skip
     visible = [event for event in own if event.name not in _LOCAL_EVENTS]
-    yield from (mentioned["restored"] or mentioned["applied"] or visible)[-1:]
+    choices = [
+        [event for event in own if event.name == name]
+        for name, words in _MENTIONED_ACTIONS.items()
+        if words in focus.seen
+    ]
+    choices.append([event for event in visible if event.dest in focus.servers])
+    yield from next(filter(None, choices), visible)[-1:]

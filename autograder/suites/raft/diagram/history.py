@@ -64,7 +64,7 @@ class GroupHistory:
         losses: The applied entries that were deleted.
         bodies: The decoded Raft messages.
         request_of: The request that each reply answers.
-        stale: The messages whose receiver was already in a later term.
+        stale: The requests, and the replies to requests, of a term that their receiver had left.
         servers: All senders and receivers of Raft messages.
         started: All real nodes, which excludes fake peers.
     """

@@ -262,7 +262,8 @@ class TraceReader:
     def _on_deliver(self, now: int, message: Message) -> None:
         self._arrived[message.number] = now
         body, period = self.group.bodies.get(message.number), self._periods.get(message.dest)
-        if body is not None and period is not None and body.term < period.term:
+        origin = self.group.bodies.get(self.group.request_of.get(message.number, message.number))
+        if origin is not None and period is not None and origin.term < period.term:
             self.group.stale.add(message.number)
         match body:
             case Vote(term=term, vote_granted=True):

@@ -22,6 +22,7 @@ from autograder.suites.raft.wire import (
     InstallSnapshot,
     RequestVote,
     Vote,
+    has_old_term,
 )
 
 _MAX_NAME = 24  # characters in a server's name
@@ -46,7 +47,7 @@ def describe_rpc(body: Body, request: Body | None, dest: str) -> Label:
         case AppendEntries(entries=()):
             return Label("heartbeat", f"heartbeat in term {body.term}: {_append_arguments(body)}")
         case AppendEntries():
-            text = f"AppendEntries with {_describe_entries(body)}: {_append_arguments(body)}"
+            text = f"AppendEntries {_describe_entries(body)}: {_append_arguments(body)}"
             return Label("entries", text)
         case InstallSnapshot():
             return Label("snapshot", f"InstallSnapshot up to {_position(*body.last)}")
@@ -62,7 +63,7 @@ def _describe_reply(body: Body, request: Body | None, dest: str) -> Label:
         case Vote(), _:
             return Label("refusal", f"does not vote for {line(dest, _MAX_NAME)}{reason}")
         case Appended(success=True), AppendEntries() if request.last[0]:
-            return Label("answer", f"accepts: log matches up to {_position(*request.last)}")
+            return Label("answer", f"accepts up to {_position(*request.last)}")
         case Appended(success=False), AppendEntries() if not reason:
             missing = _position(request.prev_log_index, request.prev_log_term)
             return Label("refusal", f"rejects: no entry with {missing}")
@@ -90,11 +91,11 @@ def _append_arguments(body: AppendEntries) -> str:
 
 
 def _describe_entries(body: AppendEntries) -> str:
-    """Describe the entries: `x (index 2, term 1)`, `entries 3 to 5 (last term 2)`."""
+    """Describe the entries: `with x (index 2, term 1)`, `3 to 5 (last term 2)`."""
     first, last = body.prev_log_index + 1, body.prev_log_index + len(body.entries)
     if first == last:
-        return f"{_entry_command(body.entries[0])} ({_position(first, body.entries[0].term)})"
-    return f"entries {first} to {last} (last term {body.entries[-1].term})"
+        return f"with {_entry_command(body.entries[0])} ({_position(first, body.entries[0].term)})"
+    return f"{first} to {last} (last term {body.entries[-1].term})"
 
 
 def _entry_key(body: Body) -> str:
@@ -105,7 +106,7 @@ def _entry_key(body: Body) -> str:
 
 def _entry_command(entry: Entry) -> str:
     """Format an entry's command."""
-    return format_command(entry.command)
+    return "no-op" if entry.command is None else format_command(entry.command)
 
 
 def format_command(told: Any) -> str:
@@ -155,8 +156,12 @@ def _relabel(
             body = group.bodies[number]
             request = group.bodies.get(group.request_of.get(number, -1))
             event.name, text = describe_rpc(body, request, dest)
-            if event.name == "answer" and number in group.stale:
-                text += f" (stale reply from term {body.term})"
+            if request and has_old_term(body, request):
+                text += f" (with term {body.term}, not {request.term})"
+            elif request and number in group.stale:
+                text += (
+                    " (stale)" if event.name == "vote" else f" (stale, from term {request.term})"
+                )
             event.text = line(text + _describe_loss(losses.get((dest, event.at))), MAX_LABEL)
             event.key = _entry_key(body)
             event.look += ["ballot" if event.name in _ELECTION_MESSAGES else event.name]

@@ -6,11 +6,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from autograder.report.diagram_input import Scene
+from autograder.report.events.causes import earlier_cases
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board
 from autograder.report.events.timeline import LaneIndexes, Timeline
-from autograder.suites.raft.diagram.focus import find_focus, highlight_evidence
+from autograder.suites.raft.diagram.focus import find_causes, find_focus, highlight_evidence
 from autograder.suites.raft.diagram.history import GroupHistory
 from autograder.suites.raft.diagram.inference import infer_history
 from autograder.suites.raft.diagram.labels import relabel_events
@@ -35,7 +36,9 @@ class RaftTimeline(Timeline):
 
     def select(self) -> list[int]:
         """Return the indexes of the events that are shown first."""
-        return Selector(self.events, self.group, self.focus).select()
+        causes = find_causes(self.scene, self.events, self.group, self.focus)
+        earlier = earlier_cases(self.scene, self.events)
+        return Selector(self.events, self.group, self.focus, causes, earlier).select()
 
     def spans(self, told: Sequence[DiagramEvent], lanes: LaneIndexes) -> Iterator[Span]:
         """Yield the bars for terms, and then the generic bars, which are drawn over them."""

@@ -1,0 +1,74 @@
+"""The student's nodes and clients that a failure concerns, according to its message.
+
+A failure message must therefore name the node at fault before any other node of the student.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from itertools import pairwise
+
+from autograder.checkers.history import Operation
+from autograder.cluster.trace import Event
+from autograder.report.events.model import WORD
+from autograder.sanitize import MAX_SENTENCE
+
+_FIRST_LINE = re.compile(r"(?:\[(.*?)\] )?(.*)")
+# A quote that follows a word character is an apostrophe, as in "c1's put".
+_QUOTED = re.compile(r"(?<!\w)'[^']*'|\"[^\"]*\"")
+
+
+def split_failure(seen: str) -> tuple[str, str]:
+    """Split the first line of a failure into the labels of its test case and the message itself."""
+    labels, message = _FIRST_LINE.findall(seen[: 2 * MAX_SENTENCE])[0]
+    return labels, message
+
+
+def unquoted_words(seen: str) -> list[str]:
+    """Return the words of a failure message, without its case labels and its quoted values."""
+    return WORD.findall(_QUOTED.sub("", split_failure(seen)[1]))
+
+
+def nodes_at_fault(
+    seen: str, events: Sequence[Event], operations: Sequence[Operation]
+) -> list[str]:
+    """Return the student's nodes and clients that a failure involves, the one at fault first.
+
+    They are, in this order: those that the message names by ID; those that it names by role, such
+    as "the coordinator"; and the last peer of each client or fake node that it names. If there are
+    none and only one node runs the student's code, that node is at fault.
+
+    Args:
+        seen: The failure message, or "" if the run passed.
+        events: The trace.
+        operations: The history.
+
+    Returns:
+        Their IDs. A node or client that the test fakes is never among them.
+    """
+    words = unquoted_words(seen)
+    programs = {event.node: event.detail for event in events if event.kind == "start"}
+    sent = [event.message for event in reversed(events) if event.kind == "send" and event.message]
+    senders = dict.fromkeys(message.src for message in sent)  # the most recent first
+    # The student's clients send through their process, but the test's own send directly.
+    processes = {
+        op.client: op.node for op in operations if op.node in programs and op.client not in senders
+    }
+    found = [word for word in words if word in programs or word in processes]
+    roles = {word for before, word in pairwise(words) if before == "the"}
+    found += [
+        node
+        for node in senders | dict.fromkeys(programs)
+        if programs.get(node, "").rpartition(":")[2].lower() in roles
+    ]
+    peers: dict[str, str] = {}
+    for message in sent:
+        for one, other in ((message.src, message.dest), (message.dest, message.src)):
+            if other in programs:
+                peers.setdefault(one, other)
+    endpoints = (processes.get(word, word) for word in words if word not in programs)
+    found += [peers[endpoint] for endpoint in endpoints if endpoint in peers]
+    if not found and seen and len(programs) == 1:
+        return [*programs]
+    return [*dict.fromkeys(found)]
