@@ -125,16 +125,15 @@ class States:
         node = self.processes.get(owner)
         return next((n for n in range(limit, -1, -1) if self.steps[n].node == node), None)
 
-    def step_for_input(self, owner: str, now: int, message: int | None = None) -> int | None:
+    def step_for_input(
+        self, owner: str, now: int, message: int | None = None, is_start: bool = False
+    ) -> int | None:
         """Return the step in which a node handled input from a time, unless it did so much later."""
         node = self.processes.get(owner)
         for index in range(self._first_from(now), self._first_from(now + _MAX_DELAY)):
             step = self.steps[index]
-            if (
-                step.node == node
-                and not step.is_down
-                and (message is None or message in step.received)
-            ):
+            matches = step.is_start == is_start if message is None else message in step.received
+            if matches and step.node == node and not step.is_down:
                 return index
         return None
 
@@ -149,7 +148,7 @@ class States:
     def step_for_event(self, owner: str, now: int, kind: str) -> int | None:
         """Return the step that belongs to an event other than a message. `kind` is as in a log."""
         if kind in ("start", "resume", "ask", "call"):
-            return self.step_for_input(owner, now)
+            return self.step_for_input(owner, now, is_start=kind == "start")
         if kind not in ("crash", "exit"):
             return self.step_for_output(owner, now)
         same_time = range(self._first_from(now), self._first_from(now + 1))

@@ -18,8 +18,9 @@ from tests.mutants import mutants
 
 SOLUTIONS = REPOSITORY / "solutions"
 GUIDE = (REPOSITORY / "book" / "working.md").read_text("utf-8")
+OWN_TESTS = (REPOSITORY / "book" / "own_tests.md").read_text("utf-8")
 [EXAMPLE] = [
-    code for code in re.findall(r"```python\n(.*?)```", GUIDE, re.S) if "@scenario" in code
+    code for code in re.findall(r"```python\n(.*?)```", OWN_TESTS, re.S) if "@scenario" in code
 ]
 
 

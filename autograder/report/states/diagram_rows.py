@@ -33,9 +33,15 @@ def diagram_states(
 
 def _positions(states: States, events: Sequence[DiagramEvent]) -> list[Position]:
     """Return the position of each row. A later row never shows an earlier state."""
+    rows = [_position(states, event) for event in events]
+    for index in reversed(range(len(rows) - 1)):
+        # An event without a step must not show the changes of the next event at the same time.
+        following = rows[index + 1]
+        if rows[index].step < 0 and events[index].at == events[index + 1].at:
+            latest = following.cursor if following.step < 0 else following.step - 1
+            rows[index] = Position(min(rows[index].cursor, latest))
     found, cursor = [], -1
-    for event in events:
-        row = _position(states, event)
+    for row in rows:
         cursor = max(cursor, row.cursor)
         found.append(Position(cursor, row.step))
     return found
