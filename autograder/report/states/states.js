@@ -106,7 +106,7 @@
 
     change(field, direction) {
       const index = field.indexAt(this.cursor), isHere = field.versions[index]?.step === this.step;
-      const wanted = direction > 0 ? index + 1 : index - (isHere ? 1 : 0);
+      const wanted = direction > 0 ? index + 1 : index - (isHere && direction ? 1 : 0);
       return this.cursor >= 0 && wanted < field.versions.length ? wanted : -1;
     }
 

@@ -1,0 +1,94 @@
+"""The state in failure reports, `--state-at` and `--break-at`, as a student uses them."""
+
+import os
+import random
+import re
+import subprocess
+import sys
+
+import pytest
+
+from autograder.catalog import REPOSITORY
+from autograder.report.states.moments import parse_moment
+from tests.grading.test_plugin import UNUSED, run
+
+RACE = ("book/programs/first/kv::test_clients_race_on_one_key", "--seed", "7")
+
+
+def debug(keys, *arguments):
+    environment = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST")}
+    command = [sys.executable, "-m", "pytest", *UNUSED, *arguments]
+    options = {"capture_output": True, "text": True, "timeout": 120}
+    return subprocess.run(command, cwd=REPOSITORY, env=environment, input=keys, **options).stdout
+
+
+@pytest.mark.slow
+def test_a_report_has_the_state_and_more_is_printed_on_request():
+    moments = ("n1@end", "#1", "#999", "n9@0", "99")
+    output = run(*RACE, *(f"--state-at={each}" for each in moments)).stdout
+    assert re.search(r"^state +n1 at the end:\n +entries = \{'race 0': GetOk", output, re.M)
+    assert "add --pictures DIR to the repeat command" in output
+    assert re.search(r"entries = \{'race 0'.*\[0\.\d+ s, kv/server\.py:27\]", output)
+    assert re.search(r"--- at #1 ---\nn1 received #1.*\n  ran put, kv/server\.py:21", output)
+    assert "The run has no message #999." in output
+    assert "n9 did not run your code" in output
+    assert "The run ended at" in output
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ([RACE[0], "--state-at", "end"], "--state-at needs one run"),
+        ([*RACE, "--break-at", "soon"], "--break-at: 'soon' is not a moment"),
+        ([*RACE, "--state-at", "end", "--clock", "wall"], "needs virtual time"),
+    ],
+)
+def test_an_unusable_option_is_explained(options, message):
+    result = run(*options)
+    assert result.returncode == pytest.ExitCode.USAGE_ERROR
+    assert message in result.stderr
+
+
+def test_the_debugger_opens_in_the_node_and_one_q_quits():
+    output = debug("p request.key, self.id, self.entries\nq\n", *RACE, "--break-at", "#1")
+    assert "('race 0', 'n1', {})" in output
+    assert output.count("(Pdb)") == 2
+    assert "FAILED" not in output
+
+
+def test_q_at_a_breakpoint_reports_no_failure(tmp_path):
+    (tmp_path / "gossip").mkdir()
+    source = (REPOSITORY / "solutions/gossip/echo.py").read_text()
+    source = source.replace("EchoOk(request.echo)", "EchoOk(breakpoint() or request.echo)")
+    (tmp_path / "gossip/echo.py").write_text(source)
+    output = debug("q\n" * 20, f"{tmp_path}/gossip::test_echo", "--host", "inline")
+    assert output.count("(Pdb)") == 1
+    assert "observed" not in output
+
+
+@pytest.mark.parametrize(
+    ("text", "parts"),
+    [
+        ("1.6869", (None, 1_686_900, None)),
+        (" .5 s", (None, 500_000, None)),
+        ("#36", (None, None, 36)),
+        ("g1-2@end", ("g1-2", None, None)),
+    ],
+)
+def test_moments_are_parsed(text, parts):
+    assert parse_moment(text)[1:] == parts
+
+
+def test_any_text_is_a_moment_or_a_clear_error():
+    chance, parsed = random.Random(1), 0
+    pieces = ["n1", "@", "#", "end", "1", "9" * 400, ".", "s", " ", "-", "e9", "\n", "\u0663", "\0"]
+    for _ in range(5_000):
+        text = "".join(chance.choices(pieces, k=chance.randrange(5)))
+        try:
+            moment = parse_moment(text)
+        except ValueError as problem:
+            assert "is not a moment" in str(problem)  # noqa: PT017
+        else:
+            parsed += 1
+            assert parse_moment(moment.text) == moment
+    assert parsed > 100
