@@ -62,6 +62,15 @@ def test_an_unknown_part_is_rejected_with_the_valid_ones() -> None:
 # --- outside of a notebook ------------------------------------------------------------------------
 
 
+def test_check_saves_a_page_with_the_state(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(REPOSITORY / "book/programs/first/kv")
+    with pytest.raises(live_checks.ChecksFailed):
+        check("kv", "clients_race_on_one_key", pictures=tmp_path / "out")
+    [page] = (tmp_path / "out").iterdir()
+    assert f"diagram   {page}" in capsys.readouterr().out
+    assert "self.entries[request.key] =" in page.read_text("utf-8")
+
+
 def test_check_prints_text_outside_a_notebook(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -1,0 +1,65 @@
+"""The cost of recording the nodes' state: the replay's CPU time, and the size of the pages."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from contextlib import closing
+
+from autograder.catalog import GIVEN, REPOSITORY
+from autograder.cluster import Cluster
+from autograder.cluster.runner.recording import with_states
+from autograder.cluster.runner.runs import Runner, Settings, Test
+from autograder.grading.tests import suite_of
+from autograder.report.diagram import Scene, draw
+from autograder.report.logs.page import log_page
+from autograder.report.logs.text import build_log
+from autograder.suites.raft.group import start
+from autograder.verdict import Verdict
+from tests.bench.harness import cpu_seconds, first_core
+from tests.bench.results import Row, at_most, interleave, ratio
+
+
+async def thirty_seconds_of_raft(cluster: Cluster) -> None:
+    """Five servers commit up to five commands a second, and the leader restarts every five seconds."""
+    group = await start(cluster, 5)
+    for deadline in range(5, 31, 5):
+        while cluster.now < deadline:
+            await group.agree()
+            await asyncio.sleep(0.2)
+        await cluster.restart(await group.leader())
+
+
+def measure(quick: bool) -> list[Row]:
+    """Compare a recorded replay with a plain run of the reference solutions."""
+    rounds, shards = 1 if quick else 3, suite_of("shards")["test_shard_travels_back_and_forth"]
+    return [
+        *_rows("30 s of Raft", thirty_seconds_of_raft, rounds, has_target=True),
+        *_rows("a shards test", shards, rounds, has_target=False),
+    ]
+
+
+def _rows(name: str, test: Test, rounds: int, has_target: bool) -> Iterator[Row]:
+    settings = Settings(REPOSITORY / "solutions", GIVEN, transcripts=True)
+    with closing(Runner(settings, first_core())) as runner:
+        outcome = with_states(runner, test, runner.run_once(test, 1))
+        assert outcome.verdict is Verdict.PASS, outcome.seen
+        assert outcome.states.steps, outcome.states.notice
+
+        def cost(run):
+            before = cpu_seconds()
+            run()
+            return cpu_seconds() - before
+
+        recorded, plain = interleave(
+            rounds,
+            lambda: cost(lambda: with_states(runner, test, outcome)),
+            lambda: cost(lambda: runner.run_once(test, 1)),
+        )
+    time_target, size_target = (at_most(3), at_most(5)) if has_target else (None, None)
+    note = f"{len(outcome.states.steps):,} steps"
+    yield Row(f"recording {name}, CPU time", ratio(recorded, plain), "x", time_target, note)
+    scene = Scene(name, events=outcome.trace.events, states=outcome.states)
+    pages = {"diagram": draw(scene).page(), "log": log_page(build_log(name, "", outcome), "")}
+    for kind, page in pages.items():
+        yield Row(f"{kind} page of {name}", len(page.encode()) / 1e6, "MB", size_target)
