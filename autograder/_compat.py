@@ -987,7 +987,8 @@ NAMES: dict[str, str] = {
         Journey=Transmission body=decode_body end_of=end_time journeys=find_transmissions""",
     "report.shards": """
         ASKED=_CLIENT_REQUESTS GIVEN=_INSTALLED ShardsAccount=ShardsTimeline TAKEN=_FROZEN
-        UNNAMED=_WRONG_GROUP_LABEL _WORD is_moving=has_shard_moves""",
+        UNNAMED=_WRONG_GROUP_LABEL WORD=autograder.report.events.model:WORD
+        is_moving=has_shard_moves""",
     "report.story": """
         CLAIM=_MIN_CLAIM FOLDER=_QUOTED_PATH WORD=autograder.report.events.model:WORD
         brief=_shorten_failure finding=_failure_event moments=build_events""",

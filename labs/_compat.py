@@ -88,7 +88,7 @@ NAMES: dict[str, str] = {
         _load_module loose_files=_unimportable_modules settle=_prepare_for_pickling
         settle_annotations=_resolve_annotations""",
     "hosts.problems": """
-        HERE=LIBRARY_DIR PYTHON=_STDLIB_DIR SENTENCE=_MAX_SUMMARY_CHARS
+        HERE=LIBRARY_DIR PYTHON=STDLIB_DIR SENTENCE=_MAX_SUMMARY_CHARS
         TRACEBACK=_MAX_TRACEBACK_CHARS dropped=describe_dropped_task is_quiet=is_cancellation
         missing=_import_hint own_frames=_program_frames own_traceback=program_traceback
         place_of=_error_location say=_describe sentence=summarize stuck=describe_stuck _text_of
