@@ -10,16 +10,6 @@ const HIDDEN_WIDTH = 760; // pixels; the width of a diagram that is not displaye
 const MIN_VIEW_HEIGHT = 400, MAX_FRAME_HEIGHT = 800, DETAIL_HEIGHT = 70; // pixels
 const NARROW_BOX = 110; // pixels; a narrower box has its ID on a line of its own
 
-function htmlElement(name, attributes = {}, ...children) {
-  const element = document.createElement(name);
-  for (const [key, value] of Object.entries(attributes)) {
-    if (key.startsWith("on")) element.addEventListener(key.slice(2), value);
-    else element.setAttribute(key, value);
-  }
-  element.append(...children);
-  return element;
-}
-
 const div = (look, ...children) => htmlElement("div", { class: look }, ...children);
 const laneName = ({ name, id }) => `${name} ${id}`.trim();
 

@@ -27,20 +27,21 @@ from autograder.sanitize import (
 )
 from autograder.verdict import Verdict
 
-_FILES = files("autograder.report.render")
-CSS = "".join(
-    _FILES.joinpath(name).read_text(encoding="utf-8")
-    for name in ("diagram.css", "cycle.css", "board.css")
-)
-_STATES = files("autograder.report.states")
-CSS += _STATES.joinpath("states.css").read_text(encoding="utf-8")
-STATES_JS = _STATES.joinpath("states.js").read_text(encoding="utf-8")
-_SCRIPTS = "".join(
-    _FILES.joinpath(name).read_text(encoding="utf-8")
-    for name in ("layout.js", "svg.js", "diagram.js")
-)
-JS = f'(() => {{\n"use strict";\n{_SCRIPTS}}})();\n'  # one scope, since a page may include it twice
-JS += STATES_JS
+_FILES = files("autograder.report")
+
+
+def _read(*names: str) -> str:
+    return "".join(_FILES.joinpath(name).read_text(encoding="utf-8") for name in names)
+
+
+def _script(*names: str) -> str:
+    """Join scripts in a scope of their own, since a page may include them twice."""
+    return f'(() => {{\n"use strict";\n{_read("render/helpers.js", *names)}}})();\n'
+
+
+CSS = _read("render/diagram.css", "render/cycle.css", "render/board.css", "states/states.css")
+JS = _script("render/layout.js", "render/svg.js", "render/diagram.js", "states/states.js")
+STATES_JS = _script("states/states.js")
 ASSETS = f"<style>{CSS}</style><script>{JS}</script>"
 _COLOR_PAIR = re.compile(r"(--[\w-]+): light-dark\((#\w+), #\w+\)")
 _CODE = re.compile(r"`([^`\n]+)`")

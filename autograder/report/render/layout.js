@@ -5,17 +5,6 @@ const MAX_LINES = 12, WRAP_SLACK = 5;
 
 const clamp = (least, value, most) => Math.min(Math.max(value, least), most);
 
-// Return the index of the last entry whose key is at most `row`, or -1.
-function lastAtOrBefore(entries, key, row) {
-  let [low, high] = [0, entries.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (entries[middle][key] <= row) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
-}
-
 // Return the board lines that are visible at a row.
 const linesAt = (board, row) => board.views[lastAtOrBefore(board.views, 0, row)]?.[1] ?? [];
 

@@ -1,19 +1,9 @@
 // Shows the nodes' recorded state in a diagram or a log page: pinned fields under each node's name, and an inspector
 // with the selected step and all fields. page_data.py builds the data. Its text is untrusted, and becomes only text nodes.
-(() => {
-  "use strict";
+{
+  const make = htmlElement;
   const PART = 1, LISTED = 3; // kinds of version
   const MAX_CHANGES = 40, NARROW_BOX = 125, CHAR_WIDTH = 7.3; // changes per step, pixels, pixels
-
-  function make(name, attributes = {}, ...children) {
-    const element = document.createElement(name);
-    for (const [key, value] of Object.entries(attributes)) {
-      if (key.startsWith("on")) element.addEventListener(key.slice(2), value);
-      else element.setAttribute(key, value);
-    }
-    element.append(...children);
-    return element;
-  }
 
   const button = (key, onclick, attributes, ...children) => make("button", { type: "button", "data-key": key, onclick, ...attributes }, ...children);
   const seconds = (step) => `${(step.begin / 1e6).toFixed(6)} s`;
@@ -32,15 +22,7 @@
     }
 
     // Return the index of the latest version after a step, or -1.
-    indexAt(step) {
-      let [low, high] = [0, this.versions.length];
-      while (low < high) {
-        const middle = (low + high) >> 1;
-        if (this.versions[middle].step <= step) low = middle + 1;
-        else high = middle;
-      }
-      return low - 1;
-    }
+    indexAt(step) { return lastAtOrBefore(this.versions, "step", step); }
 
     at(step) { return this.versions[this.indexAt(step)]; }
 
@@ -230,4 +212,4 @@
     figure.addEventListener("run-select", () => figure.states.showRow(diagram.cursor));
     figure.states.showRow(diagram.cursor);
   }
-})();
+}
