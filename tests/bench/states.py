@@ -5,6 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from contextlib import closing
+from dataclasses import replace
+
+import psutil
 
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster import Cluster
@@ -16,7 +19,7 @@ from autograder.report.logs.page import log_page
 from autograder.report.logs.text import build_log
 from autograder.suites.raft.group import start
 from autograder.verdict import Verdict
-from tests.bench.harness import cpu_seconds, first_core
+from tests.bench.harness import first_core
 from tests.bench.results import Row, at_most, interleave, ratio
 
 
@@ -39,6 +42,12 @@ def measure(quick: bool) -> list[Row]:
     ]
 
 
+def _cpu_seconds() -> float:
+    """Return the CPU time of this process and its descendants, including the nodes that have exited."""
+    own = psutil.Process()
+    return sum(sum(each.cpu_times()[:4]) for each in (own, *own.children(recursive=True)))
+
+
 def _rows(name: str, test: Test, rounds: int, has_target: bool) -> Iterator[Row]:
     settings = Settings(REPOSITORY / "solutions", GIVEN, transcripts=True)
     with closing(Runner(settings, first_core())) as runner:
@@ -46,10 +55,12 @@ def _rows(name: str, test: Test, rounds: int, has_target: bool) -> Iterator[Row]
         assert outcome.verdict is Verdict.PASS, outcome.seen
         assert outcome.states.steps, outcome.states.notice
 
+        runner.settings = replace(settings, transcripts=False)  # as in an ordinary test run
+
         def cost(run):
-            before = cpu_seconds()
+            before = _cpu_seconds()
             run()
-            return cpu_seconds() - before
+            return _cpu_seconds() - before
 
         recorded, plain = interleave(
             rounds,
