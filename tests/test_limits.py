@@ -8,14 +8,23 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import GIVEN, LABS
-from autograder.cluster import cluster, disk, transcript
+from autograder.cluster import cluster, disk, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
 from autograder.cluster.maelstrom import services, validation
 from autograder.cluster.runner import runs, task_report
 from autograder.course.distribution import export
 from autograder.course.settings import grading_config
+from autograder.grading import node_states
 from autograder.report.logs import page, rows
-from labs.node.hosts import control, limits, output, virtual_loop
+from labs.node.hosts import (
+    control,
+    limits,
+    output,
+    state_recorder,
+    state_tree,
+    state_values,
+    virtual_loop,
+)
 
 PAGE = GIVEN / "LIMITS.md"
 ROW = re.compile(r"^\| (.+?) \| ([\d,]+) ?(s|MiB|GiB|) \|", re.MULTILINE)
@@ -58,6 +67,18 @@ ENFORCED = {
     "Messages in one run": validation.MAX_MESSAGES,
     "Size of one key or value": services.MAX_VALUE_BYTES,
     "Size of all keys and values": services.MAX_STORE_BYTES,
+    "Real time for the replays": node_states.REPLAY_SECONDS,
+    "Items of a collection": state_values.MAX_ITEMS,
+    "Fields and items": state_tree.MAX_FIELDS,
+    "Depth of nested fields": state_tree.MAX_DEPTH,
+    "Clients in one process": state_log.MAX_CLIENTS,
+    "Files on a disk": state_log.MAX_FILES,
+    "Lines of each file": state_log.MAX_FILE_LINES,
+    "Bytes of each line": state_log.MAX_TEXT,
+    "Modifying lines": state_recorder.MAX_TRACED_LINES,
+    "Items that a node's": state_recorder.MAX_TRACED_ITEMS,
+    "CPU time of a recorded node": limits.CPU_WHILE_RECORDED,
+    "Changes in one run": state_log.MAX_VERSIONS,
     "Real time to grade": grading_config.TIME_LIMIT,
 }
 

@@ -17,6 +17,7 @@ from labs.node.disk import DiskOperation
 from labs.node.hosts.control import Change, FieldKind, Report
 from labs.node.hosts.state_recorder import MAX_RAN
 from labs.node.hosts.state_tree import MAX_DEPTH
+from labs.node.hosts.state_values import CUT
 
 MAX_CLIENTS = 10  # recorded in each process
 MAX_VERSIONS = 500_000  # of all fields together
@@ -161,7 +162,8 @@ def _describe_files(files: Mapping[str, File]) -> Iterator[tuple[tuple[str, ...]
         yield (name,), ", ".join(notes)
         for text in lines:
             if text:
-                yield (name, f"[byte {offset}]"), text[:MAX_TEXT].decode(errors="backslashreplace")
+                kept = text if len(text) <= MAX_TEXT else text[: MAX_TEXT - 1] + CUT.encode()
+                yield (name, f"[byte {offset}]"), kept.decode(errors="backslashreplace")
             offset += len(text) + 1
     if len(files) > MAX_FILES:
         yield ("…",), f"{len(files) - MAX_FILES:,} more files"

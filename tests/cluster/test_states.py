@@ -240,7 +240,7 @@ def test_huge_and_deep_values_are_cut(record, host):
             for _ in range(5000):
                 deep = [deep]
             for _ in range(60):
-                shared = [shared] * 4
+                shared = [shared] * 20
             self.long, self.deep, self.shared = list(range(10**6)), deep, shared
             setattr(self, "\\ud800", 1)
     """

@@ -36,8 +36,8 @@ class ExitInfo:
 def run_grader(work_dir: Path, request: GradingRequest, config: GradingConfig) -> ExitInfo:
     """Grade a request in a subprocess, for at most `config.time_limit` seconds.
 
-    Replays that record state do not use up the limit. If a node is in an infinite loop at the time
-    limit, its test gets a little more time to fail.
+    Once a failure has recorded state, the limit is extended by the time that replays may take. If a
+    node is in an infinite loop at the time limit, its test gets a little more time to fail.
 
     The subprocess runs in its own session, and its whole process group is killed afterwards. Its
     temporary files go into `work_dir`, so removing that directory cleans up everything.

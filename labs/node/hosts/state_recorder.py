@@ -27,7 +27,7 @@ from labs.node.hosts.waiting_tasks import suspended_frames
 MAX_RAN = 6  # handlers and tasks that are named for one step
 MAX_TRACED_LINES = 100  # in one step; later changes are recorded without their line
 _DESCRIPTIONS_PER_LINE = 10  # a look that describes this many values counts as one more line
-_MAX_TRACED_ITEMS = 1_000  # a node with more is looked at only once per step
+MAX_TRACED_ITEMS = 1_000  # a node with more is looked at only once per step
 _MAX_WAITING = 200  # tasks and timers that are looked at
 _MAX_TIMES = 5  # due times that are listed for the timers from one line
 _MAX_SOURCE_CHARS = 120
@@ -72,7 +72,7 @@ class StateRecorder:
     def begin_step(self) -> None:
         """Trace the code that runs from now on, unless a debugger or another tool is tracing it."""
         self._is_running = True
-        self._lines_left = MAX_TRACED_LINES if self._tree.compared <= _MAX_TRACED_ITEMS else 0
+        self._lines_left = MAX_TRACED_LINES if self._tree.compared <= MAX_TRACED_ITEMS else 0
         current = sys.gettrace()
         if current is None or isinstance(getattr(current, "__self__", None), StateRecorder):
             sys.settrace(self._on_call)

@@ -223,7 +223,8 @@ def describe(value: Any, known: Known, width: int = WIDTH, depth: int = _MAX_NES
     opening, closing = (
         "()" if form.base is tuple else "[]" if form.shape is Shape.SEQUENCE else "{}"
     )
-    return f"{opening}{', '.join(texts)}{closing}"
+    comma = "," if form.base is tuple and size == 1 else ""
+    return f"{opening}{', '.join(texts)}{comma}{closing}"
 
 
 def _set_order(value: object) -> tuple[int, str]:
