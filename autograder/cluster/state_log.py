@@ -50,6 +50,7 @@ class StateLog:
         self._current: dict[str, int] = {}  # each node's latest step
         self._files: dict[str, dict[tuple[str, ...], str]] = {}  # as recorded, by node
         self._disk_users: set[str] = set()  # the nodes whose disk may have changed since then
+        self._fields: dict[tuple[str, ...], Field] = {}  # by the path that a node reports
         self._versions = 0
         self._clean = functools.cache(functools.partial(line, limit=MAX_TEXT))
 
@@ -128,9 +129,7 @@ class StateLog:
             )
             return
         self._versions += 1
-        field = self.states.owners[change.path[0]]
-        for name in map(self._clean, change.path[1:]):
-            field = field.children.get(name) or field.children.setdefault(name, Field(name, field))
+        field = self._field(change.path)
         text = None if change.text is None else self._clean(change.text)
         versions, changed = field.versions, self.states.steps[index].changed
         if versions and versions[-1].step == index:  # changed again after a disk operation
@@ -139,6 +138,14 @@ class StateLog:
         if text != (versions[-1].text if versions else None):
             versions.append(Version(index, text, change.kind, self._clean(change.line)))
             changed.append(field)
+
+    def _field(self, path: tuple[str, ...]) -> Field:
+        if len(path) == 1:
+            return self.states.owners[path[0]]
+        if path not in self._fields:
+            parent, name = self._field(path[:-1]), self._clean(path[-1])
+            self._fields[path] = parent.children.setdefault(name, Field(name, parent))
+        return self._fields[path]
 
 
 def _paths_in_memory(field: Field, path: tuple[str, ...]) -> Iterator[tuple[str, ...]]:

@@ -8,14 +8,9 @@ from autograder.cluster.states import Field
 from labs.node.hosts.control import FieldKind
 
 # Programs usually name these as the papers do. Any other field ranks by how recently it changed.
-_WELL_KNOWN = tuple(
-    re.compile(rf"_*(?:{names})", re.IGNORECASE)
-    for names in (
-        "role|state|status|phase",
-        "(?:current_?)?term|(?:current_?)?config",
-        "log|entries",
-        "commit_?(?:index|idx)?",
-    )
+_WELL_KNOWN = re.compile(
+    r"_*(role|state|status|phase|(current_?)?(term|config)|log|entries|commit_?(index|idx)?)",
+    re.IGNORECASE,
 )
 
 
@@ -23,15 +18,42 @@ def telling_fields(owner: Field, step: int, count: int) -> list[Field]:
     """Return at most `count` of the fields that a node has after a step, in the program's order."""
     fields = list(owner.values(step))
 
-    def rank(field: Field) -> tuple[bool, bool, int]:
+    def rank(field: Field) -> tuple[bool, bool, bool, int]:
         version = field.version(step)
-        assert version is not None
-        is_known = any(pattern.fullmatch(field.name) for pattern in _WELL_KNOWN)
-        is_assigned = version.kind is FieldKind.VALUE and any(each.line for each in field.versions)
-        return is_known and version.kind is FieldKind.VALUE, is_assigned, version.step
+        is_value = version is not None and version.kind is FieldKind.VALUE
+        return is_value, _is_well_known(field), _is_modified(field), last_change(field, step)
 
-    chosen = set(sorted(fields, key=rank, reverse=True)[:count])
+    candidates = [each for each in fields if not is_incidental(each)] or fields
+    chosen = set(sorted(candidates, key=rank, reverse=True)[:count])
     return [each for each in fields if each in chosen]
+
+
+def is_incidental(field: Field) -> bool:
+    """Return whether a field's object is one that the program never modifies, such as a fake Raft."""
+    siblings = field.parent.children.values() if field.parent else ()
+    return not _is_well_known(field) and not any(
+        _is_modified(each)
+        for each in siblings
+        if not any(version.kind is FieldKind.PART for version in each.versions)
+    )
+
+
+def _is_well_known(field: Field) -> bool:
+    return _WELL_KNOWN.fullmatch(field.name) is not None
+
+
+def _is_modified(field: Field) -> bool:
+    """Return whether a line of the program ever changes a field or one of its items."""
+    return any(each.line for each in field.versions) or any(
+        map(_is_modified, field.children.values())
+    )
+
+
+def last_change(field: Field, step: int) -> int:
+    """Return the last step up to `step` that changed a field or one of its items, or -1."""
+    version = field.version(step)
+    inner = (last_change(child, step) for child in field.children.values())
+    return max([version.step if version else -1, *inner])
 
 
 def last_step_alive(owner: Field, step: int) -> int:

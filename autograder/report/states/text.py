@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from autograder.cluster.states import DISK, SECTIONS, Field, States
-from autograder.report.states.ranking import telling_fields
+from autograder.report.states.ranking import is_incidental, last_change, telling_fields
 from autograder.sanitize import line
 from labs.node.hosts.control import TIMERS
 from labs.node.hosts.state_values import CUT
 
 MAX_NODES, MAX_FIELDS, MAX_TIMERS = 2, 8, 3  # in a summary
 MAX_CHANGES = 30  # that are listed for one step
-_SUMMARY_WIDTH = 100  # characters of a value
 
 
 def summary(states: States, involved: Sequence[str]) -> str:
@@ -38,7 +37,9 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
     names = [field.name for field in fields]
     for field in fields:
         name = field.name if names.count(field.name) == 1 else field.path
-        yield f"  {name} = {_shortened(field.text(last) or '')}"
+        yield f"  {name} = {field.text(last)}"
+        if item := _latest_hidden_item(field, last):
+            yield f"    changed last: {item.path.removeprefix(field.path)} = {item.text(last)}"
     timers = _children(states.owners[states.processes[id]].children.get(TIMERS), last)
     timers.sort(key=lambda timer: (timer.text(last) or "").partition(",")[0].strip(" s").zfill(20))
     for timer in timers[:MAX_TIMERS]:
@@ -49,11 +50,11 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
         yield "  no timer is pending"
 
 
-def _shortened(text: str) -> str:
-    """Cut a value in the middle, because a collection's newest items are at its end."""
-    if len(text) <= _SUMMARY_WIDTH:
-        return text
-    return f"{text[: _SUMMARY_WIDTH // 4]}{CUT}{text[-3 * _SUMMARY_WIDTH // 4 :]}"
+def _latest_hidden_item(field: Field, step: int) -> Field | None:
+    """Return the item that changed last, if the field's description has no room for it."""
+    items = _children(field, step)[::-1]
+    item = max(items, key=lambda each: last_change(each, step), default=None)
+    return None if item is None or (item.text(step) or "") in (field.text(step) or "") else item
 
 
 def _is_down(states: States, id: str, step: int) -> bool:
@@ -102,7 +103,8 @@ def describe_owner(states: States, id: str, step: int, in_full: bool) -> Iterato
     owner, process = states.owners[id], states.owners[states.processes[id]]
     yield f"{line(id, 40)}{' (not running)' if _is_down(states, id, step) else ''}:"
     for field in owner.values(step):
-        yield from _field_lines(states, field, field.path, step, in_full)
+        has_items = in_full and not is_incidental(field)
+        yield from _field_lines(states, field, field.path, step, has_items)
     for name in SECTIONS if owner is process else ():
         entries = _children(process.children.get(name), step)
         if entries or (name == TIMERS and not _is_down(states, id, step)):

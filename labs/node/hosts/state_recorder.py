@@ -1,7 +1,8 @@
 """Recording of a node's state after each step, and of the lines of the program that changed it.
 
 A trace function sees each call. It follows a function line by line only if the function has a line
-that can modify an object, and looks for changes only after such a line.
+that can modify an object, and looks for changes after such a line. If provided code has run since the
+last look, it also looks before the line, so that the line is not blamed for that code's changes.
 """
 
 from __future__ import annotations
@@ -53,10 +54,12 @@ class StateRecorder:
         self._id, self._loop, self._roots = id, loop, roots
         self._tree = StateTree({})
         self._is_running = False
+        self._is_stale = False  # whether provided code has run since the last look
         self._lines_left = MAX_TRACED_LINES
         self._ran: list[str] = []
         self._entry = 0  # the ID of the frame that `_ran` names last, while tasks are being resumed
         self._is_own: dict[str, bool | None] = {}  # by file; None for a library
+        self._libraries: set[object] = set()  # their files
         self._writes: dict[int, tuple[CodeType, dict[int, str]]] = {}  # by the ID of the code
         self._timer_names: dict[int, str] = {}  # by the ID of the handle
         self._sections: dict[str, dict[str, str]] = {TIMERS: {}, TASKS: {}}
@@ -103,6 +106,7 @@ class StateRecorder:
             sys.settrace(None)
 
     def _look(self, line: str) -> None:
+        self._is_stale = False
         with suppress(RecursionError):  # the stack is nearly full; a later look will succeed
             cost = 1 + self._tree.update(line) // _DESCRIPTIONS_PER_LINE
             self._lines_left = max(0, self._lines_left - cost)
@@ -110,24 +114,31 @@ class StateRecorder:
     # ---- Tracing ---------------------------------------------------------------------------------
 
     def _on_call(self, frame: FrameType, event: str, arg: object) -> Tracer | None:
+        if self._job is not None and frame.f_code is _run_job_untraced.__code__:
+            self._job()
+        # Most calls are a library's. Reading `f_code` is slow, because it runs the audit hooks.
+        if frame.f_globals.get("__file__") in self._libraries or not self._is_running:
+            return None
         code = frame.f_code
         try:
             is_own = self._is_own[code.co_filename]
         except KeyError:
             is_own = self._classify(code.co_filename)
-        if is_own is None or not self._is_running:
-            if self._job is not None and code is _run_job_untraced.__code__:
-                self._job()
+        if is_own is None:
             return None
         if is_own:
             self._note_entry(frame)
-        writes = self._writing_lines(code, is_own)
-        return self._line_tracer(writes, frame.f_lineno) if writes and self._lines_left else None
+        writes = self._writing_lines(code)
+        if not (writes and self._lines_left):
+            return None
+        return self._line_tracer(writes, frame.f_lineno) if is_own else self._on_provided_line
 
     def _classify(self, file: str) -> bool | None:
         is_journal = file.replace(os.sep, ".").endswith(f".{JOURNAL}.py")
         is_own = self._roots.own(file) and not is_journal
         is_library = is_journal or (not is_own and file.startswith((LIBRARY_DIR, STDLIB_DIR, "<")))
+        if is_library:
+            self._libraries.add(file)
         return self._is_own.setdefault(file, None if is_library else is_own)
 
     def _note_entry(self, frame: FrameType) -> None:
@@ -150,13 +161,13 @@ class StateRecorder:
         code = frame.f_code
         return f"{code.co_name}, {self._roots.place(code.co_filename, frame.f_lineno)}"
 
-    def _writing_lines(self, code: CodeType, is_own: bool) -> dict[int, str]:
-        """Return the lines that can modify an object, each with its location and source if it is own."""
+    def _writing_lines(self, code: CodeType) -> dict[int, str]:
+        """Return the lines that can modify an object, each with its location and source."""
         if real_id(code) not in self._writes:
             file = code.co_filename
             lines = set(_lines_that_write(code))
             linecache.checkcache(file)  # a notebook's process outlives edits to the file
-            described = {line: self._quote(file, line) if is_own else "" for line in lines}
+            described = {line: self._quote(file, line) for line in lines}
             self._writes[real_id(code)] = code, described
         return self._writes[real_id(code)][1]
 
@@ -172,9 +183,17 @@ class StateRecorder:
             if current in writes and self._lines_left and self._is_running and event != "exception":
                 self._look(writes[current])
             current = frame.f_lineno
+            if self._is_stale and current in writes and self._lines_left and self._is_running:
+                self._look("")
             return on_line
 
+        if self._is_stale and current in writes:
+            self._look("")
         return on_line
+
+    def _on_provided_line(self, frame: FrameType, event: str, arg: object) -> Tracer:
+        self._is_stale = True
+        return self._on_provided_line
 
     # ---- Timers and tasks ------------------------------------------------------------------------
 

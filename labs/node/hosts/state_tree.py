@@ -44,12 +44,12 @@ Path = tuple[str, ...]
 class _Field:
     """A field as it was last seen."""
 
-    __slots__ = ("children", "constant", "items", "path", "size", "stamp", "text")
-
     def __init__(self, path: Path) -> None:
         self.path = path
         self.text: str | None = None
         self.constant: object = _NOTHING
+        self.cls: type | None = None
+        self.is_routine = False  # whether it is a timer, a task or a library's object
         self.size = 0
         self.items: list[Any] | None = None  # the keys and values, if all are constants
         self.stamp: bytes | None = None
@@ -104,7 +104,10 @@ class StateTree:
         children, changed, present = field.children, None, 0
         for name, value in values.items():
             child = children.get(name)
-            if child is not None and child.constant is value:
+            if child is not None and (
+                child.constant is value
+                or (type(value) is child.cls and self._is_unchanged(child, value))
+            ):
                 present += 1
                 continue
             form = form_of(value)
@@ -123,11 +126,26 @@ class StateTree:
                 changed = self._remove(children.pop(name), is_cut)
         return changed
 
+    def _is_unchanged(self, field: _Field, value: Any) -> bool:
+        """Return True for the most common values that need no update. The class is unchanged."""
+        cls, items = field.cls, field.items
+        if items is None:
+            return field.is_routine and bool(self._line)  # the look after the step updates it
+        self.compared += len(field.children)
+        if cls is list:
+            return len(value) == field.size and all(map(is_, value[-MAX_ITEMS:], items))
+        if (cls is dict or cls is set) and len(value) == field.size <= MAX_ITEMS:
+            return all(map(is_, (*value, *value.values()) if cls is dict else value, items))
+        return False
+
     def _update(self, field: _Field, value: object, form: Form, in_part: bool) -> str | None:
         """Update a field. Return the line of a change, or None if there was none."""
         shape, known, key = form.shape, self._known, real_id(value)
         is_fixed = shape is _SCALAR or (form.is_frozen and not field.stamp and is_constant(value))
         field.constant = value if is_fixed else _NOTHING
+        field.is_routine = shape is _OPAQUE and (form.base is None or form.base in _ROUTINE)
+        if field.cls is not form.cls:
+            field.cls, field.items = form.cls, None
         if shape is _SCALAR or shape is _OPAQUE or shape is _HIDDEN or key in known:
             field.stamp = field.items = None
             if field.children:
@@ -152,16 +170,14 @@ class StateTree:
             size, keys, values = len(fields), list(fields), list(fields.values())
         else:
             size, keys, values = last_items(value, form)
-        items = [form, *keys, *values]
+        items = keys + values
         self.compared += len(values)
         if field.items is None:
             stamp = _stamp(form, size, keys, values) if field.constant is _NOTHING else None
             if stamp is not None and stamp == field.stamp:
                 return None
             field.stamp = stamp
-        elif (size, len(items)) == (field.size, len(field.items)) and all(
-            map(is_, items, field.items)
-        ):
+        elif size == field.size and all(map(is_, items, field.items)):
             return None
         self._described += 1
         text = describe(value, self._known)
@@ -171,10 +187,11 @@ class StateTree:
         line = self._update_children(field, children, is_cut=size > MAX_ITEMS)
         del self._known[real_id(value)]
         inner = field.children.values()
-        if len(inner) == len(values) and all(each.constant is not _NOTHING for each in inner):
-            field.items = items if all(map(is_constant, keys)) else None
+        if inner:
+            is_flat = len(inner) == len(values) and all(e.constant is not _NOTHING for e in inner)
         else:
-            field.items = None
+            is_flat = all(map(is_constant, values))
+        field.items = items if is_flat and all(map(is_constant, keys)) else None
         field.size, field.stamp = size, field.stamp if field.items is None else None
         return self._set(field, text, FieldKind.VALUE, self._line if line is None else line, line)
 

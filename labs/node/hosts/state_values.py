@@ -33,6 +33,7 @@ MAX_ITEMS = 100  # of a collection; the last ones are kept
 CUT = "…"
 real_id = id  # the inline host replaces `id` with a function that has an effect
 _MIN_WIDTH = 8  # characters; an item is not described in fewer
+_LAST = slice(-MAX_ITEMS, None)
 _MAX_NESTING = 6
 _MAX_INT_BITS = 400
 _name_of, _bases_of, _members_of = (
@@ -95,13 +96,14 @@ _SHAPES = {  # the first base class that matches decides
         Shape.OPAQUE,
     ),
 }  # fmt: skip
-_forms: dict[int, Form] = {}
+_forms: dict[object, Form] = {}
 
 
 def form_of(value: object) -> Form:
     """Return the form of a value's class."""
     cls = type(value)
-    return _forms.get(real_id(cls)) or _forms.setdefault(real_id(cls), _make_form(cls))
+    key = cls if type(cls) is type else real_id(cls)  # a metaclass can define `__hash__`
+    return _forms.get(key) or _forms.setdefault(key, _make_form(cls))
 
 
 def forget_forms() -> None:
@@ -155,8 +157,9 @@ def attributes(value: object, form: Form) -> dict[str, Any]:
         except AttributeError:  # the slot is not set
             continue
     if form.read_dict is not None:
-        stored = dict.items(form.read_dict(value))
-        found.update({name: each for name, each in stored if type(name) is str})
+        for name, each in dict.items(form.read_dict(value)):
+            if type(name) is str:
+                found[name] = each
     return found
 
 
@@ -164,18 +167,17 @@ def last_items(value: Any, form: Form) -> tuple[int, list[Any], list[Any]]:
     """Return a collection's size, and the keys (of a mapping) and values of its last `MAX_ITEMS`."""
     base = form.base
     size = base.__len__(value)
-
-    def last(items: Any, kind: Any) -> list[Any]:
-        if size <= MAX_ITEMS or form.shape is Shape.SET:
-            return list(islice(kind.__iter__(items), MAX_ITEMS))
-        if kind is tuple:
-            return list(tuple.__getitem__(items, slice(-MAX_ITEMS, None)))
-        return list(islice(kind.__reversed__(items), MAX_ITEMS))[::-1]
-
+    if base is list or base is tuple:
+        return size, [], list(base.__getitem__(value, _LAST))
     if base is dict:
-        values: Any = dict.values(value)
-        return size, last(value, dict), last(values, type(values))
-    return size, [], last(value, base)
+        return size, _last(dict.keys(value), size), _last(dict.values(value), size)
+    if base is deque:
+        return size, [], list(islice(deque.__reversed__(value), MAX_ITEMS))[::-1]
+    return size, [], list(islice(base.__iter__(value), MAX_ITEMS))
+
+
+def _last(view: Any, size: int) -> list[Any]:
+    return list(view) if size <= MAX_ITEMS else list(islice(reversed(view), MAX_ITEMS))[::-1]
 
 
 def is_constant(value: object, depth: int = 3) -> bool:
@@ -233,12 +235,12 @@ def _set_order(value: object) -> tuple[int, str]:
 
 
 def _fitting(pairs: Iterator[tuple[str, Any]], known: Known, width: int, depth: int) -> list[str]:
-    """Describe labeled values until the width is used up. Only the first may be cut."""
+    """Describe labeled values until the width is used up. An item may be cut only if it is alone."""
     texts: list[str] = []
     while width >= _MIN_WIDTH and (pair := next(pairs, None)):
         text = pair[0] + describe(pair[1], known, width - len(pair[0]), depth)
-        if texts and CUT in text and not pair[0].endswith("="):
-            break
+        if CUT in text and not pair[0].endswith("="):
+            return texts or [text]
         texts.append(text)
         width -= len(text) + 2
     return texts
