@@ -192,7 +192,8 @@ class WallEngine:
 
     def run(self, test: Coroutine[Any, Any, ResultT]) -> ResultT:
         try:
-            return self.loop.run_until_complete(self._run(test))
+            # A runner turns Ctrl-C into a cancellation, so that no task is stopped halfway.
+            return asyncio.Runner(loop_factory=lambda: self.loop).run(self._run(test))
         finally:
             unfinished = asyncio.all_tasks(self.loop)
             for task in unfinished:
@@ -212,6 +213,8 @@ class WallEngine:
         try:
             return await asyncio.wait_for(self._task, self._time_limit)
         except asyncio.CancelledError:
+            if (current := asyncio.current_task()) and current.cancelling():  # by Ctrl-C
+                raise
             raise self._failure or HarnessFault("the test was canceled") from None
         except TimeoutError:
             if self._task.cancelled():
