@@ -498,6 +498,10 @@ NAMES: dict[str, str] = {
     "cluster.plan": """
         FATE=_DELAYS_PATTERN Fate=Delays LOOP=_LOOP_PATTERN MOST=_MAX_ROUNDS NOTHING=_EMPTY_PLAN
         as_ranges=_format_ranges from_ranges=_parse_ranges read_plan=parse_plan""",
+    "cluster.runner.runs": """
+        Judgment=autograder.cluster.runner.judgment:Judgment
+        failure_message=autograder.cluster.runner.judgment:failure_message
+        with_output=autograder.cluster.runner.judgment:with_output""",
     "cluster.sessions": """
         Calls=Invocations SessionLost=autograder.cluster.errors:SessionLost
         read_result=decode_result _short_json""",
@@ -1018,10 +1022,15 @@ NAMES: dict[str, str] = {
         result=format_result said=describe shown=_safe_repr spoken=operation_name
         value=format_value""",
     "run": """
-        Found=Judgment LAST_LINES=autograder.cluster.runner.excerpt:LAST_LINES
-        LONGEST=_MAX_MESSAGE_LENGTH PATIENCE=_SLOW_FAILURE PLACES=_LOCATION_FRAMES
+        Found=autograder.cluster.runner.judgment:Judgment
+        LAST_LINES=autograder.cluster.runner.excerpt:LAST_LINES
+        LONGEST=autograder.cluster.runner.judgment:_MAX_MESSAGE_LENGTH PATIENCE=_SLOW_FAILURE
+        PLACES=autograder.cluster.runner.judgment:_LOCATION_FRAMES
         PRINTED=autograder.cluster.runner.excerpt:OUTPUT_HEADING SIGN=labs.node.hosts.output:TAG
-        _WALL_HOSTS first_of=_first_exception place_of=_failure_location said_by=failure_message
+        _WALL_HOSTS first_of=autograder.cluster.runner.judgment:_first_exception
+        place_of=autograder.cluster.runner.judgment:_failure_location
+        said_by=autograder.cluster.runner.judgment:failure_message
+        with_output=autograder.cluster.runner.judgment:with_output
         telling=autograder.cluster.runner.excerpt:notes_to_show""",
     "sandbox": "RUNGS=SANDBOX_LEVELS Rung=SandboxLevel scratch_folder=scratch_directory",
     "sandbox.rungs": """

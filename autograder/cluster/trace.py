@@ -64,6 +64,7 @@ class Trace:
         names: The diagram labels of nodes and clients, by ID.
         watchers: Functions to call with each new event.
         labels: The labels of the active variant and cases; see `variants`.
+        glossary: The meaning of each name that the test has invented, such as "T7", for failure messages.
         first_mistake: A broken rule that does not fail the run by itself. If a check fails later,
             this message replaces its own, which could blame correct behavior.
     """
@@ -73,6 +74,7 @@ class Trace:
         self.names: dict[str, str] = {}
         self.watchers: list[Callable[[Event], None]] = []
         self.labels: list[str] = []
+        self.glossary: dict[str, str] = {}
         self.first_mistake = ""
 
     def add(

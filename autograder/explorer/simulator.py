@@ -19,7 +19,8 @@ from types import FrameType
 from autograder.catalog import GIVEN, own_files
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
-from autograder.cluster.runner.runs import TIME_LIMIT, Judgment, Outcome, judge
+from autograder.cluster.runner.judgment import Judgment, judge
+from autograder.cluster.runner.runs import TIME_LIMIT, Outcome
 from autograder.cluster.transcript import Transcript
 from autograder.explorer.host import ReusableHost
 from autograder.explorer.injector import LOWEST, ChoicePoint, Chooser, Injector

@@ -20,7 +20,8 @@ import pytest
 from autograder.catalog import GIVEN, LABS, own_files
 from autograder.cluster import Cluster
 from autograder.cluster.errors import NodeFault, Unfinished, Unsupported
-from autograder.cluster.runner.runs import Test, failure_message
+from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.runs import Test
 from autograder.grading.locations import is_own
 from labs.node.errors import NodeError
 from labs.node.hosts import load

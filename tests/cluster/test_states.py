@@ -112,6 +112,62 @@ def test_timers_tasks_and_files_are_recorded(record, host):
     assert shown.endswith("ledger: 2 bytes, 2 not synced\n      7")
 
 
+def test_a_long_line_of_a_file_is_marked_as_cut(record):
+    source = """
+    class Server(Node):
+        async def poke(self):
+            self.disk.open("file", "wb").write(b"x" * 999)
+    """
+    *_, shown = text.describe_owner(record(source, poke).states, "n1", 1, in_full=True)
+    assert shown.strip() == "x" * 299 + "…"
+
+
+def test_a_line_is_not_blamed_for_changes_by_the_tests_code(record, tmp_path_factory):
+    source = """
+    def hook(node):
+        node.own = hasattr(node, "between")
+    """
+    helper = tmp_path_factory.mktemp("apps") / "helper.py"
+    helper.write_text("""
+from labs.node import Node
+from labs.node.hosts.load import load
+
+class Server(Node):
+    async def poke(self):
+        hook = load("app/node.py:hook")
+        self.before = 1
+        hook(self)
+        self.between = 1
+        hook(self)
+""")
+
+    async def test(cluster):
+        await cluster.ask(await cluster.start(f"{helper}:Server"), "poke")
+
+    states = record(source, test, "inline").states
+    has_line = {field.name: bool(field.line(1)) for field in states.owners["n1"].values(1)}
+    assert has_line == {"before": False, "between": False, "own": True}
+
+
+def test_a_summary_shows_a_hidden_change_and_omits_unmodified_objects(record):
+    source = """
+    class Settings:
+        def __init__(self):
+            self.limit = 3
+
+    class Server(Node):
+        def __init__(self):
+            self.settings, self.slots = Settings(), ["x" * 50] * 9
+
+        async def poke(self):
+            self.slots[2] = "new"
+    """
+    header, slots, item, _ = text.summary(record(source, poke).states, []).splitlines()
+    assert header == "n1 at the end (1 of 2 fields):"
+    assert slots.startswith("  slots = [… 6 more")
+    assert item == "    changed last: [2] = 'new'"
+
+
 @HOSTS
 def test_a_crash_leaves_only_the_disk(record, host):
     async def test(cluster):
@@ -216,6 +272,7 @@ def test_recording_keeps_no_object_alive(record, host):
         ("'x' * 10**6", "'" + "x" * 136 + "'… (1,000,000 characters)"),
         ("10**5000", "… (an integer of 16,610 bits)"),
         ("(a := [1], a.append(a))[0]", "[1, <cycle to list>]"),
+        ("(1,)", "(1,)"),
         ("{3, 10, 2}", "{2, 3, 10}"),
         ("enum.Enum('Role', 'LEADER').LEADER", "LEADER"),
         ("collections.namedtuple('Pair', 'a b')(1, [2])", "Pair(a=1, b=[2])"),

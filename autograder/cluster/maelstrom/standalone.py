@@ -18,7 +18,8 @@ from autograder.cluster.maelstrom.nemesis import FAULTS
 from autograder.cluster.maelstrom.options import WITHOUT_FINAL_READS, RunConfig
 from autograder.cluster.maelstrom.overload import Monitor
 from autograder.cluster.runner.cpu_affinity import CpuReservation
-from autograder.cluster.runner.runs import Judgment, Runner, Settings, failure_message, with_output
+from autograder.cluster.runner.judgment import Judgment, failure_message, with_output
+from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import scratch_directory
 from autograder.verdict import Verdict
 from labs.node.errors import CallTimeout, NodeError

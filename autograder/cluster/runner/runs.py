@@ -6,12 +6,11 @@ import glob
 import os
 import tempfile
 import time
-import traceback
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 from autograder.catalog import apps, own_files
 from autograder.checkers.finding import Dependency
@@ -19,7 +18,6 @@ from autograder.checkers.history import History, Operation
 from autograder.cluster import seeds
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import Engine, VirtualEngine, WallEngine
-from autograder.cluster.errors import HarnessFault, NodeFault, Unfinished, Unsupported
 from autograder.cluster.hosts.base import Host
 from autograder.cluster.hosts.command import CommandHost
 from autograder.cluster.hosts.inline import InlineHost
@@ -30,19 +28,15 @@ from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.decorators import fallback_of
-from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
+from autograder.cluster.runner.judgment import judge
 from autograder.cluster.runner.secret import PUBLIC
-from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed
 from autograder.cluster.runner.variants import Variant, variants_of
-from autograder.cluster.runner.violation import Violation
 from autograder.cluster.sandbox import SANDBOX_LEVELS, confinements, scratch_directory
 from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
 from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
-from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import Verdict
-from labs.node.errors import NodeError
 from labs.node.hosts.preload import ProvidedFiles
 
 Test = Callable[[Cluster], Coroutine[Any, Any, None]]
@@ -50,9 +44,6 @@ TIME_LIMIT = 3_600.0  # virtual seconds
 WALL_LIMIT = 120.0  # real seconds
 EVENT_LIMIT = 2_000_000
 _SLOW_FAILURE = 2.0  # real seconds; after a slower failure, the remaining seeds are skipped
-_LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
-
-_MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure message
 
 
 CLOCKS = {  # the clocks that each host supports, default first
@@ -414,86 +405,6 @@ def _fingerprint(root: Path) -> object:
         with suppress(OSError):
             changed[name] = os.lstat(f"{root}/{name}").st_ctime_ns
     return root, changed
-
-
-class Judgment(NamedTuple):
-    """The verdict of a run and its explanation. The fields are those of `Outcome`."""
-
-    verdict: Verdict
-    seen: str = ""
-    evidence: tuple[Operation, ...] = ()
-    cycle: tuple[Dependency, ...] = ()
-    place: str = ""
-    infinite_loop: bool = False
-    warning: str = ""
-    check_failed: bool = False
-
-
-def judge(cluster: Cluster, test: Test) -> Judgment:
-    """Run a test to completion and turn its result or exception into a verdict."""
-    try:
-        try:
-            cluster.run(test(cluster))
-        except ExceptionGroup as group:  # from a TaskGroup in the test
-            raise _first_exception(group) from None
-    except NodeFault as fault:
-        seen = _explain(cluster, fault, f"{fault}\n{fault.traceback}".rstrip())
-        return Judgment(
-            Verdict.FAIL, seen, place=_failure_location(fault), infinite_loop=fault.infinite_loop
-        )
-    except Violation as error:
-        seen = _explain(cluster, error, failure_message(error))
-        place = _failure_location(error)
-        return Judgment(Verdict.FAIL, seen, error.evidence, error.cycle, place, check_failed=True)
-    except (AssertionError, Unfinished, NodeError) as error:
-        return Judgment(
-            Verdict.FAIL,
-            _explain(cluster, error, failure_message(error)),
-            place=_failure_location(error),
-            check_failed=isinstance(error, AssertionError),
-        )
-    except Unsupported:
-        raise
-    except HarnessFault as fault:
-        return Judgment(Verdict.UNKNOWN, f"internal error: {fault}")
-    except Exception:
-        return Judgment(Verdict.UNKNOWN, f"internal error:\n{traceback.format_exc()}")
-    return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
-
-
-def _explain(cluster: Cluster, error: Exception, message: str) -> str:
-    """Add the nodes' tasks and output to the message of the error that ended a run."""
-    if cluster.trace.first_mistake and not isinstance(error, NodeFault):
-        message = cluster.trace.first_mistake
-    tasks = describe_tasks(cluster.members.values(), error)
-    return with_output(cluster, "\n".join([message, *tasks]))
-
-
-def _first_exception(error: Exception) -> Exception:
-    """Return the first exception in a possibly nested exception group."""
-    while isinstance(error, ExceptionGroup):
-        error = error.exceptions[0]
-    return error
-
-
-def _failure_location(error: Exception) -> str:
-    """Return the file names and line numbers of an exception's innermost frames."""
-    frames = traceback.extract_tb(error.__traceback__)[-_LOCATION_FRAMES:]
-    return " > ".join(f"{Path(frame.filename).name}:{frame.lineno}" for frame in frames)
-
-
-def failure_message(error: Exception) -> str:
-    """Return the message of a failed check, without pytest's assertion introspection."""
-    text = str(error).partition("\nassert ")[0] or "the check failed"
-    return f"{type(error).__name__}: {text}" if isinstance(error, NodeError) else text
-
-
-def with_output(cluster: Cluster, seen: str, hint: str = PYTEST_HINT) -> str:
-    """Put the labels of the active test case before a failure message, and the nodes' output below."""
-    if cluster.trace.labels:
-        seen = f"[{'; '.join(cluster.trace.labels)}] {seen}"
-    lines = excerpt(cluster.members.values(), MAX_EVIDENCE - len(seen) - 1, hint)
-    return "\n".join([seen, *lines])[:_MAX_MESSAGE_LENGTH]
 
 
 def shortest_failure(outcomes: list[Outcome]) -> Outcome:

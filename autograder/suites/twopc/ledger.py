@@ -131,9 +131,14 @@ class Sighting(NamedTuple):
 
 
 class Ledger:
-    """The transactions of a run, by client name and number. Pass every trace event to `observe`."""
+    """The transactions of a run, by client name and number. Pass every trace event to `observe`.
 
-    def __init__(self) -> None:
+    Args:
+        glossary: The trace's glossary, which gets the client and number behind each name.
+    """
+
+    def __init__(self, glossary: dict[str, str] | None = None) -> None:
+        self._glossary = {} if glossary is None else glossary
         self.transactions: dict[tuple[str, int], Transaction] = {}
         self._names: set[int] = set()
         self._next_name = 1
@@ -193,6 +198,9 @@ class Ledger:
             name = self._next_name if operation is None or operation in self._names else operation
             self._names.add(name)
             transaction.name = f"T{name}"
+            self._glossary[transaction.name] = (
+                f"transaction {transaction.number} of client {short(transaction.client)}"
+            )
 
     def find(self, body: Body, operation: int | None = None) -> Transaction:
         """Return the transaction with the ID in `body`, and add it if it is new.

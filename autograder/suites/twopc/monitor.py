@@ -64,7 +64,7 @@ class Monitor:
     """
 
     def __init__(self, cluster: Cluster, *, clerks_only: bool = False) -> None:
-        self.ledger = Ledger()
+        self.ledger = Ledger(cluster.trace.glossary)
         self.decisions: dict[Transaction, Decision] = {}
         self._cluster = cluster
         self._clerks_only = clerks_only

@@ -65,7 +65,7 @@ class ScriptedCoordinator:
         self.client = harness.attach_client(cluster, "TC", "scripted coordinator")
         self._fault = fault
         self._replier = ""  # the server that answered the latest call
-        self._ledger = Ledger()
+        self._ledger = Ledger(cluster.trace.glossary)
         self._keys, self._clients = itertools.count(1), itertools.count(1)
         cluster.trace.watchers.append(self._observe)
         ParticipantMonitor(cluster, self._ledger, group)

@@ -1,8 +1,8 @@
 """Recording of a node's state after each step, and of the lines of the program that changed it.
 
 A trace function sees each call. It follows a function line by line only if the function has a line
-that can modify an object, and looks for changes after such a line. If provided code has run since the
-last look, it also looks before the line, so that the line is not blamed for that code's changes.
+that can modify an object, and looks for changes after such a line. If a test's helper program has run since
+the last look, it also looks before the line, so that the line is not blamed for the helper's changes.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class StateRecorder:
         self._id, self._loop, self._roots = id, loop, roots
         self._tree = StateTree({})
         self._is_running = False
-        self._is_stale = False  # whether provided code has run since the last look
+        self._is_stale = False  # whether a helper program has run since the last look
         self._lines_left = MAX_TRACED_LINES
         self._ran: list[str] = []
         self._entry = 0  # the ID of the frame that `_ran` names last, while tasks are being resumed
@@ -131,7 +131,7 @@ class StateRecorder:
         writes = self._writing_lines(code)
         if not (writes and self._lines_left):
             return None
-        return self._line_tracer(writes, frame.f_lineno) if is_own else self._on_provided_line
+        return self._line_tracer(writes, frame.f_lineno) if is_own else self._on_helper_line
 
     def _classify(self, file: str) -> bool | None:
         is_journal = file.replace(os.sep, ".").endswith(f".{JOURNAL}.py")
@@ -191,9 +191,9 @@ class StateRecorder:
             self._look("")
         return on_line
 
-    def _on_provided_line(self, frame: FrameType, event: str, arg: object) -> Tracer:
+    def _on_helper_line(self, frame: FrameType, event: str, arg: object) -> Tracer:
         self._is_stale = True
-        return self._on_provided_line
+        return self._on_helper_line
 
     # ---- Timers and tasks ------------------------------------------------------------------------
 

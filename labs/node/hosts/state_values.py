@@ -157,9 +157,8 @@ def attributes(value: object, form: Form) -> dict[str, Any]:
         except AttributeError:  # the slot is not set
             continue
     if form.read_dict is not None:
-        for name, each in dict.items(form.read_dict(value)):
-            if type(name) is str:
-                found[name] = each
+        stored = dict.items(form.read_dict(value))
+        found.update({name: each for name, each in stored if type(name) is str})
     return found
 
 

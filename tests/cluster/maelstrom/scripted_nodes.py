@@ -16,7 +16,7 @@ from autograder.cluster.maelstrom.driver import drive
 from autograder.cluster.maelstrom.load_config import Load
 from autograder.cluster.maelstrom.workload import Workload
 from autograder.cluster.maelstrom.workloads.echo import Echo
-from autograder.cluster.runner.runs import Judgment, judge
+from autograder.cluster.runner.judgment import Judgment, judge
 from labs.node.disk import Perform
 from labs.node.hosts.control import Report, Resume, Start
 
