@@ -17,7 +17,7 @@ from labs.node.disk import DiskOperation
 from labs.node.hosts.control import Change, FieldKind, Report
 from labs.node.hosts.state_recorder import MAX_RAN
 from labs.node.hosts.state_tree import MAX_DEPTH
-from labs.node.hosts.state_values import CUT
+from labs.node.hosts.state_values import CUT, MAX_ITEMS
 
 MAX_CLIENTS = 10  # recorded in each process
 MAX_VERSIONS = 500_000  # of all fields together
@@ -135,7 +135,9 @@ class StateLog:
         if versions and versions[-1].step == index:  # changed again after a disk operation
             versions.pop()
             changed.remove(field)
-        if text != (versions[-1].text if versions else None):
+        is_new = text != (versions[-1].text if versions else None)
+        # A description stays the same if it has no room for the item that has changed.
+        if is_new or (text and any(each.parent is field for each in changed[-MAX_ITEMS:])):
             versions.append(Version(index, text, change.kind, self._clean(change.line)))
             changed.append(field)
 

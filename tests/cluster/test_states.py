@@ -162,7 +162,9 @@ def test_a_summary_shows_a_hidden_change_and_omits_unmodified_objects(record):
         async def poke(self):
             self.slots[2] = "new"
     """
-    header, slots, item, _ = text.summary(record(source, poke).states, []).splitlines()
+    states = record(source, poke).states
+    assert states.owners["n1"].children["slots"].line(1).endswith('self.slots[2] = "new"')
+    header, slots, item, _ = text.summary(states, []).splitlines()
     assert header == "n1 at the end (1 of 2 fields):"
     assert slots.startswith("  slots = [… 6 more")
     assert item == "    changed last: [2] = 'new'"

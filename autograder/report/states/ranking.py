@@ -20,8 +20,9 @@ def telling_fields(owner: Field, step: int, count: int) -> list[Field]:
 
     def rank(field: Field) -> tuple[bool, bool, bool, int]:
         version = field.version(step)
-        is_value = version is not None and version.kind is FieldKind.VALUE
-        return is_value, _is_well_known(field), _is_modified(field), last_change(field, step)
+        assert version is not None
+        is_value = version.kind is FieldKind.VALUE
+        return is_value, _is_well_known(field), _is_modified(field), version.step
 
     candidates = [each for each in fields if not is_incidental(each)] or fields
     chosen = set(sorted(candidates, key=rank, reverse=True)[:count])
@@ -44,16 +45,7 @@ def _is_well_known(field: Field) -> bool:
 
 def _is_modified(field: Field) -> bool:
     """Return whether a line of the program ever changes a field or one of its items."""
-    return any(each.line for each in field.versions) or any(
-        map(_is_modified, field.children.values())
-    )
-
-
-def last_change(field: Field, step: int) -> int:
-    """Return the last step up to `step` that changed a field or one of its items, or -1."""
-    version = field.version(step)
-    inner = (last_change(child, step) for child in field.children.values())
-    return max([version.step if version else -1, *inner])
+    return any(each.line for each in field.versions)
 
 
 def last_step_alive(owner: Field, step: int) -> int:

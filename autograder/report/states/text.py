@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from autograder.cluster.states import DISK, SECTIONS, Field, States
-from autograder.report.states.ranking import is_incidental, last_change, telling_fields
+from autograder.report.states.ranking import is_incidental, telling_fields
 from autograder.sanitize import line
 from labs.node.hosts.control import TIMERS
 from labs.node.hosts.state_values import CUT
@@ -52,9 +52,13 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
 
 def _latest_hidden_item(field: Field, step: int) -> Field | None:
     """Return the item that changed last, if the field's description has no room for it."""
-    items = _children(field, step)[::-1]
-    item = max(items, key=lambda each: last_change(each, step), default=None)
-    return None if item is None or (item.text(step) or "") in (field.text(step) or "") else item
+    latest = field.version(step)
+    assert latest is not None
+    changed = [
+        e for e in _children(field, step) if e.version(step) is not e.version(latest.step - 1)
+    ]
+    is_hidden = changed and (changed[-1].text(step) or "") not in (latest.text or "")
+    return changed[-1] if is_hidden else None
 
 
 def _is_down(states: States, id: str, step: int) -> bool:

@@ -193,7 +193,9 @@ class StateTree:
             is_flat = all(map(is_constant, values))
         field.items = items if is_flat and all(map(is_constant, keys)) else None
         field.size, field.stamp = size, field.stamp if field.items is None else None
-        return self._set(field, text, FieldKind.VALUE, self._line if line is None else line, line)
+        if line is not None:
+            field.text = None  # an item has changed, even if the description has no room for it
+        return self._set(field, text, FieldKind.VALUE, self._line if line is None else line)
 
     def _named(self, form: Form, size: int, keys: list[Any], values: list[Any]) -> dict[str, Any]:
         """Return the children of a collection or record by name: `[3]`, `['n2']` or `term`."""
@@ -207,11 +209,9 @@ class StateTree:
             children[f"{name}#{len(children)}" if name in children else name] = each
         return children
 
-    def _set(
-        self, field: _Field, text: str, kind: FieldKind, line: str, otherwise: str | None = None
-    ) -> str | None:
+    def _set(self, field: _Field, text: str, kind: FieldKind, line: str) -> str | None:
         if text == field.text:
-            return otherwise
+            return None
         field.text = text
         self._changes[field.path] = Change(field.path, encodable(text), kind, line)
         return line
