@@ -280,8 +280,8 @@ class Diagram {
     const { boxes, data, layout } = this, lanes = [...layout.lanes.keys()];
     boxes.style.cssText = `padding-left: ${layout.text}px; grid-auto-columns: ${layout.apart}px`;
     boxes.classList.toggle("narrow", layout.apart < NARROW_BOX);
-    if (`${lanes}` === this.boxedLanes) return;
-    this.boxedLanes = `${lanes}`;
+    if (`${lanes} ${layout.apart}` === this.boxedLanes) return; // the fields' text depends on the width
+    this.boxedLanes = `${lanes} ${layout.apart}`;
     boxes.replaceChildren(...lanes.map((lane) => {
       const { name, id } = data.lanes[lane], atFault = lane === data.rows[this.failure]?.src;
       const title = laneName({ name, id }) + (atFault ? ", where the failure occurred" : "");

@@ -56,6 +56,7 @@
     showRow(row) {
       if (this.isJumping) return;
       const { rows } = this.data, last = this.steps.length - 1;
+      this.isAtEnd = row === null;
       if (row === null) this.show(last, -1, last);
       else this.show(rows[2 * row], rows[2 * row + 1], row && rows[2 * row - 2] >= 0 ? rows[2 * row - 2] : rows[2 * row]);
     }
@@ -146,6 +147,7 @@
     describeStep(hasState) {
       const step = this.steps[this.step], note = (text) => make("p", { class: "state-note" }, text);
       const omitted = `State before ${seconds(this.steps[this.data.first])} is not on this page. To see more, add --pictures DIR or --state-at TIME to the repeat command.`;
+      if (!step && this.isAtEnd) return [note("This is the state at the end of the run. Select an event to see the state after it.")];
       if (!step) return [note(hasState ? "None of your code ran for this event. The state after it is below." : this.data.first ? omitted : "No state is recorded for this event.")];
       const hasLine = (field) => Boolean(field.at(this.step).line); // changes by the student's own code come first
       const changes = step.listed.toSorted((a, b) => hasLine(b) - hasLine(a)).slice(0, MAX_CHANGES).map((field) => {
