@@ -5,8 +5,10 @@ from __future__ import annotations
 import inspect
 import pdb  # noqa: T100
 import sys
+from collections.abc import Sequence
 from dataclasses import replace
-from types import FrameType
+from pathlib import Path
+from types import FrameType, TracebackType
 from typing import Any
 
 import pytest
@@ -50,13 +52,12 @@ def debug(
             "None of your code runs in that step. A late reply, for example, is ignored."
         )
     inline = Runner(replace(runner.settings, host="inline", transcripts=False))
-    roots = Roots(str(runner.settings.root), str(runner.settings.given))
     capture: Any = config.pluginmanager.get_plugin("capturemanager")
 
     def before_step(number: int) -> None:
         if number == index:
             print("", *describe_step(states, index), _HINT, sep="\n")
-            _stop_at_next_line(roots)
+            _stop_at_next_line([runner.settings.root, runner.settings.given])
 
     try:
         if runner.settings.host != "inline":
@@ -75,8 +76,33 @@ def _require_same_run(inline: Runner, test: Test, outcome: Outcome, plan: Plan |
         raise NoSuchMoment(_DIFFERS)
 
 
-def _stop_at_next_line(roots: Roots) -> None:
+class _Debugger(pdb.Pdb):
+    """A pdb that accepts the paths in reports, and whose stack and steps stay inside the program."""
+
+    def __init__(self, folders: Sequence[Path]) -> None:
+        super().__init__()
+        self._folders, self._roots = folders, Roots(*map(str, folders))
+
+    def lookupmodule(self, filename: str) -> str | None:
+        paths = (base / filename for base in (*self._folders, Path.cwd()))
+        found = next((path for path in paths if path.is_file()), None)
+        return str(found.resolve()) if found else super().lookupmodule(filename)
+
+    def stop_here(self, frame: FrameType) -> bool:
+        return self._roots.own(frame.f_code.co_filename) and super().stop_here(frame)
+
+    def get_stack(
+        self, f: FrameType | None, t: TracebackType | None
+    ) -> tuple[list[tuple[FrameType, int]], int]:
+        stack, index = super().get_stack(f, t)
+        own = (n for n, (frame, _) in enumerate(stack) if self._roots.own(frame.f_code.co_filename))
+        first = min(index, next(own, index))
+        return stack[first:], index - first
+
+
+def _stop_at_next_line(folders: Sequence[Path]) -> None:
     """Open pdb at the next line of a function of the program."""
+    roots = Roots(*map(str, folders))
 
     def on_call(frame: FrameType, event: str, arg: object) -> Any:
         is_function = frame.f_code.co_flags & inspect.CO_NEWLOCALS  # not a module or a class body
@@ -86,7 +112,7 @@ def _stop_at_next_line(roots: Roots) -> None:
     def on_line(frame: FrameType, event: str, arg: object) -> Any:
         if event != "line" or sys.gettrace() is not on_call:
             return on_line
-        debugger = pdb.Pdb()
+        debugger = _Debugger(folders)
         debugger.set_trace(frame)
         return debugger.trace_dispatch(frame, event, arg)
 

@@ -56,6 +56,13 @@ def test_the_debugger_opens_in_the_node_and_one_q_quits():
     assert "FAILED" not in output
 
 
+def test_the_debugger_accepts_the_paths_of_reports_and_stays_in_the_program():
+    keys = "b kv/server.py:25\nw\n" + "s\n" * 12 + "q\n"
+    output = debug(keys, *RACE, "--break-at", "#1")
+    assert re.search(r"Breakpoint 1 at .*first/kv/server.py:25", output)
+    assert set(re.findall(r"(\w+/\w+\.py)\(\d+\)", output)) == {"kv/server.py"}
+
+
 def test_q_at_a_breakpoint_reports_no_failure(tmp_path):
     (tmp_path / "gossip").mkdir()
     source = (REPOSITORY / "solutions/gossip/echo.py").read_text()
