@@ -67,6 +67,10 @@ class Field:
             return self.name
         return f"{self.parent.path}{'' if self.name.startswith('[') else '.'}{self.name}"
 
+    def ancestors(self) -> list[Field]:
+        """Return the fields that contain this one."""
+        return [] if self.parent is None else [self.parent, *self.parent.ancestors()]
+
     def values(self, step: int) -> Iterator[Field]:
         """Yield the fields of a node and of its parts that exist after a step."""
         for child in self.children.values():
@@ -158,17 +162,25 @@ class States:
     def _first_from(self, now: int) -> int:
         return bisect_left(self.steps, now, key=lambda step: step.begin)
 
+    def baseline(self, step: int) -> int:
+        """Return the step to compare with: the previous one, or for a restart, the last before the crash."""
+        node, is_start = self.steps[step].node, self.steps[step].is_start
+        crash = self.last_step(node, step - 1) if is_start else None
+        return (step if crash is None else crash) - 1
+
     def changes(self, step: int) -> list[Field]:
         """Return the fields that best describe a step's changes.
 
         These are the innermost fields that it modified and the outermost ones that it added or removed,
-        apart from routine ones.
+        apart from routine ones. A restart changes the fields that differ from those before the crash.
         """
+        before = self.baseline(step)
         changed = [] if self.steps[step].is_down else self.steps[step].changed
-        parents = {each.parent for each in changed}
+        changed = [each for each in changed if each.text(before) != each.text(step)]
+        parents = {ancestor for each in changed for ancestor in each.ancestors()}
 
         def persists(each: Field) -> bool:
-            return each.text(step - 1) is not None and each.text(step) is not None
+            return each.text(before) is not None and each.text(step) is not None
 
         return [
             each

@@ -185,6 +185,34 @@ def test_a_crash_leaves_only_the_disk(record, host):
 
 
 @HOSTS
+def test_a_restart_names_its_functions_and_is_compared_with_the_state_before_the_crash(
+    record, host
+):
+    source = """
+    class Server(Node):
+        def __init__(self):
+            self.same = 1
+            self.load()
+
+        def load(self):
+            self.slots = ["x" * 50] * 9
+
+        async def poke(self):
+            self.slots[2] = "new"
+    """
+
+    async def test(cluster):
+        await poke(cluster)
+        await cluster.restart(cluster.members["n1"])
+
+    assert list(text.describe_step(record(source, test, host).states, 3))[1:] == [
+        "  ran __init__, app/node.py:5",
+        "  ran load, app/node.py:9",
+        f"  slots[2] = '{'x' * 50}' (was 'new' before the crash)",
+    ]
+
+
+@HOSTS
 def test_a_crash_inside_a_step_omits_the_rest_of_the_step(record, host):
     source = """
     class Server(Node):

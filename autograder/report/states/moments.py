@@ -55,7 +55,10 @@ class Moment(NamedTuple):
                 return index
         sent = [event for event in events if event.message and event.message.number == self.message]
         if not sent:
-            raise NoSuchMoment(f"The run has no message #{self.message}.")
+            raise NoSuchMoment(
+                f"The run has no message #{self.message}. If the test has several variants, "
+                "only the last one in the log is recorded."
+            )
         if (sender := states.step_for_output(sent[0].node, sent[0].now)) is None:
             raise NoSuchMoment(f"None of your nodes sent or received message #{self.message}.")
         return sender

@@ -28,6 +28,8 @@
 
     text(step) { return this.at(step)?.text ?? null; }
 
+    differs(one, other) { return this.text(one) !== this.text(other) || this.children.some((child) => child.differs(one, other)); }
+
     get isSection() { return this.parent && !this.versions.length; } // timers, tasks or the disk
   }
 
@@ -38,6 +40,13 @@
       Object.assign(this, { data, page, fields: [], byPath: new Map(), pins: new Set(data.pins), toggled: new Set() });
       const { texts } = data;
       this.steps = data.steps.map(([node, begin, ran, isDown]) => ({ node: texts[node], begin, ran: texts[ran], isDown, listed: [] }));
+      const latest = new Map(); // by node. A restart is compared with the step before the crash.
+      this.steps.forEach((step, n) => {
+        const previous = latest.get(step.node);
+        step.isRestart = Boolean(this.steps[previous]?.isDown);
+        step.baseline = (step.isRestart ? previous : n) - 1;
+        latest.set(step.node, n);
+      });
       for (const encoded of data.fields) {
         const field = new Field(this.fields.length, encoded, this.fields, texts);
         this.fields.push(field);
@@ -113,7 +122,9 @@
 
     isChanged(field) {
       const version = field.at(this.cursor);
-      return Boolean(version) && (version.step === this.step || version.step > this.since) && field.indexAt(this.cursor) > 0;
+      if (!version || (version.step !== this.step && version.step <= this.since) || field.indexAt(this.cursor) === 0) return false;
+      const { isRestart, baseline } = this.steps[version.step];
+      return !isRestart || field.differs(baseline, version.step);
     }
 
     isDown(id) {
@@ -128,7 +139,7 @@
       element.classList.toggle("tall", isFigure);
       element.replaceChildren(...pinned.map((field) => {
         const text = (this.cursor >= this.data.first && field.text(this.cursor)) || (isDown ? "down" : "–");
-        const isChanged = this.isChanged(field) && !isDown, old = isChanged && field.versions[field.indexAt(this.cursor) - 1].text;
+        const isChanged = this.isChanged(field) && !isDown, old = isChanged && field.text(this.steps[field.at(this.cursor).step].baseline);
         const room = width / CHAR_WIDTH - (isNarrow ? 0 : field.label.length + 1), both = `${old} → ${text}`;
         const shown = old && both.length <= room ? both : isFigure || text.length <= room ? text : this.brief(field, text, room);
         const attributes = { class: isChanged ? "changed" : "", title: `${field.path} = ${text}` }, content = [make("i", {}, field.label), make("span", {}, shown)];
@@ -149,16 +160,18 @@
       const omitted = `State before ${seconds(this.steps[this.data.first])} is not on this page. To see more, add --pictures DIR or --state-at TIME to the repeat command.`;
       if (!step && this.isAtEnd) return [note("This is the state at the end of the run. Select an event to see the state after it.")];
       if (!step) return [note(hasState ? "None of your code ran for this event. The state after it is below." : this.data.first ? omitted : "No state is recorded for this event.")];
-      const hasLine = (field) => Boolean(field.at(this.step).line); // changes by the student's own code come first
-      const changes = step.listed.toSorted((a, b) => hasLine(b) - hasLine(a)).slice(0, MAX_CHANGES).map((field) => {
-        const { text, line } = field.at(this.step), old = field.text(this.step - 1);
+      // The selected field comes first, and then the changes by the student's own code.
+      const isFollowed = (field) => Boolean(field) && (field === this.followed || isFollowed(field.parent));
+      const rank = (field) => 2 * isFollowed(field) + Boolean(field.at(this.step).line);
+      const changes = step.listed.toSorted((a, b) => rank(b) - rank(a)).slice(0, MAX_CHANGES).map((field) => {
+        const { text, line } = field.at(this.step), old = field.text(step.baseline);
         const value = text === null ? `removed (was ${old})` : old === null ? `= ${text}` : `${old} → ${text}`;
         const name = `${field.owner === step.node ? "" : `${field.owner}.`}${field.label}`;
         return make("li", {}, button(`c${field.id}`, () => this.follow(field, 0), { class: "changed", title: field.path }, make("b", {}, name), ` ${value}`), ...(line ? [make("i", {}, line)] : []));
       });
       const more = step.listed.length - changes.length, ran = step.ran ? ` ran ${step.ran.split("\n").map((name) => name.replace(/, (.*)/, " ($1)")).join(", ")}` : "";
       return [
-        make("p", {}, make("span", { class: "state-title" }, `${step.node} at ${seconds(step)}`), step.isDown ? " went down, and lost its memory." : ran),
+        make("p", {}, make("span", { class: "state-title" }, `${step.node} at ${seconds(step)}`), step.isDown ? " went down, and lost its memory." : step.isRestart ? ` restarted${ran && ` and${ran}`}. Old values are from before the crash.` : ran),
         make("ul", {}, ...changes), ...(more ? [note(`And ${more} more changes.`)] : changes.length || step.isDown ? [] : [note("No field changed.")]),
         ...(hasState ? [] : [note(omitted)]),
       ];

@@ -45,7 +45,7 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
     for timer in timers[:MAX_TIMERS]:
         yield f"  timer due at {timer.text(last)}: {timer.name}"
     if len(timers) > MAX_TIMERS:
-        yield f"  (and timers from {len(timers) - MAX_TIMERS} more lines)"
+        yield f"  (and more timers, from {len(timers)} lines in all)"
     if not timers:
         yield "  no timer is pending"
 
@@ -73,11 +73,12 @@ def _children(field: Field | None, step: int) -> list[Field]:
 
 def describe_change(states: States, field: Field, step: int) -> str:
     """Describe how a step changed a field, without the line that did."""
-    old, new = field.text(step - 1), field.text(step)
+    old, new = field.text(states.baseline(step)), field.text(step)
+    when = " before the crash" if states.steps[step].is_start else ""
     owner = "" if field.owner == states.steps[step].node else f"{field.owner}."
     if new is None:
         return f"{owner}{field.path} removed (was {old})"
-    return f"{owner}{field.path} = {new}" + ("" if old is None else f" (was {old})")
+    return f"{owner}{field.path} = {new}" + ("" if old is None else f" (was {old}{when})")
 
 
 def describe_step(states: States, index: int) -> Iterator[str]:

@@ -88,7 +88,10 @@ class TransactionTimeline(Timeline):
         """Return the transactions that the failure names, or else the one that held locks longest."""
         words = set(unquoted_words(self.scene.seen))
         if named := [each for each in self._sent if each.name in words]:
-            return named[-_MAX_FOCUS:]
+            # A participant's state for a client also depends on that client's other transaction.
+            same_client = [each for each in self._sent if each.client == named[0].client]
+            related = same_client if len(same_client) == 2 else []
+            return [*dict.fromkeys([*related, *named])][-_MAX_FOCUS:]
         if self.scene.seen:
             return [*self._sent][-1:]
         end = self.events[-1].at if self.events else 0

@@ -174,6 +174,8 @@ class Process:
 def build(process: Process, start: Start) -> Node:
     """Load the student's class and create the node."""
     load.prepare([start.root], start.given, start.own)
+    if process.recorder is not None:
+        process.recorder.begin_step()
     if start.sessions is not None:
         node = create(Node, process, {})
         process.sessions = Sessions(node, process, create_sessions(node, start.sessions))

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import dis
+import inspect
 import linecache
 import os
 import sys
@@ -53,7 +54,7 @@ class StateRecorder:
     def __init__(self, id: str, loop: VirtualLoop, roots: Roots) -> None:
         self._id, self._loop, self._roots = id, loop, roots
         self._tree = StateTree({})
-        self._is_running = False
+        self._is_attached = self._is_running = False
         self._is_stale = False  # whether a helper program has run since the last look
         self._lines_left = MAX_TRACED_LINES
         self._ran: list[str] = []
@@ -68,7 +69,7 @@ class StateRecorder:
 
     def attach(self, owners: Mapping[str, object]) -> None:
         """Begin to record the fields of the node, or of the clients in its process."""
-        self._tree = StateTree(owners)
+        self._tree, self._is_attached = StateTree(owners), True
         self._look("")
         self.begin_step()
 
@@ -126,9 +127,13 @@ class StateRecorder:
             is_own = self._classify(code.co_filename)
         if is_own is None:
             return None
+        writes = self._writing_lines(code)
+        if not self._is_attached:  # no field is known yet, so name each function that may set one
+            if is_own and writes and code.co_flags & inspect.CO_NEWLOCALS:
+                self._note_run(frame)
+            return None
         if is_own:
             self._note_entry(frame)
-        writes = self._writing_lines(code)
         if not (writes and self._lines_left):
             return None
         return self._line_tracer(writes, frame.f_lineno) if is_own else self._on_helper_line
@@ -152,10 +157,15 @@ class StateRecorder:
                 if self._is_own.get(caller.f_code.co_filename):
                     return
                 caller = caller.f_back
+        is_new = self._note_run(frame)
+        self._entry = real_id(frame) if is_new and frame.f_lineno != code.co_firstlineno else 0
+
+    def _note_run(self, frame: FrameType) -> bool:
+        """Add a function to those that the step ran, and return whether it was added."""
         name = self._place(frame)
         is_new = name not in self._ran and len(self._ran) < MAX_RAN
         self._ran += [name] * is_new
-        self._entry = real_id(frame) if is_new and frame.f_lineno != code.co_firstlineno else 0
+        return is_new
 
     def _place(self, frame: FrameType) -> str:
         code = frame.f_code
