@@ -163,7 +163,7 @@ class States:
         return bisect_left(self.steps, now, key=lambda step: step.begin)
 
     def baseline(self, step: int) -> int:
-        """Return the step to compare with: the previous one, or for a restart, the last before the crash."""
+        """Return the step to compare with: the previous one, or the last before the preceding crash."""
         node, is_start = self.steps[step].node, self.steps[step].is_start
         crash = self.last_step(node, step - 1) if is_start else None
         return (step if crash is None else crash) - 1

@@ -84,7 +84,7 @@ class _Debugger(pdb.Pdb):
         self._folders, self._roots = folders, Roots(*map(str, folders))
 
     def lookupmodule(self, filename: str) -> str | None:
-        paths = (base / filename for base in (*self._folders, Path.cwd()))
+        paths = (base / filename for base in (*self._folders, self._folders[0].parent))
         found = next((path for path in paths if path.is_file()), None)
         return str(found.resolve()) if found else super().lookupmodule(filename)
 
