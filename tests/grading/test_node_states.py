@@ -63,6 +63,13 @@ def test_the_debugger_accepts_the_paths_of_reports_and_stays_in_the_program():
     assert set(re.findall(r"(\w+/\w+\.py)\(\d+\)", output)) == {"kv/server.py"}
 
 
+def test_the_guides_expression_for_pdb_gives_the_failed_run():
+    guide = (REPOSITORY / "book/working.md").read_text()
+    run_name = re.findall(r"`(\S+)\.trace\.events`", guide)[0]
+    keys = f"p {run_name}.verdict.name, bool({run_name}.trace.events)\nq\n"
+    assert "('FAIL', True)" in debug(keys, *RACE, "--pdb")
+
+
 def test_q_at_a_breakpoint_reports_no_failure(tmp_path):
     (tmp_path / "gossip").mkdir()
     source = (REPOSITORY / "solutions/gossip/echo.py").read_text()
