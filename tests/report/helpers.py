@@ -27,5 +27,6 @@ def people(drawing: Drawing, row: Row) -> list[str]:
 def with_changes(diagram: Diagram, *changes: str) -> Diagram:
     """Give every row the same changes of state: by default a short one and one that must wrap."""
     changes = changes or ("held = ['Yes.']", f"log = {list(range(30))}")
-    changed = [replace(row, changes=changes) for row in diagram.drawing.rows]
+    rows = diagram.drawing.rows
+    changed = [replace(row, changes=[(row.dest, text) for text in changes]) for row in rows]
     return Diagram(diagram.scene, replace(diagram.drawing, rows=changed))

@@ -52,3 +52,12 @@ def test_the_only_real_node_is_at_fault_if_the_run_failed() -> None:
     events = started("n1").events
     assert nodes_at_fault("the log is too large", events, []) == ["n1"]
     assert nodes_at_fault("", events, []) == []
+
+
+@pytest.mark.parametrize(("operation", "first"), [("put", "n1"), ("acquire", "c1")])
+def test_clients_that_only_forward_requests_are_witnesses(operation: str, first: str) -> None:
+    story = started("n1", "p1")
+    for client in ("c1", "c2"):
+        story.asks(client, "p1", operation, "x", at=1, until=3)
+    story.sends(1, "p1", "n1", {"type": "put", "msg_id": 1}, 1.5)
+    assert nodes_at_fault("c1 and c2 both succeeded", story.events, story.operations)[0] == first

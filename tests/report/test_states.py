@@ -36,9 +36,9 @@ def diagram(figure):
 def test_a_figure_shows_each_change_at_the_event_that_made_it(figure):
     changed = [(row.text, *row.changes) for row in figure.drawing.rows if row.changes]
     assert len(changed) == 4
-    assert changed[0] == ("the test calls publish('first')", "page = ['first']")
+    assert changed[0] == ("the test calls publish('first')", (0, "page = ['first']"))
     assert changed[1][0].startswith("post")
-    assert changed[1][1:] == ("page = ['first']",)
+    assert changed[1][1:] == ((1, "page = ['first']"),)
     assert "delivered" not in figure.drawing.states["texts"]
 
 

@@ -37,7 +37,8 @@ def nodes_at_fault(
 
     They are, in this order: those that the message names by ID; those that it names by role, such
     as "the coordinator"; and the last peer of each client or fake node that it names. If there are
-    none and only one node runs the student's code, that node is at fault.
+    none and only one node runs the student's code, that node is at fault. A server comes first if
+    the message names several clients that only forward their operations to it.
 
     Args:
         seen: The failure message, or "" if the run passed.
@@ -69,6 +70,11 @@ def nodes_at_fault(
                 peers.setdefault(one, other)
     endpoints = (processes.get(word, word) for word in words if word not in programs)
     found += [peers[endpoint] for endpoint in endpoints if endpoint in peers]
+    clients = {word for word in words if word in processes}
+    servers = {peers.get(processes[client]) for client in clients}
+    names = {op.name for op in operations if op.client in clients}
+    if len(clients) > 1 and len(servers) == 1 and names <= {message.type for message in sent}:
+        found.sort(key=lambda id: id not in servers)
     if not found and seen and len(programs) == 1:
         return [*programs]
     return [*dict.fromkeys(found)]

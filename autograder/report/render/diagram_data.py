@@ -15,7 +15,7 @@ from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board
 from autograder.report.events.timeline import timeline_for
-from autograder.report.states.diagram_rows import diagram_states
+from autograder.report.states.diagram_rows import Changes, diagram_states
 from autograder.report.states.page_data import EMBEDDED_BYTES, PAGE_BYTES
 from autograder.sanitize import line
 
@@ -25,8 +25,8 @@ MAX_EVENTS = 15_000  # events that a diagram includes, around the selected ones
 class Row(msgspec.Struct, frozen=True, array_like=True):
     """One event. `src` and `dest` are lane indexes, or -1 for none, and `look` holds CSS classes.
 
-    `cause` is the row after which a message was sent. `changes` holds short texts about the state
-    that the event changed, such as `held = ['Yes.']`. See `DiagramEvent` for the other fields.
+    `cause` is the row after which a message was sent. `changes` holds the lane and a short text for
+    each field that the event changed, such as `held = ['Yes.']`. See `DiagramEvent` for the other fields.
     """
 
     at: int
@@ -39,7 +39,7 @@ class Row(msgspec.Struct, frozen=True, array_like=True):
     detail: str
     key: str
     name: str
-    changes: Sequence[str] = ()
+    changes: Changes = ()
 
     def has(self, word: str) -> bool:
         """Return whether the row has a CSS class."""
@@ -112,7 +112,7 @@ def _participants(events: Sequence[DiagramEvent], selected: Sequence[int]) -> It
 
 
 def _build_rows(
-    events: Sequence[DiagramEvent], lanes: dict[str, int], changes: Sequence[Sequence[str]]
+    events: Sequence[DiagramEvent], lanes: dict[str, int], changes: Sequence[Changes]
 ) -> list[Row]:
     times = [event.at for event in events]
     return [

@@ -88,8 +88,8 @@ class Layout {
     const label = beside || this.centered(row.text, (x0 + x1) / 2, top + 3, Math.max(Math.abs(x1 - x0), LABEL_WIDTH)), labels = [label];
     const y = beside ? (label.y + label.bottom) / 2 : label.bottom + (isSymbol ? 10 : 5);
     let bottom = beside ? label.bottom + 5 : y + (isSymbol ? 11 : 8);
-    for (const change of row.changes) {
-      labels.push(this.centered(change, row.has("lost") || row.has("pending") ? x0 : x1, bottom + 1, LABEL_WIDTH));
+    for (const [lane, change] of row.changes) {
+      labels.push(this.centered(change, this.lanes.get(lane) ?? x1, bottom + 1, LABEL_WIDTH));
       bottom = labels.at(-1).bottom + 4;
     }
     return { ...item, labels, top, y, bottom };

@@ -143,9 +143,11 @@ def _place_row(
         label = _centered(text, (x0 + x1) / 2, top + 3, max(abs(x1 - x0), _LABEL_WIDTH), layout)
         y = label.bottom + (10 if is_symbol else 5)
         bottom = y + (11 if is_symbol else 8)
-    labels, x = [label], x0 if row.has("lost") or row.has("pending") else x1
-    for change in row.changes:
-        labels.append(_centered(change, x, bottom + 1, _LABEL_WIDTH, layout))
+    labels = [label]
+    for lane, change in row.changes:
+        labels.append(
+            _centered(change, layout.lanes.get(lane, x1), bottom + 1, _LABEL_WIDTH, layout)
+        )
         bottom = labels[-1].bottom + 4
     return labels, y, bottom
 

@@ -13,10 +13,12 @@ from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.states.page_data import Position, page_data, position
 from autograder.sanitize import line
 
+Changes = Sequence[tuple[int, str]]  # the index of a lane, and the text to show on it
+
 
 def diagram_states(
     scene: Scene, events: Sequence[DiagramEvent], lanes: Sequence[str], size: int
-) -> tuple[dict[str, Any] | None, Sequence[Sequence[str]]]:
+) -> tuple[dict[str, Any] | None, Sequence[Changes]]:
     """Return a diagram's data for `states.js`, in about `size` bytes, and the changes for each row.
 
     Only a figure that names its fields has changes on its rows.
@@ -28,7 +30,7 @@ def diagram_states(
     rows = _positions(states, events)
     involved = nodes_at_fault(scene.seen, scene.events, scene.operations)
     data = page_data(states, rows, involved, size, fields)
-    return {**data, "lanes": list(lanes)}, list(_change_labels(fields, events, rows))
+    return {**data, "lanes": list(lanes)}, list(_change_labels(fields, lanes, rows))
 
 
 def _positions(states: States, events: Sequence[DiagramEvent]) -> list[Position]:
@@ -84,19 +86,15 @@ def _matches(field: Field, name: str) -> Iterator[Field]:
 
 
 def _change_labels(
-    fields: Sequence[Field], events: Sequence[DiagramEvent], rows: Sequence[Position]
-) -> Iterator[list[str]]:
+    fields: Sequence[Field], lanes: Sequence[str], rows: Sequence[Position]
+) -> Iterator[Changes]:
     """Yield for each row the new values of some fields. Their first values are not changes."""
     before = -1
-    for event, (cursor, _) in zip(events, rows, strict=True):
-        lane = event.dest if event.dest and not event.has("lost") else event.src
+    for cursor, _ in rows:
         yield [
-            line(
-                f"{'' if field.owner == lane else f'{field.owner}: '}{field.name} = {new}",
-                MAX_LABEL,
-            )
+            (lanes.index(field.owner), line(f"{field.name} = {new}", MAX_LABEL))
             for field in fields
-            if (new := field.text(cursor)) is not None
+            if field.owner in lanes and (new := field.text(cursor)) is not None
             if new != (field.text(before) or field.versions[0].text)
         ]
         before = cursor
