@@ -25,8 +25,8 @@ def people(drawing: Drawing, row: Row) -> list[str]:
 
 
 def with_changes(diagram: Diagram, *changes: str) -> Diagram:
-    """Give every row the same changes of state: by default a short one and one that must wrap."""
+    """Give every row the same changes in its source lane: by default a short one and one that must wrap."""
     changes = changes or ("held = ['Yes.']", f"log = {list(range(30))}")
     rows = diagram.drawing.rows
-    changed = [replace(row, changes=[(row.dest, text) for text in changes]) for row in rows]
+    changed = [replace(row, changes=[(row.src, text) for text in changes]) for row in rows]
     return Diagram(diagram.scene, replace(diagram.drawing, rows=changed))

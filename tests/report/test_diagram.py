@@ -96,7 +96,7 @@ def test_labels_are_at_their_arrows_and_changes_at_their_lanes() -> None:
         label, change = item.labels
         src, dest = layout.lanes[row.src], layout.lanes[row.dest]
         assert label.x + label.width / 2 == pytest.approx((src + dest) / 2)
-        assert change.x + change.width / 2 == pytest.approx(src if row.has("lost") else dest)
+        assert change.x + change.width / 2 == pytest.approx(src)
         assert label.bottom < item.y < change.y
 
 

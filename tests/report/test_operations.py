@@ -22,7 +22,7 @@ def test_failure_is_the_last_row() -> None:
     last = draw(scene).drawing.rows[-1]
     assert last.has("found")
     assert last.text == scene.seen
-    assert people(draw(scene).drawing, last) == ["c3"]
+    assert people(draw(scene).drawing, last) == ["n1"]  # the server that returned the stale value
 
 
 def test_operation_style_depends_on_outcome() -> None:

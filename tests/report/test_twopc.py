@@ -68,3 +68,13 @@ def test_malformed_and_huge_fields_are_drawn() -> None:
         diagram = draw(split_decision(writes).scene("test", seen=SEEN))
         assert "<b>" not in diagram.svg()
         assert all(len(row.text) <= 160 for row in diagram.drawing.rows)
+
+
+def test_it_shows_a_transaction_that_the_named_one_overtook() -> None:
+    story = RunBuilder()
+    requests = [("abort", "c", 2), ("prepare", "other", 1), ("abort", "c", 1)]
+    for at, (name, client, number) in enumerate(requests, 1):
+        body = {"type": name, "msg_id": at, "client": client, "number": number}
+        story.sends(at, "TC1", "A1", body, at + 0.2)
+    drawing = draw(story.scene("test", seen="T1 holds locks")).drawing
+    assert [drawing.rows[n].text for n in drawing.open][:-1] == ["Abort T1", "Abort T3"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import dropwhile
 
 from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
@@ -88,10 +89,13 @@ class TransactionTimeline(Timeline):
         """Return the transactions that the failure names, or else the one that held locks longest."""
         words = set(unquoted_words(self.scene.seen))
         if named := [each for each in self._sent if each.name in words]:
-            # A participant's state for a client also depends on that client's other transaction.
-            same_client = [each for each in self._sent if each.client == named[0].client]
-            related = same_client if len(same_client) == 2 else []
-            return [*dict.fromkeys([*related, *named])][-_MAX_FOCUS:]
+            first = named[0]
+            overtaken = [  # earlier transactions of its client that were sent after it
+                each
+                for each in dropwhile(lambda each: each is not first, self._sent)
+                if each.client == first.client and each.number < first.number
+            ]
+            return [*dict.fromkeys([*overtaken, *named])][-_MAX_FOCUS:]
         if self.scene.seen:
             return [*self._sent][-1:]
         end = self.events[-1].at if self.events else 0
