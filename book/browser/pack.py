@@ -7,7 +7,7 @@ import inspect
 import io
 import json
 import shutil
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 
@@ -21,11 +21,12 @@ RUNTIME = HERE / "runtime"
 SCRIPTS = tuple(sorted(path.name for path in HERE.iterdir() if path.suffix in (".js", ".css")))
 SITE_DIRECTORY = "_static/browser"
 COURSE = "course.zip.gz"
+PACKAGES = "packages.zip.gz"
 LAB_DATA = "labs.json.gz"
 LICENSES = "LICENSES.txt"
 # Downloaded when Python starts. Few suites need the lazy packages, so those are loaded on import.
 STARTUP_FILES = (
-    "pyodide.asm.wasm.gz", "pyodide.asm.mjs.gz", "python_stdlib.zip", "packages.zip", COURSE,
+    "pyodide.asm.wasm.gz", "pyodide.asm.mjs.gz", "python_stdlib.zip", PACKAGES, COURSE,
 )  # fmt: skip
 LAZY_PACKAGES = ("networkx",)
 # The autograder, the provided code and the modules that cells import. Students may see all of it.
@@ -53,6 +54,7 @@ def pack(project: Path, html: Path) -> None:
     directory.mkdir(parents=True, exist_ok=True)
     for file in [*RUNTIME.iterdir(), *(HERE / name for name in SCRIPTS)]:
         shutil.copyfile(file, directory / file.name)
+    _recompress(directory / PACKAGES.removesuffix(".gz"), directory / PACKAGES)
     # The byte order mark gives browsers the encoding if the host does not.
     (directory / LICENSES).write_text(licenses(project), encoding="utf-8-sig")
     (directory / COURSE).write_bytes(_course_archive(project))
@@ -65,12 +67,27 @@ def pack(project: Path, html: Path) -> None:
 
 
 def _course_archive(project: Path) -> bytes:
-    """Zip the files and compress the archive as a whole, which is smaller than file by file."""
+    return _solid_archive(
+        (
+            path.relative_to(project).as_posix(),
+            version_stamp() if path == project / STAMP_FILE else path.read_bytes(),
+        )
+        for path in files(project)
+    )
+
+
+def _recompress(original: Path, smaller: Path) -> None:
+    with ZipFile(original) as archive:
+        members = [(name, archive.read(name)) for name in archive.namelist()]
+    smaller.write_bytes(_solid_archive(members))
+    original.unlink()
+
+
+def _solid_archive(members: Iterable[tuple[str, str | bytes]]) -> bytes:
+    """Zip files and compress the archive as a whole, which is smaller than file by file."""
     buffer = io.BytesIO()
     with ZipFile(buffer, "w") as archive:
-        for path in files(project):
-            name = path.relative_to(project).as_posix()
-            data = version_stamp() if path == project / STAMP_FILE else path.read_bytes()
+        for name, data in members:
             archive.writestr(ZipInfo(name, ZIP_TIMESTAMP), data)
     return gzip.compress(buffer.getvalue(), mtime=0)
 

@@ -32,7 +32,7 @@ self.fetch = (resource, ...options) =>
   String(resource?.url ?? resource).endsWith("pyodide.asm.wasm") ? wasm : realFetch(resource, ...options);
 
 async function start() {
-  const archives = Promise.all([download("packages.zip"), downloadGzip("course.zip.gz")]);
+  const archives = Promise.all([downloadGzip("packages.zip.gz"), downloadGzip("course.zip.gz")]);
   const library = URL.createObjectURL(await download("python_stdlib.zip"));
   const loader = await import(URL.createObjectURL(await downloadGzip("pyodide.asm.mjs.gz", "text/javascript")));
   const python = await loadPyodide({
