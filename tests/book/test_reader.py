@@ -110,9 +110,12 @@ def test_keyboard_navigation(browser: Browser, address: str) -> None:
         page.keyboard.press("Enter")
         page.keyboard.press("Tab")
         assert page.evaluate("Boolean(document.activeElement.closest('main'))")
-        page.locator(".run-live svg.run-svg").first.focus()
-        page.keyboard.press("ArrowDown")
-        assert page.locator(".run-live svg .here").count() == 1
+        diagram = page.locator(".run-live svg.run-svg").first
+        diagram.focus()
+        before = diagram.evaluate("svg => svg.closest('figure').diagram.cursor")
+        page.keyboard.press("ArrowUp")
+        assert diagram.evaluate("svg => svg.closest('figure').diagram.cursor") != before
+        assert diagram.locator(".here").count() == 1
         page.locator(NEXT).focus()
         page.keyboard.press("Enter")
         page.wait_for_url("**/asyncio.html")

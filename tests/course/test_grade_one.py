@@ -268,12 +268,12 @@ def is_busy(node: psutil.Process) -> bool:
 
 @pytest.mark.parametrize(("state", "limits"), [("", [4]), ("n1 is down", [4, REPLAY_SECONDS])])
 def test_replays_do_not_use_up_the_time_limit(monkeypatch, state, limits):
-    FakeGrader(monkeypatch, "import threading; threading.Event().wait()")
+    grader = FakeGrader(monkeypatch, "import threading; threading.Event().wait()")
     failed = TestVerdict("test_a", 0, 1, Verdict.FAIL, "", "", 1, "", 0.0, 0.0, state=state)
     waited = []
 
     def wait(process, limit):
-        append_to_journal(Path(process.args[-1]) / grader_process.JOURNAL, failed)
+        append_to_journal(grader.folder / grader_process.JOURNAL, failed)
         waited.append(limit)
 
     monkeypatch.setattr(grader_process, "wait", wait)

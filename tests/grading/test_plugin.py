@@ -170,7 +170,8 @@ def test_two_solution_directories_are_rejected() -> None:
 
 def test_debugger_stops_in_student_code_on_the_inline_host(root: Path) -> None:
     path = root / "mapreduce" / "coordinator.py"
-    path.write_text(path.read_text().replace("return Exit()", "breakpoint(); return Exit()"))
+    source = re.sub(r"( +)return Exit\(\)", r"\1breakpoint()\n\g<0>", path.read_text())
+    path.write_text(source)
     result = run("--root", root, *ONE, "--host", "inline")
     assert "coordinator.py" in result.stdout
     assert "(Pdb)" in result.stdout
@@ -184,9 +185,9 @@ def test_breakpoint_in_a_process_suggests_the_inline_host(root: Path) -> None:
     assert "Run the test with --host inline" in result.stdout
 
 
-def test_pdb_option_suggests_the_inline_host() -> None:
+def test_pdb_option_suggests_break_at() -> None:
     result = run("solutions", *ONE, "--pdb")
-    assert "--host inline" in result.stdout
+    assert "use --break-at" in result.stdout
     assert result.returncode == 0
 
 
