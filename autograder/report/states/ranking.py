@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 
 from autograder.cluster.states import Field
 from labs.node.hosts.control import FieldKind
@@ -24,19 +25,15 @@ def telling_fields(owner: Field, step: int, count: int) -> list[Field]:
         is_value = version.kind is FieldKind.VALUE
         return is_value, _is_well_known(field), _is_modified(field), version.step
 
-    candidates = [each for each in fields if not is_incidental(each)] or fields
+    candidates = essential_fields(fields) or fields
     chosen = set(sorted(candidates, key=rank, reverse=True)[:count])
     return [each for each in fields if each in chosen]
 
 
-def is_incidental(field: Field) -> bool:
-    """Return whether a field's object is one that the program never modifies, such as a fake Raft."""
-    siblings = field.parent.children.values() if field.parent else ()
-    return not _is_well_known(field) and not any(
-        _is_modified(each)
-        for each in siblings
-        if not any(version.kind is FieldKind.PART for version in each.versions)
-    )
+def essential_fields(fields: Sequence[Field]) -> list[Field]:
+    """Omit the fields of objects that the program never modifies, such as a fake Raft."""
+    modified = {each.parent for each in fields if _is_modified(each)}
+    return [each for each in fields if each.parent in modified or _is_well_known(each)]
 
 
 def _is_well_known(field: Field) -> bool:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from autograder.cluster.states import DISK, SECTIONS, Field, States
-from autograder.report.states.ranking import is_incidental, telling_fields
+from autograder.report.states.ranking import essential_fields, telling_fields
 from autograder.sanitize import line
 from labs.node.hosts.control import TIMERS
 from labs.node.hosts.state_values import CUT
@@ -107,9 +107,10 @@ def describe_owner(states: States, id: str, step: int, in_full: bool) -> Iterato
     """
     owner, process = states.owners[id], states.owners[states.processes[id]]
     yield f"{line(id, 40)}{' (not running)' if _is_down(states, id, step) else ''}:"
-    for field in owner.values(step):
-        has_items = in_full and not is_incidental(field)
-        yield from _field_lines(states, field, field.path, step, has_items)
+    fields = list(owner.values(step))
+    expanded = set(essential_fields(fields) or fields) if in_full else set()
+    for field in fields:
+        yield from _field_lines(states, field, field.path, step, field in expanded)
     for name in SECTIONS if owner is process else ():
         entries = _children(process.children.get(name), step)
         if entries or (name == TIMERS and not _is_down(states, id, step)):
