@@ -48,6 +48,7 @@ sphinx:
   recursive_update: true
   config:
     book_labs: [] # the labs of your edition, such as [kv, lock, raft]; empty means all
+    book_outlines: true # false leaves out the most detailed hint of each step
     # The API reference pages are generated from Google-style docstrings.
     default_role: literal # `name` in a docstring is code
     add_module_names: false
