@@ -52,9 +52,11 @@ def pack(project: Path, html: Path) -> None:
     """Write everything that pages load on demand into the site at `html`."""
     directory = html / SITE_DIRECTORY
     directory.mkdir(parents=True, exist_ok=True)
+    packages = RUNTIME / PACKAGES.removesuffix(".gz")
     for file in [*RUNTIME.iterdir(), *(HERE / name for name in SCRIPTS)]:
-        shutil.copyfile(file, directory / file.name)
-    _recompress(directory / PACKAGES.removesuffix(".gz"), directory / PACKAGES)
+        if file != packages:
+            shutil.copyfile(file, directory / file.name)
+    (directory / PACKAGES).write_bytes(_recompress(packages))
     # The byte order mark gives browsers the encoding if the host does not.
     (directory / LICENSES).write_text(licenses(project), encoding="utf-8-sig")
     (directory / COURSE).write_bytes(_course_archive(project))
@@ -76,11 +78,9 @@ def _course_archive(project: Path) -> bytes:
     )
 
 
-def _recompress(original: Path, smaller: Path) -> None:
+def _recompress(original: Path) -> bytes:
     with ZipFile(original) as archive:
-        members = [(name, archive.read(name)) for name in archive.namelist()]
-    smaller.write_bytes(_solid_archive(members))
-    original.unlink()
+        return _solid_archive((name, archive.read(name)) for name in archive.namelist())
 
 
 def _solid_archive(members: Iterable[tuple[str, str | bytes]]) -> bytes:

@@ -28,7 +28,7 @@ _DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</
 
 
 class Request(msgspec.Struct):
-    """A selection of tests: by `part`, by `names`, or the whole suite if both are empty."""
+    """A selection of tests: by `part`, by `names` in that order, or else the whole suite."""
 
     lab: str
     part: str = ""
@@ -37,25 +37,30 @@ class Request(msgspec.Struct):
 
 
 def run_tests(request_json: str, solutions: Path, send: Send) -> None:
-    """Send the number of tests as "planned", then one "result" for each test."""
+    """Send the number of tests as "planned", then "started" and "result" for each test."""
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
     with tempfile.TemporaryDirectory() as figures:
         checks = Checks(
             str(solutions), request.lab, request.part, figures, "labs", 1, request.names, seed
         )
-        reporter = _Reporter(request.lab, Path(figures), send)
+        reporter = _Reporter(request, Path(figures), send)
         runner.run(checks, reporter, plugins=[reporter])
 
 
 class _Reporter:
-    """A `runner.Writer` that forwards events to the page, and a pytest plugin that records output."""
+    """A `runner.Writer` that forwards events to the page, and the pytest plugin of the run."""
 
-    def __init__(self, lab: str, figures: Path, send: Send) -> None:
-        self._lab = lab
+    def __init__(self, request: Request, figures: Path, send: Send) -> None:
+        self._lab, self._names = request.lab, request.names
         self._figures = figures
         self._send = send
         self._outputs: dict[int, str] = {}  # of the current test, by seed
+
+    @pytest.hookimpl(trylast=True)
+    def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
+        if self._names:
+            items.sort(key=lambda item: self._names.index(item.name))
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         from autograder.plugin import suite_session  # pytest must be the first to import its plugin
@@ -63,6 +68,10 @@ class _Reporter:
         judge = suite_session(session.config)
         session.config.add_cleanup(judge.runner.close)  # which the minimizer keeps using
         judge.runner = _RecordingRunner(judge.settings, self._outputs)
+
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_runtest_setup(self, item: pytest.Item) -> None:
+        self._send("started", item.name)
 
     def write(self, line: bytes) -> int:
         match msgspec.json.decode(line, type=Event):
