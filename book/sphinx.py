@@ -11,7 +11,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import shutil
@@ -30,9 +29,11 @@ from sphinx.config import Config
 from sphinx.util import logging
 
 from autograder.course.stubs.notebook import pages_in
-from book.browser.marks import lab_index, mark_cells, mark_files
+from autograder.sanitize import script_json
+from book.browser.marks import mark_cells, mark_files
 from book.browser.needs import OUTPUT_VARIABLE, read_needs
 from book.browser.pack import SITE_DIRECTORY, pack
+from book.browser.workspace.pages import find_workspaces, lab_index, write_workspaces
 from book.cache_key import cache_key
 from book.styles import remove_unused_css
 
@@ -209,17 +210,20 @@ def limit_navigation(
 
 
 def finish(app: Sphinx, error: Exception | None) -> None:
-    """Remove unused assets from the pages, and add the scripts that make them interactive."""
+    """Remove unused assets from the pages, and add their scripts and the labs' workspaces."""
     html = Path(app.outdir)
     if error is not None or not (html / ICONS).exists():
         return
     (html / ICONS).write_text("", encoding="utf-8")
     if (_project(app) / "labs").is_dir():  # the small books in tests have no labs
         pack(_project(app), html)
+    for stale in html.glob("workspace-*.html"):
+        stale.unlink()
     pages = {page: page.read_text(encoding="utf-8") for page in sorted(html.glob("*.html"))}
     order = [f"{name}.html" for name in pages_in(_contents(app))]
-    index = lab_index({name: pages[html / name] for name in order})
-    data = json.dumps(index).replace("<", "\\u003c")
+    workspaces = find_workspaces({name: pages[html / name] for name in order})
+    write_workspaces(workspaces, _project(app) / "labs", html, app.config.html_title)
+    data = script_json(lab_index(workspaces))
     head = f'<script type="application/json" id="lab-index">{data}</script>{LOADER}'
     for page, text in pages.items():
         if page.name != "search.html":

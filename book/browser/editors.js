@@ -1,13 +1,13 @@
-// Code editors. CodeMirror and the stubs are downloaded when the first editor is needed.
+// Code editors. CodeMirror, the zip library and the stubs are downloaded when the first editor is needed.
 import { completionSources } from "./completion.js";
 import { element, note } from "./dom.js";
 import { gunzip } from "./gunzip.js";
-import { setStatus, startPython, statusBar } from "./python.js";
-import { loadFile, onChange, saveFile } from "./storage.js";
+import { setStatus, statusBar } from "./python.js";
+import { loadFile } from "./storage.js";
 
 const ESCAPE_MS = 2_000; // how long after Escape the Tab key leaves an editor
 
-let loading, codeMirror, stubs, languageSupport;
+let loading, bundle, stubs, languageSupport;
 
 async function download(name, type) {
   const response = await fetch(new URL(name, import.meta.url));
@@ -17,9 +17,9 @@ async function download(name, type) {
 
 async function downloadEditor() {
   const [script, data] = await Promise.all([download("editor.js.gz", "text/javascript"), download("labs.json.gz")]);
-  codeMirror = await import(URL.createObjectURL(script));
-  const parsed = JSON.parse(await data.text()), python = codeMirror.python();
-  const defaults = new codeMirror.EditorView({ extensions: python });
+  bundle = await import(URL.createObjectURL(script));
+  const parsed = JSON.parse(await data.text()), python = bundle.python();
+  const defaults = new bundle.EditorView({ extensions: python });
   const sources = completionSources(parsed.api, defaults.state.languageDataAt("autocomplete", 0));
   defaults.destroy();
   stubs = parsed.stubs;
@@ -38,13 +38,20 @@ export async function loadEditor() {
   }
 }
 
-export const stubOf = (file) => stubs[file];
+export const stubOf = (file) => (Object.hasOwn(stubs, file) ? stubs[file] : undefined);
 export const textOf = (file) => loadFile(file) ?? stubs[file];
 export const allFiles = () => Object.fromEntries(Object.keys(stubs).map((file) => [file, textOf(file)]));
 
-// Create an editor. Return its CodeMirror view, and the element `box` to put into the page.
+function deletedBy(changes) {
+  let deleted = 0;
+  changes.iterChangedRanges((from, to) => (deleted += to - from));
+  return deleted;
+}
+
+// Create an editor. Return its CodeMirror view, and the element `box` to put into the page. `onEdit` gets the
+// new text and the number of deleted characters; an editor without it is read-only.
 export function createEditor({ text, label, onEdit, onRun }) {
-  const { EditorView, basicSetup, colours, indentUnit, indentWithTab, keymap } = codeMirror;
+  const { EditorState, EditorView, basicSetup, colours, indentUnit, indentWithTab, keymap } = bundle;
   const view = new EditorView({
     doc: text,
     extensions: [
@@ -59,7 +66,8 @@ export function createEditor({ text, label, onEdit, onRun }) {
       languageSupport,
       indentUnit.of("    "),
       EditorView.lineWrapping,
-      EditorView.updateListener.of((update) => update.docChanged && onEdit(update.state.doc.toString())),
+      EditorState.readOnly.of(!onEdit),
+      EditorView.updateListener.of(({ docChanged, state, changes }) => docChanged && onEdit(state.doc.toString(), deletedBy(changes))),
       EditorView.contentAttributes.of({ "aria-label": `${label}; press Escape, then Tab to leave`, tabindex: "0" }),
     ],
   });
@@ -67,25 +75,9 @@ export function createEditor({ text, label, onEdit, onRun }) {
   return { view, box: element("div", "live-editor", view.dom, keys) };
 }
 
-export const replaceText = (view, text) => view.dispatch({ changes: { from: 0, to: view.state.doc.length, insert: text } });
+// Select a range of an editor's text, and scroll it to the middle.
+export const revealRange = (view, anchor, head) =>
+  view.dispatch({ selection: { anchor, head }, effects: bundle.EditorView.scrollIntoView(anchor, { y: "center" }) });
 
-// Create an editor that saves a lab file on every change, and follows changes made in other editors and tabs.
-export function createFileEditor(file, onRun) {
-  let shown = textOf(file), following = false;
-  const onEdit = (text) => {
-    if (following) return;
-    shown = text;
-    startPython(); // so that it is ready for the first run
-    if (!saveFile(file, text === stubs[file] ? undefined : text))
-      setStatus("This browser cannot save your code. Download your files before you leave the page.");
-  };
-  const editor = createEditor({ text: shown, label: file, onEdit, onRun });
-  onChange(() => {
-    if (shown === textOf(file)) return;
-    shown = textOf(file);
-    following = true;
-    replaceText(editor.view, shown);
-    following = false;
-  });
-  return editor;
-}
+export const zip = (...args) => bundle.zipSync(...args);
+export const unzip = (...args) => bundle.unzipSync(...args);

@@ -1,9 +1,9 @@
 // The controls of an `explore` cell, which searches the reader's code for a failing schedule.
+import { diagramFrame } from "./diagram.js";
 import { element, select } from "./dom.js";
 import { allFiles, loadEditor } from "./editors.js";
 import { callPython, runButton, setStatus } from "./python.js";
 import { explorations } from "./records.js";
-import { diagramFrame } from "./results.js";
 
 const FAULTS = [1, 2, 3], SECONDS = [10, 30, 120];
 

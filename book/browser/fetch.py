@@ -26,6 +26,7 @@ from book.browser.pack import RUNTIME, ZIP_TIMESTAMP
 
 PYODIDE = "pyodide@314.0.8"
 EDITOR = ("codemirror@6.0.2", "@codemirror/lang-python@6.2.1", "esbuild@0.28.2")
+ZIP = "fflate@0.8.4"
 # Packages that npm installs but that are not part of the runtime.
 NOT_SHIPPED = {"@esbuild", "@types", "esbuild", "ws"}
 MODIFIED = "This is Pyodide's copy of Python's standard library, with these files removed:\n\n"
@@ -48,6 +49,8 @@ export { basicSetup, EditorView } from "codemirror";
 export { python } from "@codemirror/lang-python";
 export { indentWithTab } from "@codemirror/commands";
 export { keymap } from "@codemirror/view";
+export { EditorState } from "@codemirror/state";
+export { unzipSync, zipSync } from "fflate";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
 import { tags } from "@lezer/highlight";
 export { indentUnit } from "@codemirror/language";
@@ -78,6 +81,7 @@ def main() -> None:
             "--no-fund",
             PYODIDE,
             *EDITOR,
+            ZIP,
             cwd=directory,
         )
         python = directory / "node_modules" / "pyodide"
@@ -134,7 +138,7 @@ def bundle_library(original: Path) -> None:
 
 
 def bundle_editor(directory: Path) -> None:
-    """Bundle the editor and its dependencies into one script."""
+    """Bundle the editor, the zip library and their dependencies into one script."""
     (directory / "editor.mjs").write_text(SCRIPT, encoding="utf-8")
     build = directory / "node_modules" / "esbuild" / "install.js"
     run("node", str(build), cwd=build.parent)

@@ -6,7 +6,7 @@ import { setUpExplorations } from "./explore.js";
 import { setUpLabs } from "./labs.js";
 import { showCourseProgress } from "./progress.js";
 import { runButton } from "./python.js";
-import { codeOf, editors, executed, labFiles, labOf, recordOf } from "./records.js";
+import { codeOf, editors, executed, labFiles, labOf, recordOf, workspaces } from "./records.js";
 import { loadFile, onChange } from "./storage.js";
 
 const NEEDS_NOTEBOOK = "This code cannot run in a browser. To run it, install the course and open this chapter in JupyterLab.";
@@ -95,4 +95,4 @@ setUpExplorations();
 offerDownloads();
 visibleCells.forEach(setUpCell);
 document.querySelectorAll("#questions > ol > li").forEach(setUpQuestion);
-document.querySelectorAll("#lab-progress").forEach(showCourseProgress);
+document.querySelectorAll("#lab-progress").forEach((container) => showCourseProgress(container, workspaces));

@@ -16,14 +16,13 @@ from autograder.course.stubs.notebook import named_check
 from autograder.explorer.loading import lab_scenarios
 from book.browser.needs import CellNeeds
 
-EDITOR = re.compile(r'<span class="lab-file" id="([^"]+)" data-file="([^"]+)">')
 _CHECK = re.compile(r'check\("(\w+)", (?:part=)?"([\w ]+)"\)')
 _EXPLORE = re.compile(r'^explore\("(\w+)"[,)]', re.MULTILINE)
 _LOGGER = logging.getLogger(__name__)
 
 
 def mark_files(tree: nodes.document, labs: Path) -> None:
-    """Mark the blocks that show a whole stub from the directory `labs`, so that they can be edited."""
+    """Mark the blocks that show a whole stub from the directory `labs`, which get a link to their editor."""
     for block in list(tree.findall(nodes.literal_block)):
         source = Path(block.get("source") or "")
         if not source.is_relative_to(labs):
@@ -55,26 +54,6 @@ def mark_cells(tree: nodes.document, records: dict[int, CellNeeds]) -> None:
             _mark(cell, "lab-explore", {"lab": explored[1], "scenarios": faults})
         if cell.get("hide_mode") == "input":
             _fold_source(cell)
-
-
-def lab_index(pages: Mapping[str, str]) -> dict[str, object]:
-    """Describe the labs, and locate each file's editor. `pages` maps names to HTML, in book order."""
-    editors: dict[str, str] = {}
-    first_pages: dict[str, str] = {}
-    for page, html in pages.items():
-        for anchor, file in EDITOR.findall(html):
-            editors[file] = f"{page}#{anchor}"
-            first_pages.setdefault(file.partition("/")[0], page)
-    labs = {
-        name: {
-            "title": LABS[name].title,
-            "page": first_pages.get(name),
-            "files": LABS[name].files,
-            "tests": len(_partition_tests(name)[0]) if name in first_pages else 0,
-        }
-        for name in {**first_pages, **LABS}
-    }
-    return {"labs": labs, "editors": editors}
 
 
 def _fold_source(cell: nodes.Element) -> None:

@@ -3,8 +3,8 @@ const marked = (selector) =>
   new Map([...document.querySelectorAll(selector)].map((mark) => [mark.nextElementSibling, JSON.parse(mark.dataset.record)]));
 const needs = marked(".cell-needs");
 
-// `labs` has the title, page, files and test count of each lab; `editors` has the link to each file's editor.
-export const { labs, editors } = JSON.parse(document.getElementById("lab-index").textContent);
+// `workspaces` describes the labs' workspaces; `editors` has the address at which each file is edited.
+export const { workspaces, editors } = JSON.parse(document.getElementById("lab-index").textContent);
 export const checks = marked(".lab-check");
 export const explorations = marked(".lab-explore");
 export const stubBlocks = new Map(

@@ -1,6 +1,7 @@
-// The reader's code, test results and progress, saved in localStorage.
+// The reader's code, its earlier versions, test results and progress, saved in localStorage.
 const FILES = "course/"; // readers have code under this prefix, so it must never change
 const RECORDS = "course-records/";
+export const VERSIONS = "versions/"; // the prefix of records that hold earlier versions of files
 const fallback = new Map(); // for browsers that deny access to localStorage or have no room left
 const listeners = [];
 
@@ -23,23 +24,42 @@ function persist(key, text) {
   }
 }
 
-// Saved results can be recomputed, so they are dropped when the storage is full.
-function dropResults() {
+function storedKeys() {
   try {
-    for (const key of Object.keys(localStorage)) if (key.startsWith(`${RECORDS}results/`)) localStorage.removeItem(key);
-    return true;
+    return Object.keys(localStorage);
   } catch {
-    return false;
+    return [];
   }
 }
 
+// Return the keys that may be dropped to make room for `key`: results, which can be recomputed, and then, for a
+// file, earlier versions from the oldest on.
+function expendableKeys(key) {
+  const startingWith = (prefix) => storedKeys().filter((each) => each.startsWith(RECORDS + prefix)).sort();
+  return [...startingWith("results/"), ...(key.startsWith(FILES) ? startingWith(VERSIONS) : [])];
+}
+
+// Drop expendable records until `text` fits. If it never does, put them back.
+function persistWithEviction(key, text) {
+  const dropped = new Map();
+  for (const other of expendableKeys(key)) {
+    dropped.set(other, localStorage.getItem(other));
+    persist(other, undefined);
+    if (persist(key, text)) return true;
+  }
+  for (const [other, old] of dropped) persist(other, old);
+  return false;
+}
+
 function write(key, text) {
-  const persisted = persist(key, text) || (dropResults() && persist(key, text));
+  const persisted = persist(key, text) || persistWithEviction(key, text);
   if (persisted) fallback.delete(key);
   else fallback.set(key, text);
   for (const listener of listeners) listener();
   return persisted;
 }
+
+export const hasUnsavedFiles = () => [...fallback.keys()].some((key) => key.startsWith(FILES));
 
 // Return the reader's version of a file such as "raft/raft.py", or undefined if it is still the stub.
 export const loadFile = (name) => read(FILES + name);
@@ -56,9 +76,16 @@ export function loadRecord(name) {
   }
 }
 
+// Save a JSON value, or remove the record if `value` is undefined.
 export const saveRecord = (name, value) => write(RECORDS + name, JSON.stringify(value));
 
+// Return the sorted names of the records that start with `prefix`.
+export const recordNames = (prefix) => [...new Set([...storedKeys(), ...fallback.keys()])]
+  .filter((key) => key.startsWith(RECORDS + prefix) && (!fallback.has(key) || fallback.get(key) !== undefined))
+  .map((key) => key.slice(RECORDS.length)).sort();
+
 // Call `listener` when saved data may have changed: on this page, in another tab, or before the Back button.
+// It gets an event only in the last two cases.
 export function onChange(listener) {
   listeners.push(listener);
   addEventListener("storage", listener);

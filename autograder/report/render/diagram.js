@@ -346,6 +346,8 @@ for (const figure of document.querySelectorAll("figure.run-picture:not([data-liv
   }
 }
 
-// In an iframe, report the height so that the parent page can resize the frame.
-if (parent !== window)
+// In an iframe, report the height so that the parent page can resize the frame, and Escape, which shrinks it.
+if (parent !== window) {
   new ResizeObserver(() => parent.postMessage({ pictureHeight: document.body.offsetHeight }, "*")).observe(document.body);
+  addEventListener("keydown", ({ key }) => key === "Escape" && parent.postMessage({ escape: true }, "*"));
+}

@@ -167,11 +167,11 @@
         const { text, line } = field.at(this.step), old = field.text(step.baseline);
         const value = text === null ? `removed (was ${old})` : old === null ? `= ${text}` : `${old} → ${text}`;
         const name = `${field.owner === step.node ? "" : `${field.owner}.`}${field.label}`;
-        return make("li", {}, button(`c${field.id}`, () => this.follow(field, 0), { class: "changed", title: field.path }, make("b", {}, name), ` ${value}`), ...(line ? [make("i", {}, line)] : []));
+        return make("li", {}, button(`c${field.id}`, () => this.follow(field, 0), { class: "changed", title: field.path }, make("b", {}, name), ` ${value}`), ...(line ? [make("i", {}, ...withCodeLinks(line))] : []));
       });
       const more = step.listed.length - changes.length, ran = step.ran ? ` ran ${step.ran.split("\n").map((name) => name.replace(/, (.*)/, " ($1)")).join(", ")}` : "";
       return [
-        make("p", {}, make("span", { class: "state-title" }, `${step.node} at ${seconds(step)}`), step.isDown ? " went down, and lost its memory." : step.isRestart ? ` restarted${ran && ` and${ran}`}. Old values are from before the crash.` : ran),
+        make("p", {}, make("span", { class: "state-title" }, `${step.node} at ${seconds(step)}`), ...withCodeLinks(step.isDown ? " went down, and lost its memory." : step.isRestart ? ` restarted${ran && ` and${ran}`}. Old values are from before the crash.` : ran)),
         make("ul", {}, ...changes), ...(more ? [note(`And ${more} more changes.`)] : changes.length || step.isDown ? [] : [note("No field changed.")]),
         ...(hasState ? [] : [note(omitted)]),
       ];

@@ -1,0 +1,16 @@
+// Frames for the diagrams of the reader's runs.
+import { element } from "./dom.js";
+
+// A diagram contains strings from the reader's program, so it gets a sandboxed frame without network access.
+// With `hasEditor`, its code locations are links, which post a message to this page.
+export function diagramFrame(name, html, { hasEditor = false } = {}) {
+  const frame = Object.assign(element("iframe", "live-diagram"), { title: `Diagram of ${name}` });
+  frame.setAttribute("sandbox", "allow-scripts");
+  frame.srcdoc = html.replace("<body ", `<body data-theme="${document.documentElement.dataset.theme}" ${hasEditor ? "data-editor " : ""}`);
+  return frame;
+}
+
+addEventListener("message", ({ source, data }) => {
+  const frame = [...document.querySelectorAll(".live-diagram")].find((each) => each.contentWindow === source);
+  if (frame && data.pictureHeight) frame.style.height = `${data.pictureHeight}px`;
+});

@@ -1,0 +1,82 @@
+// The selected test: its guarantee, its failure with links to the rule, hint and code, and its diagram.
+import { diagramFrame } from "../diagram.js";
+import { button, element, note } from "../dom.js";
+import { runButton } from "../python.js";
+import { goToLine, resolveFile } from "./files.js";
+import { byId, lab } from "./lab.js";
+import { revealHint, revealRule, ruleLabel } from "./steps.js";
+
+// Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
+const LOCATION = /(?<![\w/])([\w/]+\.py)(?::|"?, line )(\d+)/g;
+const pane = byId("details");
+const actionLink = (label, action) => Object.assign(button(label, action), { className: "link" });
+
+function withLinks(text) {
+  const parts = [];
+  let end = 0;
+  for (const { 0: location, 1: path, 2: line, index } of text.matchAll(LOCATION)) {
+    const file = resolveFile(path);
+    if (!file) continue;
+    parts.push(text.slice(end, index), actionLink(location, () => goToLine(file, Number(line))));
+    end = index + location.length;
+  }
+  return [...parts, text.slice(end)];
+}
+
+const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? element("code", "", part) : part));
+const field = (name, content) => element("div", "field", element("h4", "", name), content);
+const block = (text, className = "") => element("pre", className, ...withLinks(text));
+
+function setFullWindow(box, isFull) {
+  box.classList.toggle("full-window", isFull);
+  box.querySelector("button").textContent = isFull ? "Back to the code" : "Fill the window";
+  for (const other of document.querySelectorAll("header, #step-pane, #code-pane, #test-list")) other.inert = isFull;
+}
+
+function leaveFullWindow() {
+  for (const box of pane.querySelectorAll(".full-window")) setFullWindow(box, false);
+}
+
+function diagram({ name, diagram: html, minimized }) {
+  const toggle = button("Fill the window", () => setFullWindow(box, !box.matches(".full-window")));
+  const title = element("h4", "", minimized ? "Diagram of a minimized run" : "Diagram");
+  const box = element("div", "diagram", element("div", "diagram-bar", title, toggle), diagramFrame(name, html, { hasEditor: true }));
+  return box;
+}
+
+// Show a test and its result, if it has one. `run` takes the names of tests and an optional seed.
+export function showDetails(name, result, step, run) {
+  leaveFullWindow();
+  if (pane.contains(document.activeElement)) pane.focus({ preventScroll: true });
+  pane.replaceChildren();
+  pane.scrollTop = 0;
+  if (!name) return;
+  const { guarantee, rules } = lab.tests[name], failed = result && result.verdict !== "PASS";
+  const help = rules.map((id) => actionLink(ruleLabel(id), () => revealRule(id)));
+  if (failed && step.hints) help.push(actionLink("Hint", revealHint));
+  const buttons = element("div", "live-bar", runButton("Run only this test", () => run([name])));
+  if (failed) buttons.append(runButton(`Repeat seed ${result.seed}`, () => run([name], result.seed)));
+  const parts = [
+    field("Expected", element("p", "", ...withCode(guarantee))),
+    result?.observed && field("Observed", block(result.observed, "observed")),
+    !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
+    help.length && element("p", "help", ...help),
+    result?.output && field(`Printed output (seed ${result.seed})`, block(result.output)),
+    result?.diagram && diagram(result),
+    !result?.diagram && result?.state && field("State", block(result.state)),
+    failed && !result.diagram && result.drawn && note("Repeat the seed to see the diagram again."),
+    buttons,
+  ];
+  pane.append(...parts.filter(Boolean));
+  for (const each of pane.querySelectorAll("pre")) each.tabIndex = 0; // so that the keyboard can scroll it
+}
+
+addEventListener("keydown", ({ key }) => key === "Escape" && leaveFullWindow());
+
+// A diagram's frame reports a click on a location, and the Escape key.
+addEventListener("message", ({ source, data }) => {
+  if (source !== pane.querySelector("iframe")?.contentWindow) return;
+  const [location] = String(data.location ?? "").matchAll(LOCATION), file = location && resolveFile(location[1]);
+  if (file || data.escape) leaveFullWindow();
+  if (file) goToLine(file, Number(location[2]));
+});

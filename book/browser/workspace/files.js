@@ -1,0 +1,112 @@
+// The middle pane: a tab and an editor for each file. Every edit is saved at once.
+import { button, element } from "../dom.js";
+import { createEditor, revealRange, stubOf, textOf } from "../editors.js";
+import { setStatus } from "../python.js";
+import { onChange } from "../storage.js";
+import { baseName, byId, lab } from "./lab.js";
+import { showPane } from "./layout.js";
+import { keepBeforeEdit, keepVersion, storeText } from "./versions.js";
+
+const UNFINISHED = /(?<=^ *)raise NotImplementedError\("([\w.]+) is not implemented"\)/gm;
+const opened = new Map(); // each file's tab, and its editor once it has been shown
+let current, onRun;
+
+export const isProvided = (file) => Object.hasOwn(lab.provided, file);
+const isOwn = (file) => stubOf(file) !== undefined;
+
+// Return the file in view, or the first of the reader's if that one is provided.
+export const currentOwnFile = () => (isOwn(current) ? current : [...opened].find(([file, { tab }]) => !tab.hidden && isOwn(file))[0]);
+
+// Create an editor that saves its file, and follows changes from an import, a restore or another tab.
+function createFileEditor(file) {
+  let shown = textOf(file), isFollowing = false, hasTyped = false;
+  const onEdit = (text, deleted) => {
+    if (isFollowing) return;
+    const before = shown;
+    // Saving notifies the listener below, which must not undo this edit.
+    isFollowing = true;
+    if (textOf(file) !== before) keepVersion(file, textOf(file), "from another tab");
+    keepBeforeEdit(file, before, deleted);
+    storeText(file, (shown = text));
+    isFollowing = false;
+    hasTyped = true;
+  };
+  const editor = createEditor({ text: shown, label: file, onEdit, onRun });
+  onChange((event) => {
+    if (isFollowing || shown === textOf(file)) return;
+    isFollowing = true;
+    if (event && hasTyped) keepVersion(file, shown, "before another tab changed it");
+    if (event) setStatus(`${baseName(file)} was changed in another tab. This tab shows the same text now.`);
+    shown = textOf(file);
+    editor.view.dispatch({ changes: { from: 0, to: editor.view.state.doc.length, insert: shown } });
+    isFollowing = hasTyped = false;
+  });
+  return editor;
+}
+
+function tabOf(file) {
+  if (!opened.has(file)) {
+    const tab = button(file.startsWith(`${lab.lab}/`) ? baseName(file) : file, () => showFile(file).focus());
+    tab.className = isProvided(file) ? "provided" : "";
+    if (isProvided(file)) tab.append(element("small", "", " read-only"));
+    opened.set(file, { tab: byId("file-tabs").appendChild(tab) });
+  }
+  return opened.get(file);
+}
+
+// Select the unfinished stub that `names` mentions first, or else the file's first one.
+function selectStub(view, names) {
+  const stubs = [...view.state.doc.toString().matchAll(UNFINISHED)];
+  const named = names.map((name) => stubs.find(([, stub]) => stub === name || stub.endsWith(`.${name}`)));
+  const stub = named.find(Boolean) ?? stubs[0];
+  if (stub) revealRange(view, stub.index, stub.index + stub[0].length);
+}
+
+// Show a file and return its view.
+function showFile(file) {
+  const entry = tabOf(file), isNew = !entry.editor;
+  entry.editor ??= isProvided(file) ? createEditor({ text: lab.provided[file], label: `${file}, read-only`, onRun }) : createFileEditor(file);
+  if (isNew) byId("editors").append(entry.editor.box);
+  current = file;
+  entry.tab.hidden = false;
+  for (const [name, { tab, editor }] of opened) {
+    tab.setAttribute("aria-current", name === file);
+    if (editor) editor.box.hidden = name !== file;
+  }
+  entry.tab.scrollIntoView({ block: "nearest", inline: "nearest" });
+  if (isNew) selectStub(entry.editor.view, []);
+  return entry.editor.view;
+}
+
+export function setUpFiles(run) {
+  onRun = run;
+  [...lab.files, ...Object.keys(lab.provided)].forEach(tabOf);
+  // A hidden editor cannot scroll, so on a phone it scrolls to its cursor when it appears.
+  addEventListener("panechange", () => {
+    const view = opened.get(current)?.editor.view;
+    if (view && document.body.dataset.pane === "code") revealRange(view, view.state.selection.main.anchor, view.state.selection.main.head);
+  });
+}
+
+// Show the files of a step, and open the one to work on. `names` are the code spans of its text.
+export function showFilesOf(step, names) {
+  const files = step.page_files.length ? step.page_files : lab.files;
+  for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && !isProvided(file);
+  const named = names.map((name) => files.find((file) => baseName(file) === name)).find(Boolean);
+  const view = showFile(step.own_files[0] ?? named ?? (files.includes(current) ? current : files[0]));
+  selectStub(view, names);
+  return view;
+}
+
+// Return the file that a path in a report refers to, or undefined if the workspace cannot show it.
+export function resolveFile(path) {
+  const file = path.includes("/") ? path.split("/").slice(-2).join("/") : `${lab.lab}/${path}`;
+  return isOwn(file) || isProvided(file) ? file : undefined;
+}
+
+export function goToLine(file, number) {
+  showPane("code");
+  const view = showFile(file), { doc } = view.state, line = doc.line(Math.max(1, Math.min(number, doc.lines)));
+  revealRange(view, line.from + Math.max(0, line.text.search(/\S/)), line.to);
+  view.focus();
+}

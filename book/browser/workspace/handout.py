@@ -1,0 +1,62 @@
+"""A lab's handout as HTML, with an anchor for each section and rule that a test can cite."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+from urllib.parse import urlsplit
+
+from bs4 import BeautifulSoup, Tag
+from docutils.nodes import make_id
+from markdown_it import MarkdownIt
+
+from autograder.cluster.runner.decorators import RULES, Citation
+
+LIMITS = "LIMITS.md"  # in `labs/`; every handout links to it
+_NUMBER = re.compile(r"^\d+\. ")
+
+
+def anchors(citation: Citation) -> list[str]:
+    """Return the anchors of the cited rules, or of the whole section if no rule is cited."""
+    section = _anchor(citation.section)
+    return [f"{section}-{number}" for number in citation.rules] or [section]
+
+
+def render_handout(labs: Path, lab: str) -> str:
+    """Render a lab's handout, followed by the limits. Each anchor's element has a `data-label`."""
+    handout, limits = _render(labs / lab / "README.md"), _render(labs / LIMITS)
+    for heading in handout.find_all(("h2", "h3")):
+        _mark_section(handout, heading)
+    for link in [*handout.find_all("a"), *limits.find_all("a")]:
+        target = str(link["href"])
+        if target.endswith(LIMITS):
+            link["href"] = "#limits"
+        elif not urlsplit(target).scheme:
+            link.unwrap()  # a file of the repository, which the site does not have
+    for heading in [*handout.find_all("h1"), *limits.find_all("h1")]:
+        heading.name = "h2"
+    return f'{handout}<section id="limits">{limits}</section>'
+
+
+def _render(file: Path) -> BeautifulSoup:
+    html = MarkdownIt("commonmark").enable("table").render(file.read_text(encoding="utf-8"))
+    return BeautifulSoup(html, "html.parser")
+
+
+def _anchor(title: str) -> str:
+    return make_id(f"handout {title}")
+
+
+def _mark_section(handout: BeautifulSoup, heading: Tag) -> None:
+    title = _NUMBER.sub("", heading.get_text())
+    section = handout.new_tag("section", attrs={"id": _anchor(title), "data-label": title})
+    heading.insert_after(section)
+    while (part := section.find_next_sibling()) and part.name not in ("h2", "h3"):
+        section.append(part)
+    for rules in section.find_all("ol", recursive=False):
+        start = int(str(rules.get("start", "1")))
+        for number, rule in enumerate(rules.find_all("li", recursive=False), start):
+            label = f"Rule {number}" if title == RULES else f"{title}, rule {number}"
+            if rule.strong and rule.get_text().lstrip().startswith(rule.strong.get_text()):
+                label += f": {rule.strong.get_text().rstrip('.')}"
+            rule.attrs |= {"id": f"{_anchor(title)}-{number}", "data-label": label}

@@ -1,0 +1,84 @@
+// Entry point of the workspace. The part of the address after "#" names the current step.
+import { loadEditor } from "../editors.js";
+import { passedTests } from "../progress.js";
+import { exclusively, startPython } from "../python.js";
+import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../storage.js";
+import { openDialog } from "./dialog.js";
+import { currentOwnFile, setUpFiles, showFilesOf } from "./files.js";
+import { byId, handout, lab } from "./lab.js";
+import { setUpLayout, showPane } from "./layout.js";
+import { isFinished, namesInStep, setUpChecklist, showStep } from "./steps.js";
+import { runTests, setUpTests, showTestsOf } from "./tests.js";
+import { chooseUploads, exportWork, importWork } from "./transfer.js";
+import { showVersions } from "./versions.js";
+
+const LAST_STEP = `step/${lab.name}`;
+let step;
+
+const stepWithId = (id) => lab.steps.find((each) => each.id === id);
+const runStep = () => exclusively(() => runTests(step.tests));
+
+function open(next) {
+  step = next;
+  history.replaceState(null, "", `#${step.id}`);
+  saveRecord(LAST_STEP, step.id);
+  showStep(step, runTests);
+  showTestsOf(step);
+  showFilesOf(step, namesInStep()).focus();
+}
+
+function initialStep() {
+  const passed = passedTests(lab.lab);
+  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => !isFinished(each, passed)) ?? lab.steps.at(-1);
+}
+
+function showSaved() {
+  const isUnsaved = hasUnsavedFiles(), isStarted = lab.files.some((file) => loadFile(file) !== undefined);
+  const text = isUnsaved ? "Not saved" : isStarted ? "Saved in this browser" : "";
+  byId("unsaved").hidden = !isUnsaved;
+  if (byId("saved").textContent !== text) byId("saved").textContent = text; // or a screen reader repeats it
+}
+
+function setUpCommands() {
+  const commands = {
+    run: runStep,
+    "run-all": () => exclusively(() => runTests(Object.keys(lab.tests))),
+    "show-handout": () => openDialog("Handout", [handout.cloneNode(true)]).classList.add("handout"),
+    "show-versions": () => showVersions(currentOwnFile()),
+    export: exportWork,
+    import: chooseUploads,
+  };
+  for (const [id, command] of Object.entries(commands)) byId(id).addEventListener("click", command);
+  addEventListener("keydown", (event) => {
+    if (event.defaultPrevented || !(event.ctrlKey || event.metaKey)) return;
+    if (event.key === "Enter") runStep();
+    if (event.key === "s") event.preventDefault(); // files are already saved, and the browser would save the page
+  });
+  // Without this, the editor would insert a dropped file, or the browser would leave the page to show it.
+  addEventListener("dragover", (event) => event.dataTransfer.types.includes("Files") && event.preventDefault());
+  addEventListener("drop", (event) => {
+    if (!event.dataTransfer.files.length) return;
+    event.preventDefault();
+    event.stopPropagation();
+    importWork([...event.dataTransfer.files]);
+  }, { capture: true });
+}
+
+setUpLayout();
+startPython();
+if (await loadEditor()) {
+  setUpChecklist();
+  setUpFiles(runStep);
+  setUpTests();
+  setUpCommands();
+  open(initialStep());
+  showSaved();
+  onChange(showSaved);
+  addEventListener("beforeunload", (event) => hasUnsavedFiles() && event.preventDefault());
+  addEventListener("hashchange", () => {
+    const next = stepWithId(location.hash.slice(1));
+    if (!next) return; // an anchor in the handout
+    showPane("step");
+    open(next);
+  });
+}

@@ -1,0 +1,154 @@
+"""Writes the workspaces of a built site, and describes them for the book's pages."""
+
+from __future__ import annotations
+
+import re
+import shutil
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from html import escape
+from pathlib import Path
+from string import Template
+
+import msgspec
+from bs4 import BeautifulSoup
+
+from autograder.catalog import LABS, own_files
+from autograder.cluster.runner.decorators import citations_of
+from autograder.grading.tests import list_tests
+from autograder.sanitize import script_json
+from book.browser.pack import SITE_DIRECTORY
+from book.browser.workspace.handout import anchors, render_handout
+from book.browser.workspace.steps import Step, steps_of
+
+HERE = Path(__file__).parent
+SCRIPTS = tuple(sorted(path for path in HERE.iterdir() if path.suffix in (".js", ".css")))
+# This page's steps belong to the gossip lab, whose other steps come months later in a course.
+FIRST_PAGE, FIRST = "gossip_begin.html", "first"
+_IMPORT = re.compile(r"^from (\w+)\.(\w+) import", re.MULTILINE)
+
+
+@dataclass
+class Workspace:
+    """The steps of a lab. `name` is the lab's name, or `FIRST`."""
+
+    name: str
+    lab: str
+    steps: list[Step] = field(default_factory=list)
+    next: dict[str, str] | None = None  # the title and address of the page after the lab
+
+    @property
+    def title(self) -> str:
+        return self.steps[0].chapter if self.name == FIRST else LABS[self.lab].title
+
+    @property
+    def address(self) -> str:
+        return f"workspace-{self.name}.html"
+
+    @property
+    def files(self) -> list[str]:
+        return [*dict.fromkeys(file for step in self.steps for file in step.page_files)]
+
+    @property
+    def tests(self) -> list[str]:
+        """The tests that a browser can run."""
+        checks = (check for step in self.steps for check in step.checks)
+        return [*dict.fromkeys(name for check in checks for name in check.runnable)]
+
+
+def find_workspaces(pages: Mapping[str, str]) -> list[Workspace]:
+    """Collect the steps of each lab. `pages` maps file names to HTML, in book order."""
+    workspaces: dict[str, Workspace] = {}
+    for page, html in pages.items():
+        if 'class="lab-check"' not in html:
+            continue
+        soup = BeautifulSoup(html, "html.parser")
+        for step in steps_of(page, soup):
+            lab = step.checks[0].lab
+            name = FIRST if page == FIRST_PAGE else lab
+            workspace = workspaces.setdefault(name, Workspace(name, lab))
+            workspace.steps.append(step)
+            workspace.next = _next_page(soup)
+    return list(workspaces.values())
+
+
+def _next_page(page: BeautifulSoup) -> dict[str, str] | None:
+    title = page.select_one("a.right-next .prev-next-title")
+    link = title and title.find_parent("a")
+    return {"title": title.get_text(), "address": str(link["href"])} if title and link else None
+
+
+def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
+    """Describe the workspaces for `records.js`, and give the address of each file's editor."""
+    first_tests = [name for each in workspaces if each.name == FIRST for name in each.tests]
+    described = [
+        {
+            "title": each.title,
+            "lab": each.lab,
+            "address": each.address,
+            "pages": [*dict.fromkeys(step.page for step in each.steps)],
+            "files": each.files,
+            "total": len(each.tests),
+            # Progress is saved per lab. Listing every workspace's tests would enlarge all pages.
+            "only" if each.name == FIRST else "except": first_tests if each.lab == "gossip" else [],
+        }
+        for each in workspaces
+    ]
+    editors = {file: each.address for each in workspaces for file in each.files}
+    for each in workspaces:
+        for step in reversed(each.steps):
+            editors |= {file: f"{each.address}#{step.id}" for file in step.own_files}
+    return {"workspaces": described, "editors": editors}
+
+
+def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_title: str) -> None:
+    """Write the pages and their scripts into the site at `html`."""
+    directory = html / SITE_DIRECTORY / HERE.name
+    directory.mkdir(parents=True, exist_ok=True)
+    for file in SCRIPTS:
+        shutil.copyfile(file, directory / file.name)
+    template = Template((HERE / "page.html").read_text(encoding="utf-8"))
+    for workspace in workspaces:
+        page = template.substitute(
+            title=escape(workspace.title),
+            book_title=escape(book_title),
+            scripts=SITE_DIRECTORY,
+            handout=render_handout(labs, workspace.lab),
+            data=script_json(_describe(workspace, labs)),
+        )
+        (html / workspace.address).write_text(page, encoding="utf-8")
+
+
+def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
+    lab = LABS[workspace.lab]
+    listed = {test.name: test for test in list_tests(lab)}
+    tests = {
+        name: {
+            "guarantee": listed[name].promise,
+            "rules": [a for each in citations_of(listed[name].function) for a in anchors(each)],
+        }
+        for name in workspace.tests
+    }
+    return {
+        "name": workspace.name,
+        "title": workspace.title,
+        "lab": lab.name,
+        "labFiles": lab.files,
+        "files": workspace.files,
+        "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
+        "steps": msgspec.to_builtins(workspace.steps),
+        "tests": tests,
+        "next": workspace.next,
+    }
+
+
+def _provided(workspace: Workspace, labs: Path) -> list[str]:
+    """Return the files that students only read: those of the lab, and those that its stubs import."""
+    beside = [] if workspace.name == FIRST else sorted((labs / workspace.lab).glob("*.py"))
+    imported = [
+        labs / package / f"{module}.py"
+        for file in workspace.files
+        for package, module in _IMPORT.findall((labs / file).read_text(encoding="utf-8"))
+    ]
+    names = (path.relative_to(labs).as_posix() for path in (*beside, *imported) if path.is_file())
+    return [name for name in dict.fromkeys(names) if name not in own_files()]

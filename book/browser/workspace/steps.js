@@ -1,0 +1,100 @@
+// The left pane: the checklist, and the current step's text, hints and rules.
+import { element, link, note } from "../dom.js";
+import { passedTests } from "../progress.js";
+import { runButton } from "../python.js";
+import { onChange } from "../storage.js";
+import { byId, count, handout, lab } from "./lab.js";
+import { showPane } from "./layout.js";
+import { stateOf } from "./results.js";
+
+const pane = byId("step"), rows = new Map();
+let scores = []; // the tests of each check of the current step, with the element that counts them
+
+export const isFinished = (step, passed) => step.tests.every((name) => passed.has(name));
+export const ruleLabel = (id) => handout.getElementById(id).dataset.label;
+
+// Parse HTML from the book's build. A reader's text never goes through this function.
+const parse = (html) => Object.assign(element("div"), { innerHTML: html });
+
+function showScore(label, tests, passed) {
+  const states = tests.map((name) => stateOf(name, passed)), number = states.filter((state) => state === "passed").length;
+  const isComplete = tests.length > 0 && number === tests.length;
+  label.className = `score ${isComplete ? "passed" : states.includes("failed") ? "failed" : "untried"}`;
+  label.textContent = tests.length ? `${number}/${tests.length}${isComplete ? " ✓" : ""}` : "terminal";
+}
+
+function showScores() {
+  const passed = passedTests(lab.lab), names = Object.keys(lab.tests);
+  for (const [step, row] of rows) showScore(row.lastChild, step.tests, passed);
+  for (const [tests, label] of scores) showScore(label, tests, passed);
+  byId("progress").textContent = `${names.filter((name) => passed.has(name)).length} of ${names.length} tests passed`;
+}
+
+export function setUpChecklist() {
+  const list = byId("checklist").appendChild(element("ol"));
+  lab.steps.forEach((step, index) => {
+    if (step.group && step.group !== lab.steps[index - 1]?.group) list.append(element("li", "group", step.group));
+    const row = link(element("span", "", step.title), `#${step.id}`);
+    row.append(element("span"));
+    rows.set(step, row);
+    list.append(element("li", step.group ? "grouped" : "", row));
+  });
+  onChange(showScores);
+  addEventListener("panechange", scrollToCurrent);
+}
+
+const scrollToCurrent = () => byId("checklist").querySelector("[aria-current=step]")?.scrollIntoView({ block: "nearest" });
+
+function fillCheck(box, { part, runnable, skipped }, run) {
+  if (runnable.length) {
+    const score = element("span");
+    scores.push([runnable, score]);
+    box.append(runButton(`Run ${count(runnable.length, "test")}${part ? `: ${part}` : ""}`, () => run(runnable)), score);
+  }
+  if (skipped) box.append(note(`${count(skipped, runnable.length ? "more test" : "test")} can only run on your computer, because a browser cannot start processes.`));
+}
+
+// Return the rules that the step's tests enforce, folded, in the handout's order.
+function rulesOf(step) {
+  const cited = new Set(step.tests.flatMap((name) => lab.tests[name].rules));
+  return [...handout.querySelectorAll("[data-label]")].filter(({ id }) => cited.has(id)).map((rule) => {
+    const folded = element("details", "rule", element("summary", "", rule.dataset.label), parse(rule.innerHTML));
+    for (const nested of folded.querySelectorAll("[id]")) nested.removeAttribute("id");
+    for (const anchor of folded.querySelectorAll("a[href^='#']")) anchor.replaceWith(...anchor.childNodes);
+    folded.dataset.rule = rule.id;
+    return folded;
+  });
+}
+
+// Show a step. `run` runs the tests with the given names.
+export function showStep(step, run) {
+  for (const [each, row] of rows) row.setAttribute("aria-current", each === step ? "step" : "false");
+  const text = parse(step.text), hints = [...parse(step.hints).children], rules = rulesOf(step);
+  scores = [];
+  text.querySelectorAll(".check").forEach((box, index) => fillCheck(box, step.checks[index], run));
+  const chapter = Object.assign(link(step.chapter, `${step.page}#${step.id}`), { target: "_blank" });
+  const titled = (title, parts) => (parts.length ? [element("h3", "", title), ...parts] : []);
+  pane.replaceChildren(
+    element("h2", "", step.title), element("p", "source", "From ", chapter), text, ...titled("Hints", hints), ...titled("Rules that these tests check", rules),
+  );
+  for (const block of pane.querySelectorAll("pre, table")) block.tabIndex = 0; // so that the keyboard can scroll it
+  pane.scrollTop = 0;
+  scrollToCurrent();
+  showScores();
+}
+
+function reveal(details) {
+  showPane("step");
+  details.open = true;
+  details.firstElementChild.focus({ preventScroll: true });
+  details.scrollIntoView({ block: "start" });
+  for (const each of pane.querySelectorAll("details")) each.classList.toggle("revealed", each === details);
+}
+
+export const revealRule = (id) => reveal(pane.querySelector(`[data-rule="${id}"]`));
+
+// Open the first hint only. The reader decides whether to see more.
+export const revealHint = () => reveal(pane.querySelector(".hint"));
+
+// Return the names in the step's code spans, such as "server.py" and "put", in order.
+export const namesInStep = () => [...pane.querySelectorAll("code:not(details *)")].map((code) => code.textContent);

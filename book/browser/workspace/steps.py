@@ -1,0 +1,114 @@
+"""Cuts a built page into steps. A step is a section that directly contains `check` cells."""
+
+from __future__ import annotations
+
+import copy
+from collections.abc import Iterator
+from urllib.parse import urljoin
+
+import msgspec
+from bs4 import BeautifulSoup, Tag
+
+_HEADINGS = ("h1", "h2", "h3", "h4")
+_HINT = "Hint: "  # the start of a dropdown's title
+
+
+class Check(msgspec.Struct):
+    """The record that `marks.py` wrote for a `check` cell."""
+
+    lab: str
+    part: str
+    runnable: list[str]
+    skipped: int  # the number of tests that need processes
+
+
+class Step(msgspec.Struct):
+    """One item of a workspace's checklist."""
+
+    id: str  # the section's anchor, in the chapter and in the workspace
+    title: str
+    group: str  # the title of the enclosing section, if that is not the whole page
+    page: str
+    chapter: str  # the page's title
+    text: str  # HTML, with an empty `<div class="check">` for each check
+    hints: str  # HTML
+    checks: list[Check]
+    page_files: list[str]  # the stubs that the page shows
+    own_files: list[str]  # the stubs that the step or its enclosing section shows
+
+
+def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
+    """Yield the steps of the page with this file name."""
+    [article] = page.select("article.bd-article")
+    introduced: set[str] = set()
+    for section in article.find_all("section"):
+        marks = _own(section, ".lab-check")
+        if not marks:
+            continue
+        group = section.find_parent("section")
+        enclosing = [group] if group and group.find_parent("section") else []
+        # The first step of a group begins with the group's introduction.
+        first = [each for each in enclosing if each["id"] not in introduced]
+        introduced |= {str(each["id"]) for each in (section, *enclosing)}
+        text = _text(name, [*first, section])
+        hints = [each.extract() for each in text.select("details.hint")]
+        yield Step(
+            id=str(section["id"]),
+            title=_title(section),
+            group="".join(map(_title, enclosing)),
+            page=name,
+            chapter=_title(article),
+            text=text.decode_contents(),
+            hints="".join(map(str, hints)),
+            checks=[msgspec.json.decode(str(mark["data-record"]), type=Check) for mark in marks],
+            page_files=[str(mark["data-file"]) for mark in article.select(".lab-file")],
+            own_files=[
+                str(mark["data-file"])
+                for each in (section, *enclosing)
+                for mark in _own(each, ".lab-file")
+            ],
+        )
+
+
+def _own(section: Tag, selector: str) -> list[Tag]:
+    """Return the matching elements of a section, except those of its subsections."""
+    return [each for each in section.select(selector) if each.find_parent("section") is section]
+
+
+def _title(section: Tag) -> str:
+    [heading] = section.find_all(_HEADINGS, limit=1)
+    return heading.get_text().removesuffix("#").strip()
+
+
+def _text(page: str, sections: list[Tag]) -> Tag:
+    """Copy the prose of some sections, without subsections, stubs and figures."""
+    soup = BeautifulSoup("", "html.parser")
+    text = soup.new_tag("div")
+    for section in sections:
+        for part in section.find_all(recursive=False):
+            if part.name not in ("section", *_HEADINGS):
+                text.append(copy.copy(part))
+    for mark in text.select(".lab-check, .lab-file"):
+        if block := mark.find_next_sibling():
+            block.decompose()
+        if "lab-check" in mark["class"]:
+            mark.insert_after(soup.new_tag("div", attrs={"class": "check"}))
+    for cell in text.select(".cell:has(.cell_output)"):
+        link = soup.new_tag("a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter.")
+        cell.replace_with(link)
+        link.wrap(soup.new_tag("p"))
+    for unused in text.select(".lab-check, .lab-file, .cell-needs, .lab-explore, .cell"):
+        unused.extract()
+    for dropdown in text.select("details.sd-dropdown"):
+        _simplify_dropdown(dropdown)
+    for link in text.select("a[href]"):  # in a new tab, so that Python stays loaded
+        link.attrs |= {"href": urljoin(page, str(link["href"])), "target": "_blank"}
+    return text
+
+
+def _simplify_dropdown(dropdown: Tag) -> None:
+    [summary] = dropdown.find_all("summary", recursive=False)
+    title = summary.get_text().strip()
+    dropdown.attrs = {"class": "hint"} if title.startswith(_HINT) else {}
+    title = title.removeprefix(_HINT)
+    summary.attrs, summary.string = {}, title[0].upper() + title[1:]

@@ -1,0 +1,66 @@
+// Earlier versions of the reader's files, and the dialog that restores them.
+import { element, note, select } from "../dom.js";
+import { stubOf, textOf } from "../editors.js";
+import { setStatus } from "../python.js";
+import { loadRecord, recordNames, saveFile, saveRecord, VERSIONS } from "../storage.js";
+import { openDialog, primaryButton } from "./dialog.js";
+import { baseName, count } from "./lab.js";
+
+const MOST = 30, RECENT = 10; // versions per file, and how many of the latest are never thinned out
+const INTERVAL_MS = 5 * 60_000; // between versions while the reader types
+const LARGE_DELETION = 200; // characters
+
+// A version's name starts with its time, so that sorting the names puts the oldest first.
+const namesOf = (file) => recordNames(VERSIONS).filter((name) => name.endsWith(` ${file}`));
+const timeOf = (name) => Number.parseInt(name.slice(VERSIONS.length));
+
+// Remove the version that is closest in time to its neighbors, so that the rest still span the whole work.
+function thinOut(names) {
+  const gap = (index) => timeOf(names[index + 1]) - timeOf(names[index - 1]);
+  let closest = 1;
+  for (let index = 2; index < names.length - RECENT; index += 1) if (gap(index) < gap(closest)) closest = index;
+  saveRecord(names[closest], undefined);
+}
+
+export function keepVersion(file, text, reason) {
+  const names = namesOf(file), latest = names.at(-1);
+  if (text === stubOf(file) || (latest && text === loadRecord(latest)?.text)) return;
+  if (names.length >= MOST) thinOut(names);
+  saveRecord(`${VERSIONS}${Math.max(Date.now(), latest ? timeOf(latest) + 1 : 0)} ${file}`, { text, reason });
+}
+
+// Keep the text before an edit if the edit deletes a lot, or if the last version is old.
+export function keepBeforeEdit(file, before, deleted) {
+  const latest = namesOf(file).at(-1);
+  if (deleted >= LARGE_DELETION) keepVersion(file, before, "before a large deletion");
+  else if (!latest || Date.now() - timeOf(latest) > INTERVAL_MS) keepVersion(file, before, "while you typed");
+}
+
+export const storeText = (file, text) => saveFile(file, text === stubOf(file) ? undefined : text);
+
+// Replace a file, and keep its current text as a version.
+export function replaceFile(file, text, reason) {
+  keepVersion(file, textOf(file), reason);
+  storeText(file, text);
+}
+
+export function showVersions(file) {
+  const format = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
+  const versions = namesOf(file).reverse().map((name) => [name, loadRecord(name)]).filter(([, record]) => typeof record?.text === "string")
+    .map(([name, { text, reason }]) => ({ text, label: `${format.format(timeOf(name))}, ${reason} (${count(text.trimEnd().split("\n").length, "line")})` }));
+  versions.push({ text: stubOf(file), label: "The original stub" });
+  const choice = select("Version", versions.map(({ label }) => label)), preview = Object.assign(element("pre", "preview"), { tabIndex: 0 });
+  choice.size = Math.min(6, Math.max(2, versions.length));
+  choice.selectedIndex = 0;
+  const showPreview = () => (preview.textContent = versions[choice.selectedIndex].text);
+  choice.addEventListener("change", showPreview);
+  showPreview();
+  const restore = primaryButton("Restore this version", () => {
+    replaceFile(file, versions[choice.selectedIndex].text, "before a restore");
+    setStatus(`Restored ${baseName(file)}. The text that it replaced is under Versions.`);
+    dialog.close();
+  });
+  const explanation = note("A version is kept at each test run, every five minutes, and before a file is replaced, so you can undo a restore.");
+  const dialog = openDialog(`Versions of ${baseName(file)}`, [choice, preview, explanation], restore);
+  choice.focus();
+}
