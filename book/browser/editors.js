@@ -6,6 +6,7 @@ import { setStatus, statusBar } from "./python.js";
 import { loadFile } from "./storage.js";
 
 const ESCAPE_MS = 2_000; // how long after Escape the Tab key leaves an editor
+const MAX_HANGING_INDENT = 22; // characters; more would leave no room on a phone
 
 let loading, bundle, stubs, languageSupport;
 
@@ -42,6 +43,15 @@ export const stubOf = (file) => (Object.hasOwn(stubs, file) ? stubs[file] : unde
 export const textOf = (file) => loadFile(file) ?? stubs[file];
 export const allFiles = () => Object.fromEntries(Object.keys(stubs).map((file) => [file, textOf(file)]));
 
+// Indent the wrapped part of a line more than its start, or it would look like a statement of an outer block.
+function hangingIndents({ doc }) {
+  const { Decoration } = bundle;
+  return Decoration.set(Array.from({ length: doc.lines }, (_, index) => {
+    const { from, text } = doc.line(index + 1), indent = Math.min(text.search(/[^ ]|$/) + 2, MAX_HANGING_INDENT);
+    return Decoration.line({ attributes: { style: `--indent: ${indent}ch` } }).range(from);
+  }));
+}
+
 function deletedBy(changes) {
   let deleted = 0;
   changes.iterChangedRanges((from, to) => (deleted += to - from));
@@ -66,6 +76,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
       languageSupport,
       indentUnit.of("    "),
       EditorView.lineWrapping,
+      EditorView.decorations.compute(["doc"], hangingIndents),
       EditorState.readOnly.of(!onEdit),
       EditorView.updateListener.of(({ docChanged, state, changes }) => docChanged && onEdit(state.doc.toString(), deletedBy(changes))),
       EditorView.contentAttributes.of({ "aria-label": `${label}; press Escape, then Tab to leave`, tabindex: "0" }),

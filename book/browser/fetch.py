@@ -48,7 +48,7 @@ SCRIPT = """
 export { basicSetup, EditorView } from "codemirror";
 export { python } from "@codemirror/lang-python";
 export { indentWithTab } from "@codemirror/commands";
-export { keymap } from "@codemirror/view";
+export { Decoration, keymap } from "@codemirror/view";
 export { EditorState } from "@codemirror/state";
 export { unzipSync, zipSync } from "fflate";
 import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";

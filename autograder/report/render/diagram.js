@@ -10,6 +10,8 @@ const HIDDEN_WIDTH = 760; // pixels; the width of a diagram that is not displaye
 const MIN_VIEW_HEIGHT = 400, MAX_FRAME_HEIGHT = 800, DETAIL_HEIGHT = 70; // pixels
 const NARROW_BOX = 110; // pixels; a narrower box has its ID on a line of its own
 
+let setsOwnHeight = parent !== window; // a frame takes its height from this page, unless it fills the window
+
 const div = (look, ...children) => htmlElement("div", { class: look }, ...children);
 const laneName = ({ name, id }) => `${name} ${id}`.trim();
 
@@ -166,8 +168,8 @@ class Diagram {
 
   // Limit the height of the boxes and rows so that the figure fits one screen.
   fit() {
-    const { figure, live, view } = this, isFramed = parent !== window; // a frame may take its height from this page
-    const height = isFramed ? Math.min(screen.height - 100, MAX_FRAME_HEIGHT) : document.documentElement.clientHeight - (figure.closest(".run-page") ? 40 : 70);
+    const { figure, live, view } = this;
+    const height = setsOwnHeight ? Math.min(screen.height - 100, MAX_FRAME_HEIGHT) : document.documentElement.clientHeight - (figure.closest(".run-page") ? 40 : 70);
     const legend = figure.querySelector(".run-more"), steps = live.firstChild.offsetHeight + 10;
     const room = height - steps - (figure.offsetHeight - live.offsetHeight - legend.offsetHeight + legend.firstChild.offsetHeight);
     const isBeside = view.offsetWidth < live.offsetWidth, fits = this.boxes.offsetHeight + this.layout.height <= room;
@@ -175,7 +177,7 @@ class Diagram {
   }
 
   resize() {
-    const { clientWidth, clientHeight } = this.window, size = `${this.live.offsetWidth} ${this.view.offsetWidth} ${parent === window && document.documentElement.clientHeight}`;
+    const { clientWidth, clientHeight } = this.window, size = `${this.live.offsetWidth} ${this.view.offsetWidth} ${!setsOwnHeight && document.documentElement.clientHeight}`;
     if (!clientWidth) return;
     const changed = clientWidth !== this.layout.width || size !== this.size;
     if (changed) this.relayout();
@@ -350,4 +352,9 @@ for (const figure of document.querySelectorAll("figure.run-picture:not([data-liv
 if (parent !== window) {
   new ResizeObserver(() => parent.postMessage({ pictureHeight: document.body.offsetHeight }, "*")).observe(document.body);
   addEventListener("keydown", ({ key }) => key === "Escape" && parent.postMessage({ escape: true }, "*"));
+  addEventListener("message", ({ source, data }) => {
+    if (source !== parent || typeof data?.fillsWindow !== "boolean") return;
+    setsOwnHeight = !data.fillsWindow;
+    dispatchEvent(new Event("resize"));
+  });
 }

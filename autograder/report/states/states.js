@@ -114,7 +114,7 @@
       for (const [id, element] of this.page.boxes()) this.drawBox(id, element);
       if (this.data.isFigure) return;
       const ran = this.steps[this.step]?.ran.split("\n")[0], hasState = this.cursor >= this.data.first;
-      this.page.ran?.replaceChildren(ran ? `ran ${ran}` : "");
+      this.page.ran?.replaceChildren(...withCodeLinks(ran ? `ran ${ran}` : ""));
       const content = [this.describeStep(hasState), this.bar(), this.tabs(), hasState ? [this.list(this.owners.get(this.owner)), ...this.note()] : []];
       this.parts.forEach((part, n) => part.replaceChildren(...content[n]));
       if (key) scope?.querySelector(`[data-key="${key}"]`)?.focus({ preventScroll: true });

@@ -30,17 +30,19 @@ const block = (text, className = "") => element("pre", className, ...withLinks(t
 function setFullWindow(box, isFull) {
   box.classList.toggle("full-window", isFull);
   box.querySelector("button").textContent = isFull ? "Back to the code" : "Fill the window";
-  for (const other of document.querySelectorAll("header, #step-pane, #code-pane, #test-list")) other.inert = isFull;
+  box.querySelector("iframe").contentWindow.postMessage({ fillsWindow: isFull }, "*");
+  for (const other of document.querySelectorAll("header, main > :not(#tests-pane), #tests-pane > :not(#details), #details > :not(.diagram)")) other.inert = isFull;
 }
 
 function leaveFullWindow() {
   for (const box of pane.querySelectorAll(".full-window")) setFullWindow(box, false);
 }
 
-function diagram({ name, diagram: html, minimized }) {
+function diagram({ name, diagram: html, minimized, observed }) {
   const toggle = button("Fill the window", () => setFullWindow(box, !box.matches(".full-window")));
   const title = element("h4", "", minimized ? "Diagram of a minimized run" : "Diagram");
-  const box = element("div", "diagram", element("div", "diagram-bar", title, toggle), diagramFrame(name, html, { hasEditor: true }));
+  const reminder = element("p", "failed", observed.split("\n")[0]); // shown only in the full window
+  const box = element("div", "diagram", element("div", "diagram-bar", title, reminder, toggle), diagramFrame(name, html, { hasEditor: true }));
   return box;
 }
 

@@ -2,7 +2,7 @@
 import { loadRecord, saveRecord } from "../storage.js";
 import { byId } from "./lab.js";
 
-const WIDTHS = { left: 25, right: 33 }; // percent of the window
+const WIDTHS = { left: 24, right: 31 }; // percent of the window
 const NARROWEST = 15, KEY_STEP = 2;
 const root = document.documentElement, prefersDark = matchMedia("(prefers-color-scheme: dark)");
 const paneTabs = byId("pane-tabs").querySelectorAll("button");

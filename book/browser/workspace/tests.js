@@ -65,14 +65,20 @@ function update() {
   updateFinished(passed);
 }
 
-// List the tests of a step, with the failures first, and select the first one.
+// List the step's tests with the failures first, and return the first one's name.
+function sortRows() {
+  const names = failuresFirst(step.tests, passedTests(lab.lab)), list = byId("test-list"), focused = document.activeElement;
+  list.replaceChildren(...names.map((name) => element("li", "", rows.get(name))));
+  list.scrollTop = 0;
+  if (list.contains(focused)) focused.focus();
+  return names[0];
+}
+
 export function showTestsOf(newStep) {
   step = newStep;
-  const names = failuresFirst(step.tests, passedTests(lab.lab));
-  rows = new Map(names.map((name) => [name, button(element("span", "mark"), () => select(name))]));
+  rows = new Map(step.tests.map((name) => [name, button(element("span", "mark"), () => select(name))]));
   for (const [name, row] of rows) row.append(element("code", "", name));
-  byId("test-list").replaceChildren(...[...rows.values()].map((row) => element("li", "", row)));
-  select(names[0]);
+  select(sortRows());
 }
 
 // Run tests, beginning with those that failed last time. With `seed`, run only that seed.
@@ -94,6 +100,7 @@ export async function runTests(names, seed = null) {
     if (isFirstFailure || result.name === selected) select(result.name);
   };
   update();
+  sortRows();
   const request = JSON.stringify({ lab: lab.lab, names: [...waiting], seed });
   const ok = await callPython("run_tests", [request, allFiles()], "Running the tests…", (kind, text) => {
     if (kind === "started") running = text;
@@ -104,6 +111,7 @@ export async function runTests(names, seed = null) {
   waiting = new Set();
   running = undefined;
   update();
+  sortRows();
   if (messages.length) byId("details").prepend(element("pre", "observed", messages.join("\n")));
   const number = results.filter(({ verdict }) => verdict === "PASS").length, rest = names.length - results.length;
   if (ok) setStatus(`Finished. ${number} of ${count(names.length, "test")} passed${rest ? `, and ${rest} did not run` : ""}.`);
