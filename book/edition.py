@@ -1,7 +1,8 @@
-"""A Sphinx extension for an instructor's own edition: another title, and a subset of the labs.
+"""A Sphinx extension for an instructor's own edition: its title, its labs and its hints.
 
 The setting `book_labs` in `_config.yml` selects the labs. A link to a page that exists but is not in
 the edition becomes plain text, whereas a link to a missing page is still a warning.
+If `book_outlines` is false, the site omits the most detailed hint of each step.
 """
 
 from __future__ import annotations
@@ -25,15 +26,25 @@ from autograder.course.stubs.notebook import pages_in
 ALWAYS_INCLUDED = "Foundations"  # a caption in `_toc.yml`
 _HEADING = re.compile(r"^# (.+)$", re.MULTILINE)
 _LABEL = re.compile(r"^\(([\w-]+)\)=\n#+ (.+)$", re.MULTILINE)
+_OUTLINE = re.compile(
+    r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *\{dropdown\} +Hint: an outline *\n"
+    r".*?^ *(?P=fence)(?P=mark)* *$",
+    re.MULTILINE | re.DOTALL,
+)
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension."""
     app.add_config_value("book_labs", [], "env", list)
+    # With `bool` as the only type, Sphinx would convert a string such as "false" to True.
+    app.add_config_value("book_outlines", True, "env", (bool, str))
     app.add_config_value("omitted_titles", {}, "env", dict)
+    app.connect("config-inited", _validate_outlines)
     app.connect("config-inited", _configure)
     app.connect("source-read", _set_front_page_title)
+    app.connect("source-read", _omit_outlines_from_page)
     app.connect("doctree-read", _unlink_omitted_pages)
+    app.connect("build-finished", _omit_outlines_from_copies)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
 
 
@@ -55,6 +66,31 @@ def select_labs(contents: Mapping[str, Any], labs: Collection[str]) -> dict[str,
         if chapters := [entry for entry in part["chapters"] if keep_all or is_kept(entry)]:
             parts.append({**part, "chapters": chapters})
     return {**contents, "parts": parts} if parts else dict(contents)
+
+
+def remove_outlines(source: str) -> str:
+    """Replace a page's outline hints with blank lines, so that warnings keep their line numbers."""
+    return _OUTLINE.sub(lambda outline: "\n" * outline[0].count("\n"), source)
+
+
+def _validate_outlines(app: Sphinx, config: Config) -> None:
+    if not isinstance(config.book_outlines, bool):
+        raise ConfigError(
+            f"book_outlines in _config.yml is {config.book_outlines!r}, but must be true or false, "
+            "without quotes."
+        )
+
+
+def _omit_outlines_from_page(app: Sphinx, name: str, source: list[str]) -> None:
+    if not app.config.book_outlines:
+        source[0] = remove_outlines(source[0])
+
+
+def _omit_outlines_from_copies(app: Sphinx, error: Exception | None) -> None:
+    """Edit the downloadable page sources, which Sphinx copies directly from the disk."""
+    if not app.config.book_outlines:
+        for copy in Path(app.outdir, "_sources").rglob("*.md"):
+            copy.write_text(remove_outlines(copy.read_text(encoding="utf-8")), encoding="utf-8")
 
 
 def _configure(app: Sphinx, config: Config) -> None:

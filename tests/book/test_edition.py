@@ -1,4 +1,4 @@
-"""An instructor's edition has its own title and a subset of the labs, without broken links."""
+"""An instructor's edition has its own title, labs and hints, without broken links."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from sphinx.errors import ConfigError
 
 from autograder.catalog import LABS
 from autograder.course.stubs.notebook import pages_in, pages_of
-from book.edition import select_labs
+from book.edition import remove_outlines, select_labs
 from tests.book.site import BOOK, contents
-from tests.book.test_sphinx import build_small_book
+from tests.book.test_sphinx import CHAPTER, build_small_book
 
 FRONT_PAGE = """\
 # The original title
@@ -47,6 +47,21 @@ parts:
     "book/raft.md": "# Elections\n",
     "book/raft_log.md": "# The log\n\n(commit-rule)=\n## Commitment\n",
 }
+HINTS = """
++++ {"tags": ["book"]}
+
+:::{dropdown} Hint: the idea
+Think of a wombat.
+:::
+
+:::{dropdown} Hint: an outline
+1. Feed the quokka.
+:::
+
++++
+
+Then find a narwhal.
+"""
 
 
 def test_edition_has_its_title_and_only_its_labs(tmp_path: Path) -> None:
@@ -83,3 +98,53 @@ def test_edition_with_one_lab_has_all_its_pages_and_no_others(lab: str) -> None:
 def test_unknown_lab_is_an_error(labs: list[str]) -> None:
     with pytest.raises(ConfigError, match="must be a list of labs"):
         select_labs(contents(), labs)
+
+
+def _files_with(word: str, html: Path) -> set[str]:
+    files = (path for path in html.rglob("*") if path.is_file())
+    return {
+        path.relative_to(html).as_posix() for path in files if word.encode() in path.read_bytes()
+    }
+
+
+@pytest.mark.parametrize("outlines", ["true", "false"])
+def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str) -> None:
+    files = {
+        "book/_toc.yml": "format: jb-book\nroot: intro\n"
+        "parts: [{caption: One, chapters: [{file: plain}]}]\n",
+        "book/plain.md": f"# Not a notebook\n{HINTS}",
+    }
+    settings = {
+        "book_outlines: true": f"book_outlines: {outlines}",
+        # With a launch button, the site also offers a chapter as a notebook.
+        '  url: ""': '  url: "https://github.com/somebody/fork"',
+        '  binderhub_url: ""': '  binderhub_url: "https://hub.example.org"',
+    }
+    built = build_small_book(tmp_path, CHAPTER + HINTS, files, **settings)
+    assert not built.failed, built.output
+    html = built.directory / "html"
+    sources = {f"_sources/{name}" for name in ("intro.md", "intro.ipynb", "plain.md")}
+    everywhere = {"intro.html", "plain.html", "searchindex.js", *sources}
+    assert _files_with("wombat", html) == _files_with("narwhal", html) == everywhere
+    assert _files_with("quokka", html) == (everywhere if outlines == "true" else set())
+
+
+@pytest.mark.parametrize(
+    "outline",
+    [
+        "::::{dropdown} Hint: an outline\n:::{note}\nInner.\n:::\nOuter.\n::::",
+        "```{dropdown} Hint: an outline\n:open:\n\n1. One.\n```",
+        "  :::{dropdown}  Hint: an outline \n  1. One.\n  ::::",
+    ],
+)
+def test_outline_is_removed_up_to_its_own_closing_fence(outline: str) -> None:
+    other = "\n:::{dropdown} Hint: an outline of history\nKept.\n:::\n"
+    blank = "\n" * outline.count("\n")
+    assert remove_outlines(2 * (outline + other)) == 2 * (blank + other)
+
+
+def test_outlines_setting_must_be_a_boolean(tmp_path: Path) -> None:
+    settings = {"book_outlines: true": 'book_outlines: "false"'}
+    built = build_small_book(tmp_path, "# A book\n", None, **settings)
+    assert built.failed
+    assert "book_outlines in _config.yml is 'false', but must be true or false" in built.output
