@@ -8,20 +8,19 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from autograder.catalog import REPOSITORY, own_files
-from book.browser.marks import EDITOR
+from autograder.catalog import LABS, REPOSITORY, own_files
 from book.cache_key import CELL
 from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
 from tests.book.shared_python import share_python
 from tests.book.site import BOOK, Site, chapters
+from tests.book.workspace import Workspace
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, ElementHandle
 
 PAGES = [name for name in chapters() if CELL.search((BOOK / f"{name}.md").read_text("utf-8"))]
 SOLUTIONS = REPOSITORY / "solutions"
-# The buttons that a page starts with. test_editor.py covers those that come with an editor.
-LABELS = ("Change and run", "Try it here", "Run these checks", "Write it here")
+LABELS = ("Change and run", "Try it here")
 # The text of the output that belongs to a button bar, without the parts that scripts draw.
 OUTPUT = """(bar) => {
   const output = bar.closest("#questions")
@@ -74,6 +73,24 @@ def test_every_button_works(session: Session, site: Site, name: str) -> None:
     assert session.errors == []
 
 
+@pytest.mark.parametrize("name", ["first", *LABS])
+def test_every_step_opens_and_its_tests_run_on_the_stubs(session: Session, name: str) -> None:
+    tab = Workspace(session.page, session.address, session.errors)
+    tab.page.context.pages[-1].evaluate("localStorage.clear()")
+    tab.errors.clear()
+    tab.enter(f"{name}.html")
+    assert re.fullmatch(r"Finished\. \d+ of [1-9]\d* tests passed\.", tab.run("Run all steps"))
+    assert "UNKNOWN" not in tab.page.evaluate("JSON.stringify(localStorage)")
+    for row in tab.page.locator("#checklist a").all():
+        row.click()
+        tab.page.locator(
+            f"#checklist [aria-current=step][href='{row.get_attribute('href')}']"
+        ).wait_for()
+        assert tab.page.locator("#test-list .untried").count() == 0
+        assert tab.page.locator("#step .check:empty").count() == 0
+    assert tab.errors == []
+
+
 def test_explore_reports_a_stub_with_a_replay_command_and_a_diagram(session: Session) -> None:
     page = session.page
     [other_tab] = [tab for tab in page.context.pages if tab is not page]
@@ -97,9 +114,13 @@ def _check_note(site: Site, button: ElementHandle) -> None:
     links = note.query_selector_all("a")
     assert links
     for link in links:
-        target, anchor = str(link.get_attribute("href")).split(".html#")
-        editors = dict(EDITOR.findall((site.html / f"{target}.html").read_text("utf-8")))
-        assert link.inner_text() == f"{editors[anchor].partition('/')[0]} lab"
+        lab = link.inner_text().removesuffix(" lab")
+        target = str(link.get_attribute("href")).partition("#")[0]
+        assert target == f"workspace-{lab}.html" or (lab, target) == (
+            "gossip",
+            "workspace-first.html",
+        )
+        assert (site.html / target).is_file()
 
 
 def _press(session: Session, button: ElementHandle) -> None:
@@ -110,19 +131,10 @@ def _press(session: Session, button: ElementHandle) -> None:
     before = bar.evaluate(OUTPUT) if label == "Change and run" else None
     assert button.is_visible()
     button.dispatch_event("click")  # cheaper than scrolling to it; test_running.py uses the mouse
-    if label == "Write it here":
-        has_editor = "(bar) => bar.previousElementSibling.querySelector('.cm-line') !== null"
-        session.page.wait_for_function(has_editor, arg=bar, polling=50)
-        return
     session.page.wait_for_function(
         "!document.body.matches('.live-busy')", polling=50, timeout=PYTHON_TIMEOUT
     )
     status = session.status.inner_text()
-    if label == "Run these checks":
-        results = bar.evaluate("(bar) => bar.nextElementSibling.textContent")
-        assert re.match(r"Finished\. \d+ of [1-9]", status), results
-        assert "UNKNOWN" not in results
-        return
     assert label in ("Change and run", "Try it here")
     assert status == "Done.", session.page.locator(".live-error").all_text_contents()
     after = bar.evaluate(OUTPUT)

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.book.figures import opened
-from tests.book.session import WIDE, open_session
 from tests.book.test_puzzles import PROMPT, figure, follow
+from tests.book.workspace import KV_FILES, open_workspace
 from tests.upgrades.archives import extract
 
 
@@ -18,30 +18,23 @@ def saved(tmp_path: Path) -> Path:
     return extract("ca305d57.tar.xz", tmp_path / "release") / "browser"
 
 
-def test_saved_code_results_and_progress_are_restored(browser, address, saved):
+def test_saved_code_results_and_progress_are_restored(browser, address, saved, tmp_path):
     storage = json.loads((saved / "local_storage.json").read_bytes())
-    with open_session(browser, address, WIDE, accept_downloads=True) as session:
-        page = session.page
-        session.open("intro.html")
-        page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
-        session.open("kv_lab.html")
-        for file in ("kv/server.py", "kv/clerk.py"):
-            with page.expect_download() as download:
-                page.get_by_role("button", name=f"Download {Path(file).name}").first.click()
-            assert download.value.path().read_bytes().decode() == storage[f"course/{file}"]
-
-        choice = page.get_by_role("combobox", name="Tests to run for kv/server.py")
-        assert choice.input_value() == "Tests: versions"
-        assert page.locator(".live-files .live-file").count() == 1  # the check's editor is open
-        assert page.locator(".live-summary:visible").all_inner_texts() == [
-            "5 of 5 tests passed, 19 of 19 points.",
-            "3 of 6 tests passed, 8 of 18 points.",
-        ]
-        shown = "".join(page.locator(".live-test").all_text_contents())
+    with open_workspace(browser, address, python=False) as tab:
+        tab.open("intro.html")
+        tab.page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
+        tab.open("kv_lab.html")
+        assert "8 of " in tab.text(".live-progress")
+        tab.page.get_by_role("link", name="Open the workspace").click()
+        tab.editor.wait_for()
+        files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
+        assert tab.export(tmp_path / "work.zip") == files
+        assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/17"]
+        assert tab.text("#summary").strip() == "3 of 17 passed"  # and not "before your last edit"
         for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
-            assert all(test[field] in shown for field in ("name", "guarantee", "observed", "rule"))
-        assert page.locator(".live-results :text('Your code has changed'):visible").count() == 0
-        assert "8 of " in page.locator(".live-progress").inner_text()
+            tab.page.get_by_role("button", name=f"{test['name']}, ").click()
+            assert test["observed"] in tab.page.locator("#details").text_content()
+            assert tab.page.locator("#details .observed").count() == (test["verdict"] == "FAIL")
 
 
 def test_shared_puzzle_links_still_win(reader, saved):

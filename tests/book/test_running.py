@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from tests.book.session import PYTHON_TIMEOUT, WIDE, open_session
+from tests.book.workspace import Workspace
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -58,14 +59,18 @@ def test_unfinished_solution_keeps_the_figure(browser: Browser, address: str) ->
         figure = output.text_content()
         cell.locator(".cell-source > summary").click()
         assert bar.get_by_role("button").count() == 0
-        bar.get_by_role("link", name="raft lab").click()
-        session.press("Write it here")
-        page.get_by_role("textbox").wait_for()
-        page.keyboard.type("# started\n")
-        assert bar.get_by_role("button").count() == 1
-        session.press("Reset to the stub")
-        assert bar.get_by_role("button").count() == 0
-        page.keyboard.type("# started again\n")
+        other = Workspace(page.context.new_page(), address)
+        other.page.route("**/worker.js", lambda route: route.abort())
+        other.open(str(bar.get_by_role("link", name="raft lab").get_attribute("href")))
+        other.editor.press("Control+Home")
+        other.page.keyboard.type("# started\n")
+        bar.get_by_role("button").wait_for()
+        other.click("Versions")
+        other.page.get_by_role("listbox").select_option("The original stub")
+        other.click("Restore this version")
+        bar.get_by_role("button").wait_for(state="hidden")
+        other.editor.press("Control+Home")
+        other.page.keyboard.type("# started again\n")
         bar.get_by_role("button", name="Change and run").click()
         session.wait_for("The cell failed.")
         message = cell.locator(".live-error").inner_text()

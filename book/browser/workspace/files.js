@@ -46,7 +46,7 @@ function createFileEditor(file) {
 
 function tabOf(file) {
   if (!opened.has(file)) {
-    const tab = button(file.startsWith(`${lab.lab}/`) ? baseName(file) : file, () => showFile(file).focus());
+    const tab = button(file.startsWith(`${lab.lab}/`) ? baseName(file) : file, () => pressTab(file));
     tab.className = isProvided(file) ? "provided" : "";
     if (isProvided(file)) tab.append(element("small", "", " read-only"));
     opened.set(file, { tab: byId("file-tabs").appendChild(tab) });
@@ -76,6 +76,13 @@ function showFile(file) {
   entry.tab.scrollIntoView({ block: "nearest", inline: "nearest" });
   if (isNew) selectStub(entry.editor.view, []);
   return entry.editor.view;
+}
+
+// A file opens where the reader left it. Pressing its tab again goes to its next unfinished stub.
+function pressTab(file) {
+  const isAgain = file === current, view = showFile(file);
+  if (isAgain) selectStub(view, []);
+  view.focus();
 }
 
 export function setUpFiles(run) {

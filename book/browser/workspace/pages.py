@@ -97,7 +97,7 @@ def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
     editors = {file: each.address for each in workspaces for file in each.files}
     for each in workspaces:
         for step in reversed(each.steps):
-            editors |= {file: f"{each.address}#{step.id}" for file in step.own_files}
+            editors |= dict.fromkeys(step.own_files, f"{each.address}#{step.id}")
     return {"workspaces": described, "editors": editors}
 
 

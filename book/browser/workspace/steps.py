@@ -94,7 +94,9 @@ def _text(page: str, sections: list[Tag]) -> Tag:
         if "lab-check" in mark["class"]:
             mark.insert_after(soup.new_tag("div", attrs={"class": "check"}))
     for cell in text.select(".cell:has(.cell_output)"):
-        link = soup.new_tag("a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter.")
+        link = soup.new_tag(
+            "a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter."
+        )
         cell.replace_with(link)
         link.wrap(soup.new_tag("p"))
     for unused in text.select(".lab-check, .lab-file, .cell-needs, .lab-explore, .cell"):

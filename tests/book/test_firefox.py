@@ -1,0 +1,57 @@
+"""The first lab in Firefox, which Playwright can drive only in a build of its own."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import socket
+
+import pytest
+
+from tests.book.session import PYTHON_TIMEOUT
+from tests.book.workspace import ECHO, UNIQUE_IDS
+
+CSS = "css selector"
+
+
+@pytest.fixture
+def firefox(tmp_path):
+    binary = shutil.which("firefox-esr") or shutil.which("firefox")
+    if binary is None:
+        (pytest.fail if os.environ.get("REQUIRE_BROWSER") else pytest.skip)("this needs Firefox")
+    from marionette_driver.marionette import Marionette
+
+    with socket.create_server(("127.0.0.1", 0)) as unused:
+        port = unused.getsockname()[1]
+    log = str(tmp_path / "firefox.log")
+    driver = Marionette(
+        bin=binary, port=port, headless=True, workspace=str(tmp_path), gecko_log=log
+    )
+    try:
+        driver.start_session()
+        driver.set_window_rect(width=1280, height=800)
+        driver.timeout.implicit = PYTHON_TIMEOUT / 1000
+        yield driver
+    finally:
+        driver.cleanup()
+
+
+def test_first_lab(firefox, address):
+    def type_over_stub(name, text):
+        line = f"//*[contains(@class, 'cm-activeLine') and contains(., '{name} is not')]"
+        firefox.find_element("xpath", line)
+        firefox.actions.sequence("key", "keyboard").send_keys(text).perform()
+
+    def run():
+        firefox.find_element(CSS, "#run").click()
+        firefox.find_element(CSS, "body:not(.live-busy)")
+        return firefox.find_element(CSS, "#finished").text
+
+    firefox.navigate(f"{address}workspace-first.html")
+    type_over_stub("EchoNode.echo", ECHO)
+    assert "You finished this step." in run()
+    firefox.find_element(CSS, "#finished a").click()
+    type_over_stub("UniqueIds.__init__", UNIQUE_IDS[0])
+    firefox.find_element(CSS, "#file-tabs [aria-current=true]").click()
+    type_over_stub("UniqueIds.generate", UNIQUE_IDS[1])
+    assert "5 of 5 tests passed" in run()

@@ -1,0 +1,177 @@
+"""A reader writes labs in the workspace. Each test has several steps, because Python loads slowly."""
+
+from __future__ import annotations
+
+import re
+
+from tests.book.workspace import CLERK, ECHO, SERVER, SOLUTION, UNIQUE_IDS, open_workspace
+
+MARKUP = "<img src=x onerror=alert(1)>"
+# Records in `announced` the texts that a screen reader would announce for an element.
+RECORD_ANNOUNCEMENTS = """(element) => {
+  window.announced = [];
+  new MutationObserver(() => announced.push(element.textContent)).observe(element, { childList: true });
+}"""
+RECORD_REQUESTS = """() => {
+  const post = Worker.prototype.postMessage;
+  Worker.prototype.postMessage = function (message) {
+    window.requested = JSON.parse(message.args[0]).names;
+    post.call(this, message);
+  };
+}"""
+
+
+def test_from_the_front_page_through_the_first_lab(browser, address, tmp_path):
+    with open_workspace(browser, address) as tab:
+        page = tab.page
+        page.set_viewport_size({"width": 1280, "height": 800})
+        tab.open("intro.html")
+        page.locator("article a[href='workspace-first.html']").first.click()
+        tab.editor.wait_for()
+        assert tab.selection().startswith('raise NotImplementedError("EchoNode.echo')
+        line = page.locator(".cm-activeLine").bounding_box()
+        assert 0 < line["y"] < 700
+        page.keyboard.type(ECHO)
+        page.keyboard.press("Control+Enter")
+        assert tab.finish() == "Finished. 2 of 2 tests passed."
+        assert "You finished this step." in tab.text("#finished")
+
+        page.get_by_role("link", name="Next: Challenge 2").click()
+        page.get_by_role("textbox", name="unique_ids.py").wait_for()
+        page.keyboard.type(UNIQUE_IDS[0])
+        page.reload()  # keeps the step and the code, and goes to the next stub
+        tab.editor.wait_for()
+        assert tab.text("#progress") == "2 of 5 tests passed"
+        assert "UniqueIds.generate" in tab.selection()
+        page.keyboard.type(UNIQUE_IDS[1])
+        assert tab.run() == "Finished. 3 of 3 tests passed."
+        assert "You finished the lab: 5 of 5 tests passed." in tab.text("#finished")
+        assert page.locator("#finished a").count() == 1
+        exported = tab.export(tmp_path / "work.zip")
+        assert sorted(exported) == ["labs/gossip/echo.py", "labs/gossip/unique_ids.py"]
+        assert ECHO in exported["labs/gossip/echo.py"]
+        page.locator("#finished a").click()
+        page.locator("article h1").wait_for()
+
+        tab.open("intro.html")
+        rows = page.locator("#lab-progress li")
+        assert "5 of 5 tests passed" in rows.filter(has_text="Your first lab").inner_text()
+        assert rows.filter(has_not_text="not started").count() == 1
+
+    with open_workspace(browser, address, python=False) as other_browser:
+        other_browser.enter("first.html")
+        other_browser.upload({"work.zip": (tmp_path / "work.zip").read_bytes()})
+        other_browser.click("Import selected files")
+        assert ECHO in other_browser.editor.inner_text()
+        assert other_browser.export(tmp_path / "again.zip") == exported
+
+
+def test_lab_from_stub_to_all_tests(browser, address):
+    with open_workspace(browser, address) as tab:
+        workers = []
+        tab.page.on("worker", lambda worker: workers.append(worker.url))
+        tab.enter("kv.html")
+        _stub_fails_with_links(tab)
+        _forgotten_await_is_located(tab)
+        _infinite_loop_is_located(tab)
+        _solution_passes_and_prints(tab)
+        _failure_is_drawn_and_repeated(tab)
+        assert len(workers) == 1, "Python must stay loaded"
+        _run_is_stopped(tab)
+        _reload_restores_results(tab)
+        assert tab.accessibility_violations() == []
+
+
+def _server_with(statement):
+    """Return the reference server with a statement at the start of its `put` handler."""
+    signature = "-> PutOk:\n"
+    assert SOLUTION[SERVER].count(signature) == 1
+    return SOLUTION[SERVER].replace(signature, f"{signature}        {statement}\n")
+
+
+def _stub_fails_with_links(tab):
+    page = tab.page
+    tab.status.evaluate(RECORD_ANNOUNCEMENTS)
+    assert tab.run("Run 1 test") == "Finished. 0 of 1 test passed."
+    announced = page.evaluate("announced")
+    assert len(announced) == len({*announced}) > 1, "a screen reader would repeat itself"
+    tab.click("clerk.py")
+    page.locator("#details .observed button").first.click()
+    assert "KVServer.__init__" in tab.selection()
+    tab.click("Rule 2: Conditional puts")
+    assert "A rejected put changes nothing" in tab.text("#step .rule[open]")
+    page.locator("#details").get_by_role("button", name="Hint").click()
+    assert page.locator("#step .hint[open] summary").all_inner_texts() == ["A question"]
+
+
+def _forgotten_await_is_located(tab):
+    before, _, after = SOLUTION[CLERK].rpartition("await self._node.call(")  # in `put`
+    tab.edit(CLERK, f"{before}self._node.call({after}")
+    tab.edit(SERVER, SOLUTION[SERVER])
+    assert not tab.run().startswith("Finished. 0 of ")
+    line = before.count("\n") + 1
+    assert f"{CLERK}:{line}: self.call() was never awaited" in tab.text("#details .observed")
+    tab.click(f"{CLERK}:{line}")
+    assert tab.selection().startswith("self._node.call(")
+
+
+def _infinite_loop_is_located(tab):
+    tab.edit(SERVER, _server_with("while True: pass"))
+    tab.run("Run 1 test")
+    tab.page.locator("#details .observed button").first.click()
+    assert tab.selection() == "while True: pass"
+
+
+def _solution_passes_and_prints(tab):
+    page = tab.page
+    tab.edit(CLERK, SOLUTION[CLERK])
+    tab.edit(SERVER, _server_with(f"print({MARKUP!r}) if request.version == 0 else None"))
+    for key in ("Shift+ArrowLeft", "Escape", "Tab"):  # leaves the editor even with a selection
+        page.keyboard.press(key)
+    assert page.evaluate("!document.activeElement.closest('#editors')")
+    assert re.fullmatch(r"Finished\. (\d\d) of \1 tests passed\.", tab.run("Run all steps"))
+    assert page.locator("#checklist .passed").count() == page.locator("#checklist a").count()
+    assert "other tests need a terminal" in tab.text("#finished")
+    tab.click("test_put_and_get")
+    assert MARKUP in tab.text("#details")
+    assert page.locator("main img").count() == 0
+
+
+def _failure_is_drawn_and_repeated(tab):
+    page = tab.page
+    tab.go_to("Step 2")
+    tab.edit(CLERK, SOLUTION[CLERK].replace("raise Maybe", "return  # ", 1))
+    tab.click("test_lost_reply")
+    assert tab.run("Run only this test") == "Finished. 0 of 1 test passed."
+    assert not page.locator("#finished").is_visible()
+    observed = tab.text("#details .observed")
+    assert tab.run("Repeat seed") == "Finished. 0 of 1 test passed."
+    assert tab.text("#details .observed") == observed
+
+    frame = page.locator("#details iframe")
+    frame.content_frame.locator(".run-live svg").first.wait_for()
+    assert "pytest" not in tab.text("#details") + frame.content_frame.locator("body").inner_text()
+    tab.click("server.py")
+    tab.click("Fill the window")
+    assert frame.bounding_box()["width"] == page.viewport_size["width"]
+    frame.content_frame.locator(".run-ran button").click()
+    page.get_by_role("textbox", name=CLERK).wait_for()
+    assert "self._node.call(" in tab.selection()
+    assert page.locator(".full-window").count() == 0
+
+
+def _run_is_stopped(tab):
+    tab.page.evaluate(RECORD_REQUESTS)
+    tab.edit(CLERK, "sum(iter(int, 1))")  # endless, but not a loop of Python statements
+    tab.click("Run tests")
+    assert tab.page.evaluate("requested")[0] == "test_lost_reply", "failures run first"
+    tab.click("Stop")
+    tab.wait_for("Stopped. Your code is unchanged.")
+
+
+def _reload_restores_results(tab):
+    tab.enter("kv.html")
+    assert tab.text("#step h2").startswith("Step 2")
+    assert "before your last edit" in tab.text("#summary")
+    assert "expected Maybe" in tab.text("#details .observed")
+    assert "Repeat the seed to see the diagram again." in tab.text("#details")

@@ -1,0 +1,189 @@
+"""The workspace never loses work: export, import, versions, two tabs and a full storage."""
+
+from __future__ import annotations
+
+import io
+import random
+import subprocess
+import sys
+from zipfile import ZIP_DEFLATED, ZipFile
+
+import pytest
+
+from autograder.catalog import REPOSITORY
+from tests.book.site import environment
+from tests.book.workspace import CLERK, SERVER, SOLUTION, STUB, Workspace, open_workspace
+from tests.course.lms.imports import imported, run_import
+
+TEXT = "# Grüße\nx = 1\n"
+FILL_STORAGE = """() => {
+  for (let size = 1 << 22, n = 0; size; n += 1) {
+    try { localStorage.setItem(`other${n}`, "x".repeat(size)); } catch { size >>= 1; }
+  }
+}"""
+
+
+def zipped(files):
+    buffer = io.BytesIO()
+    with ZipFile(buffer, "w", ZIP_DEFLATED) as archive:
+        for name, data in files.items():
+            archive.writestr(name, data)
+    return buffer.getvalue()
+
+
+@pytest.fixture(scope="module")
+def shared(browser, address):
+    with open_workspace(browser, address, python=False) as tab:
+        tab.enter("kv.html")
+        yield tab
+
+
+@pytest.fixture
+def tab(shared):
+    shared.page.evaluate("localStorage.clear()")
+    shared.enter("kv.html")
+    return shared
+
+
+def versions(tab):
+    """Return the texts of the current file's versions, newest first, and leave their dialog open."""
+    tab.click("Versions")
+    texts = []
+    for index in range(tab.page.locator("dialog option").count()):
+        tab.page.locator("dialog select").select_option(index=index)
+        texts.append(tab.page.locator("dialog pre").text_content())
+    return texts
+
+
+def test_export_is_accepted_by_start_pytest_and_import(tab, tmp_path, monkeypatch):
+    tab.page.evaluate("localStorage['course/shards/server.py'] = '# another lab'")
+    for file, text in SOLUTION.items():
+        tab.edit(file, text)
+    archive = tmp_path / "my-labs.zip"
+    assert len(tab.export(archive)) == 3
+
+    def run(*command, cwd):
+        command = [sys.executable, "-m", *command]
+        done = subprocess.run(command, cwd=cwd, env=environment(REPOSITORY), capture_output=True)
+        assert done.returncode == 0, done.stdout + done.stderr
+
+    run("autograder", "start", "mine", cwd=tmp_path)
+    with ZipFile(archive) as opened:
+        opened.extractall(tmp_path / "mine")
+    run("pytest", "labs/kv", "-k", "test_puts_of_others_are_seen", cwd=tmp_path / "mine")
+
+    monkeypatch.chdir(tmp_path)
+    result = run_import({"ann/my-labs.zip": archive.read_bytes()}, "id\nann\n", lab="kv")
+    assert result.exit_code == 0, result.output
+    assert {*SOLUTION.values()} <= {*imported("kv").values()}
+
+
+@pytest.mark.parametrize(
+    ("name", "data"),
+    [
+        ("server.py", TEXT.encode()),
+        ("server.py", TEXT.replace("\n", "\r\n").encode("utf-8-sig")),
+        ("server.py", TEXT.encode("utf-16")),
+        ("Server (2).py", TEXT.encode()),
+        ("server.py.txt", TEXT.encode()),
+        ("a.ZIP", zipped({"my labs/labs/kv/server.py": TEXT, "__MACOSX/labs/kv/server.py": "?"})),
+        ("a.zip", zipped({"labs\\kv\\server.py": TEXT, ".venv/lib/labs/kv/server.py": "?"})),
+        ("a.zip", zipped({"work/server.py": TEXT, "work/clerk.py": STUB[CLERK]})),
+    ],
+    ids=range(8),
+)
+def test_files_are_imported_as_people_save_them(tab, name, data):
+    tab.upload({name: data})
+    tab.click("Import selected files")
+    assert tab.saved(SERVER) == TEXT
+    assert tab.status.inner_text() == "Imported 1 file."
+
+
+@pytest.mark.parametrize(
+    ("name", "data", "message"),
+    [
+        ("server.py", TEXT.encode("cp1252"), "server.py is not UTF-8 text"),
+        ("server.py", b"#" * 1_000_001, "larger than 1 MB"),
+        ("<b>notes.py", b"", "<b>notes.py is not a file that you write in this lab"),
+        ("a.zip", zipped({"kv/server.py": "#" * 30_000_000}), "larger than 1 MB"),
+        ("a.zip", zipped({"notes.txt": ""}), "contains no lab files"),
+        ("a.zip", zipped({"kv/server.py": TEXT})[:-9], "could not be read"),
+        ("a.zip", zipped({"a/kv/server.py": "1", "b/kv/server.py": "2"}), "different versions"),
+    ],
+    ids=range(7),
+)
+def test_unusable_files_get_a_reason(tab, name, data, message):
+    assert message in tab.upload({name: data})
+    assert tab.page.locator("dialog button").all_inner_texts() == ["Close"]
+
+
+def test_damaged_zips_change_nothing_by_themselves(tab):
+    tab.edit(SERVER, "# mine")
+    generator, intact = random.Random(1), zipped({"labs/kv/server.py": TEXT * 20})
+    damaged = {}
+    for number in range(100):
+        data = bytearray(intact)
+        for _ in range(3):
+            data[generator.randrange(len(data))] = generator.randrange(256)
+        damaged[f"{number}.zip"] = bytes(data)
+    assert "could not be read" in tab.upload(damaged)
+    assert (tab.saved(SERVER), tab.errors) == ("# mine", [])
+
+
+def test_import_replaces_work_only_on_request_and_keeps_it(tab):
+    tab.edit(SERVER, "# mine")
+    files = {"server.py": b"# new server", "clerk.py": b"# new clerk"}
+    assert "replaces your version" in tab.upload(files)
+    tab.click("Import selected files")
+    assert (tab.saved(SERVER), tab.saved(CLERK)) == ("# mine", "# new clerk")
+    tab.upload(files)
+    tab.page.get_by_role("checkbox", name=SERVER).check()
+    tab.click("Import selected files")
+    assert tab.editor.inner_text() == "# new server"
+    assert versions(tab) == ["# mine", STUB[SERVER]]
+
+
+def test_reset_to_the_stub_can_be_undone(tab):
+    tab.edit(SERVER, "# mine")
+    assert versions(tab) == [STUB[SERVER]]
+    tab.click("Restore this version")
+    assert tab.saved(SERVER) is None
+    tab.enter("kv.html")
+    tab.click("Versions")
+    tab.click("Restore this version")
+    assert tab.saved(SERVER) == "# mine"
+
+
+def test_versions_are_limited_but_keep_the_oldest_and_the_latest(tab):
+    texts = [f"# {number} " + "x" * 200 for number in range(34)]
+    for text in texts:
+        tab.write(SERVER, text)
+    *kept, _ = versions(tab)
+    assert (len(kept), kept[-1], kept[:10]) == (30, texts[0], texts[-2:-12:-1])
+
+
+def test_two_tabs_show_the_same_text_and_keep_both_versions(tab):
+    with tab.page.context.new_page() as page:
+        other = Workspace(page, tab.address)
+        other.enter("kv.html")
+        tab.edit(SERVER, "# first tab")
+        other.editor.get_by_text("# first tab").wait_for()
+        other.edit(SERVER, "# second tab")
+        tab.wait_for("server.py was changed in another tab")
+        assert tab.editor.inner_text() == "# second tab"
+        assert "# first tab" in versions(tab)
+
+
+def test_full_storage_drops_results_and_then_warns(browser, address, tmp_path):
+    with open_workspace(browser, address, python=False) as tab:
+        tab.enter("kv.html")
+        tab.page.evaluate("localStorage['course-records/results/old'] = 'x'.repeat(1000)")
+        tab.page.evaluate(FILL_STORAGE)
+        tab.edit(SERVER, "# fits")
+        assert (tab.saved(SERVER), tab.text("#saved")) == ("# fits", "Saved in this browser")
+        tab.edit(SERVER, SOLUTION[CLERK])
+        assert tab.page.get_by_role("alert").filter(has_text="Export your work").is_visible()
+        assert tab.export(tmp_path / "work.zip") == {f"labs/{SERVER}": SOLUTION[CLERK]}
+        tab.page.evaluate("localStorage.removeItem('other0')")
+        tab.editor.press("x")
+        assert not tab.page.locator("#unsaved").is_visible()

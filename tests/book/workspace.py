@@ -1,0 +1,87 @@
+"""The actions that a reader takes in a workspace."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from zipfile import ZipFile
+
+from autograder.catalog import REPOSITORY
+from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
+
+SERVER, CLERK = KV_FILES = ("kv/server.py", "kv/clerk.py")
+SOLUTION = {file: (REPOSITORY / "solutions" / file).read_text("utf-8") for file in KV_FILES}
+STUB = {file: (REPOSITORY / "labs" / file).read_text("utf-8") for file in KV_FILES}
+# The first lab's answers, in the order of its stubs.
+ECHO = "return EchoOk(request.echo)"
+UNIQUE_IDS = ("pass", "return GenerateOk(str(self.random.getrandbits(128)))")
+
+
+class Workspace(Session):
+    """A tab that shows a workspace."""
+
+    def enter(self, name: str) -> None:
+        self.open(f"workspace-{name}")
+        self.editor.wait_for()
+
+    @property
+    def editor(self):
+        return self.page.locator("#editors .cm-content:visible")
+
+    def click(self, label: str) -> None:
+        self.page.get_by_role("button", name=label).first.click()
+
+    def text(self, selector: str) -> str:
+        return self.page.locator(selector).inner_text()
+
+    def selection(self) -> str:
+        return self.page.evaluate("String(getSelection())")
+
+    def saved(self, file: str) -> str | None:
+        return self.page.evaluate("(file) => localStorage.getItem(`course/${file}`)", file)
+
+    def edit(self, file: str, text: str) -> None:
+        self.click(Path(file).name)
+        self.write(file, text)
+
+    def go_to(self, step: str) -> None:
+        self.page.locator("#checklist a", has_text=step).click()
+        self.page.locator("#step h2", has_text=step).wait_for()
+
+    def finish(self) -> str:
+        """Wait for the current run to end, and return the status."""
+        self.page.locator("body:not(.live-busy)").wait_for(timeout=PYTHON_TIMEOUT)
+        return self.status.inner_text()
+
+    def run(self, label: str = "Run tests") -> str:
+        self.click(label)
+        return self.finish()
+
+    def export(self, archive: Path) -> dict[str, str]:
+        """Save the exported zip as `archive`, and return its files."""
+        with self.page.expect_download() as download:
+            self.click("Export")
+        download.value.save_as(archive)
+        with ZipFile(archive) as opened:
+            return {name: opened.read(name).decode() for name in opened.namelist()}
+
+    def upload(self, files: dict[str, bytes]) -> str:
+        """Choose files to import, and return the text of the dialog that opens."""
+        with self.page.expect_file_chooser() as chooser:
+            self.click("Import")
+        chooser.value.set_files(
+            [{"name": name, "mimeType": "text/plain", "buffer": b} for name, b in files.items()]
+        )
+        return self.text("dialog")
+
+
+@contextmanager
+def open_workspace(browser, address, width=WIDE, python=True) -> Iterator[Workspace]:
+    """Open a blank tab. Without `python`, its worker does nothing, which saves several seconds."""
+    with open_session(browser, address, width, accept_downloads=True) as session:
+        if not python:
+            session.page.context.route(
+                "**/worker.js", lambda route: route.fulfill(content_type="text/javascript", body="")
+            )
+        yield Workspace(session.page, address, session.errors)
