@@ -365,8 +365,8 @@ class Cluster:
         """
         arguments = ", ".join(map(short, args))
         self.trace.add(self.engine.now, "ask", member.id, detail=f"{name}({arguments})")
-        value = await self.invocations.ask(member, name, args)
-        return decode_result(member.id, name, value, type)
+        value, returned = await self.invocations.ask(member, name, args)
+        return decode_result(member.id, name, value, type, returned.type_name)
 
     async def ended(self, member: Member, within: float) -> None:
         """Wait until a node has exited or crashed.

@@ -10,15 +10,18 @@ import msgspec
 
 from autograder.checkers.history import Operation, short
 from autograder.cluster.errors import NodeFault, SessionLost
+from autograder.sanitize import line
 from labs.node.errors import RPCError
 from labs.node.hosts.control import Invocation, Response
 from labs.node.messages import DECODE_ERRORS
+from labs.node.type_errors import explain_json, format_annotation, with_article
 
 if TYPE_CHECKING:
     from autograder.cluster.cluster import Cluster
     from autograder.cluster.member import Member
 
 ResultT = TypeVar("ResultT")
+_MAX_TYPE_NAME = 200  # characters; the node supplies the name
 
 _decoder_for = lru_cache(msgspec.json.Decoder)  # analyzing a type costs more than decoding a result
 
@@ -62,7 +65,7 @@ class Session:
             NodeFault: If the result is not of the expected type.
         """
         value, returned = await self._cluster.invocations.invoke(self, name, args)
-        result = decode_result(self.id, f"{self.program}.{name}", value, type)
+        result = decode_result(self.id, f"{self.program}.{name}", value, type, returned.type_name)
         self._cluster.history.end(returned.number, returned.now, result)
         return result
 
@@ -75,12 +78,21 @@ class Session:
         return self.id
 
 
-def decode_result(who: str, what: str, value: msgspec.Raw, type: Any) -> Any:
-    """Decode an operation's result, or raise `NodeFault` if it is not of the expected type."""
+def decode_result(who: str, what: str, value: msgspec.Raw, type: Any, type_name: str = "") -> Any:
+    """Decode an operation's result, or raise `NodeFault` if it is not of the expected type.
+
+    `type_name` is the result's type in the node. It is used only in the error message.
+    """
     try:
         return _decoder_for(type).decode(value)
     except DECODE_ERRORS as error:
-        raise NodeFault(who, f"{what} returned {_short_json(value)}: {error}") from None
+        expected = format_annotation(type)
+        actual = with_article(line(type_name, _MAX_TYPE_NAME)) if type_name else _short_json(value)
+        if type_name in expected.split(" | "):  # the name describes only a collection's first items
+            problem = f"{actual} of the wrong form: {explain_json(value, type, 'result', error)}"
+        else:
+            problem = f"{actual}, but must return {expected}"
+        raise NodeFault(who, f"{what} returned {problem}") from None
 
 
 def _short_json(value: msgspec.Raw) -> str:
@@ -96,10 +108,11 @@ class Pending(NamedTuple):
 
 
 class Returned(NamedTuple):
-    """An operation's index in the history, and the time of its response in microseconds."""
+    """An operation's index in the history, its response time in microseconds, and its result's type."""
 
     number: int
     now: int
+    type_name: str = ""
 
 
 class Invocations:
@@ -120,13 +133,14 @@ class Invocations:
         number = cluster.history.begin(session.id, name, args, cluster.engine.now, member.id)
         return await self._submit(member, Invocation(number, session.number, name, list(args)))
 
-    async def ask(self, member: Member, name: str, args: tuple[Any, ...]) -> msgspec.Raw:
-        """Call a node's method and return the result as JSON; see `Cluster.ask`."""
+    async def ask(
+        self, member: Member, name: str, args: tuple[Any, ...]
+    ) -> tuple[msgspec.Raw, Returned]:
+        """Call a node's method and await the response; see `Cluster.ask`."""
         if not member.running:
             raise SessionLost(f"{member.id} is down")
         self._ask_count += 1
-        value, _ = await self._submit(member, Invocation(-self._ask_count, 0, name, list(args)))
-        return value
+        return await self._submit(member, Invocation(-self._ask_count, 0, name, list(args)))
 
     async def _submit(self, member: Member, invocation: Invocation) -> tuple[msgspec.Raw, Returned]:
         response: asyncio.Future[tuple[msgspec.Raw, Returned]]
@@ -146,9 +160,9 @@ class Invocations:
                 member.id, "broke the control protocol: it sent an unsolicited response"
             )
         del self._pending[response.number]
-        returned = Returned(response.number, member.clock)
+        returned = Returned(response.number, member.clock, response.text)
         if response.error is not None and response.number >= 0:
-            self._cluster.history.end(*returned, error=response.error)
+            self._cluster.history.end(returned.number, returned.now, error=response.error)
         self._cluster.engine.at(member.clock, partial(settle, pending, response, returned))
 
     def lose(self, member: Member) -> None:

@@ -31,6 +31,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 import msgspec
 
 from labs.node.errors import UsageError, source_location
+from labs.node.type_errors import explain, explain_json
 
 ReplyT = TypeVar("ReplyT", covariant=True)
 KeyT = TypeVar("KeyT")
@@ -125,11 +126,12 @@ def clear_class_caches() -> None:
 
 
 class Codec(NamedTuple):
-    """The wire name, decoder and encoder of one message class."""
+    """The wire name, decoder and encoder of the message class `cls`."""
 
     name: str
     decode: Callable[[bytes | msgspec.Raw], Any]  # validates the fields
     encode: Callable[[Any], bytes]  # encodes the fields without the header
+    cls: type
 
 
 @cached
@@ -141,7 +143,7 @@ def codec_for(cls: type) -> Codec:
             raise UsageError(problem, source_location(cls) if issubclass(cls, Message) else "")
         if any(name != _wire_name(name) for name in _field_names(cls)):
             return _keyword_field_codec(cls)
-        return Codec(type_name(cls), msgspec.json.Decoder(cls).decode, encode_json)
+        return Codec(type_name(cls), msgspec.json.Decoder(cls).decode, encode_json, cls)
 
 
 def _keyword_field_codec(cls: type) -> Codec:
@@ -166,6 +168,7 @@ def _keyword_field_codec(cls: type) -> Codec:
         type_name(cls),
         read,
         lambda body: encode_json({_wire_name(name): getattr(body, name) for name in names}),
+        cls,
     )
 
 
@@ -207,8 +210,16 @@ def encode(src: str, dest: str, body: Message, **numbers: int) -> bytes:
         fields = codec.encode(body)
         codec.decode(fields)
     except ENCODE_ERRORS as error:
-        raise UsageError(f"{body!r:.80} cannot be sent: {error}") from None
+        with _CODEC_LOCK:
+            why = explain(body, type(body), type(body).__name__, error)
+        raise UsageError(f"{body!r:.80} cannot be sent: {why}") from None
     return encode_envelope(src, dest, _prepend_header(codec.name, numbers, fields))
+
+
+def explain_malformed(body: msgspec.Raw, cls: type, error: Exception) -> str:
+    """Describe why a received body could not be decoded as a `cls`."""
+    with _CODEC_LOCK:
+        return explain_json(body, cls, cls.__name__, error)
 
 
 def encode_error(src: str, dest: str, code: int, text: str, in_reply_to: int) -> bytes:

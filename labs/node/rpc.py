@@ -22,7 +22,7 @@ from labs.node.errors import (
     source_location,
 )
 from labs.node.handlers import Handler, handlers_of
-from labs.node.messages import Envelope, Header, Message, Request, name_of
+from labs.node.messages import Codec, Envelope, Header, Message, Request, name_of
 
 ReplyT = TypeVar("ReplyT")
 ResultT = TypeVar("ResultT")
@@ -136,7 +136,7 @@ class Wiring:
         if call is None or call.reply.done():
             return
         try:
-            call.reply.set_result(_decode_reply(call.request, header, envelope))
+            call.reply.set_result(_decode_reply(call.request, header, envelope, self.host))
         except RPCError as error:
             call.reply.set_exception(error)
 
@@ -162,7 +162,8 @@ class Wiring:
         try:
             request = handler.form.decode(envelope.body)
         except messages.DECODE_ERRORS as error:
-            raise self._warn(_malformed_error(envelope.src, handler.form.name, error)) from None
+            _warn_of_malformed(self.host, envelope, handler.form, error)
+            raise _malformed_error(envelope.src, handler.form.name, error) from None
         reply: Message | None = await handler.function(receiver.owner, request)
         if not isinstance(reply, handler.replies):
             raise wrong_reply_error(handler, reply)
@@ -193,7 +194,9 @@ def _expire(reply: asyncio.Future[Any], dest: str, body: Message, timeout: float
         reply.set_exception(CallTimeout(f"{dest} did not answer '{name}' within {timeout:g} s"))
 
 
-def _decode_reply(request: type[Request[Any]], header: Header, envelope: Envelope) -> Message:
+def _decode_reply(
+    request: type[Request[Any]], header: Header, envelope: Envelope, host: Host
+) -> Message:
     """Decode the reply to a request, or raise `RPCError` if it is an error or is malformed."""
     try:
         if header.type == "error":
@@ -204,6 +207,8 @@ def _decode_reply(request: type[Request[Any]], header: Header, envelope: Envelop
             reply: Message = codecs[header.type].decode(envelope.body)
             return reply
     except messages.DECODE_ERRORS as problem:
+        if header.type != "error":
+            _warn_of_malformed(host, envelope, codecs[header.type], problem)
         raise _malformed_error(envelope.src, header.type, problem) from None
     expected = " or ".join(f"'{name}'" for name in codecs)
     raise MalformedRequest(f"{envelope.src} replied with '{header.type}' instead of {expected}")
@@ -221,8 +226,14 @@ def _explain_bad_request(body: object) -> str:
     return "was not given a message. Pass an instance of a Request subclass"
 
 
-def _malformed_error(src: str, name: str, error: Exception) -> MalformedRequest:
+def _malformed_error(src: str, name: str, error: object) -> MalformedRequest:
     return MalformedRequest(f"'{name}' from {src} does not fit its type: {error}")
+
+
+def _warn_of_malformed(host: Host, envelope: Envelope, codec: Codec, error: Exception) -> None:
+    """Warn in Python's terms. The error itself keeps JSON's, because it may be sent to any program."""
+    why = messages.explain_malformed(envelope.body, codec.cls, error)
+    host.report(_malformed_error(envelope.src, codec.name, why))
 
 
 def no_handler_error(owners: list[str], name: str) -> NotSupported:

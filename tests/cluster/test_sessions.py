@@ -211,7 +211,7 @@ WRONG = {
     "nothing": "Client has no method nothing. Write async def nothing",
     "plain": "Client.plain is not async. Write async def plain",
     "thing": "thing returned <object object at ",
-    "who": "c1: Client.who returned",
+    "who": "c1: Client.who returned a tuple[str, int], but must return int",
 }
 
 

@@ -208,7 +208,7 @@ FAILURES = {
             async def ping(self, request: Ping) -> Pong:
                 return Pong(None)
         """,
-        "{}: Pong(text=None) cannot be sent: Expected `str`, got `null` - at `$.text`",
+        "{}: Pong(text=None) cannot be sent: Pong.text is None, but must be str",
     ),
     "an exception in main": in_main("raise ValueError('no')  # here", "{}: ValueError: no"),
     "an exception in a spawned task": in_main(

@@ -149,12 +149,12 @@ CALLS = {
     ),
     "a field of a wrong type": in_main(
         "await self.call('n1', Ping(3))  # here",
-        "{}: Ping(text=3) cannot be sent: Expected `str`, got `int` - at `$.text`",
+        "{}: Ping(text=3) cannot be sent: Ping.text is an int, but must be str",
     ),
     "a field that holds a function": in_main(
         "await self.call('n1', Ping(len))  # here",
-        "{}: Ping(text=<built-in function len>) cannot be sent: Encoding objects of type "
-        "builtin_function_or_method is unsupported",
+        "{}: Ping(text=<built-in function len>) cannot be sent: Ping.text is a "
+        "builtin_function_or_method, but must be str",
     ),
     "a field that is not Unicode": in_main(
         "await self.call('n1', Ping('\\ud800'))  # here",

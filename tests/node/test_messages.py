@@ -156,6 +156,17 @@ MALFORMED = {
     "invalid base64": b'{"type":"append","msg_id":1,"entries":[],"blob":"?"}',
     "a non-numeric key": b'{"type":"append","msg_id":1,"entries":[],"index":{"x":1}}',
 }
+WARNINGS = {
+    "a wrong type": "Get.key is an int, but must be str",
+    "null": "Get.key is None, but must be str",
+    "a missing field": "Get.key is missing",
+    "a list": "Get.key is a list[str], but must be str",
+    "a float for an int": "Append.entries[0].term is a float, but must be int",
+    "a bool for an int": "Append.entries[0].term is a bool, but must be int",
+    "a wrong entry": "Append.entries[0].term is missing",
+    "invalid base64": "Append.blob is a str, but must be bytes",
+    "a non-numeric key": "a key of Append.index is a str, but must be int",
+}
 UNPARSABLE = {
     "a lone surrogate": b'{"type":"get","msg_id":1,"key":"\\ud800"}',
     "NaN": b'{"type":"append","msg_id":1,"entries":[],"index":{"1":NaN}}',
@@ -176,8 +187,33 @@ def test_invalid_fields_are_rejected_and_reported(name: str) -> None:
     assert (reply["type"], reply["code"], reply["in_reply_to"]) == ("error", 12, 1)
     assert host.node.got == []
     kind = "get" if b'"get"' in MALFORMED[name] else "append"
-    assert [str(report) for report in host.reports] == [reply["text"]]
-    assert reply["text"].startswith(f"'{kind}' from n2 does not fit its type: ")
+    start = f"'{kind}' from n2 does not fit its type: "
+    assert reply["text"].startswith(start)
+    warning = start + WARNINGS[name] if name in WARNINGS else reply["text"]
+    assert [str(report) for report in host.reports] == [warning]
+
+
+def test_an_error_reply_describes_fields_in_terms_of_json() -> None:
+    reply = FakeHost(Server).ask(MALFORMED["null"])
+    assert reply["text"].endswith(": Expected `str`, got `null` - at `$.key`")
+
+
+@pytest.mark.parametrize(
+    ("body", "why"),
+    [
+        (Append([Entry(1), Entry(None)]), "Append.entries[1].term is None, but must be int"),
+        (Append([Entry(1, 2)]), "Append.entries[0].command is an int, but must be str | None"),
+        (Append([(1, "x")]), "Append.entries[0] is a tuple[int, str], but must be Entry"),
+        (Append(Entry(1)), "Append.entries is an Entry, but must be list[Entry]"),
+        (Append([], index={1: "x"}), "Append.index[1] is a str, but must be float"),
+        (Append([], flags=True), "Append.flags is a bool, but must be tuple[bool, ...]"),
+        (GetOk(GetOk("x")), "GetOk.value is a GetOk, but must be str"),
+    ],
+)
+def test_a_field_of_the_wrong_type_is_named(body: Message, why: str) -> None:
+    with pytest.raises(UsageError) as raised:
+        encode("n1", "n2", body)
+    assert str(raised.value).endswith(f" cannot be sent: {why}")
 
 
 @pytest.mark.parametrize("name", UNPARSABLE)

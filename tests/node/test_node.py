@@ -174,11 +174,11 @@ def test_a_canceled_call_ignores_its_reply() -> None:
     assert host.loop.next_timer() is None
 
 
-def fail(body: dict[str, Any]) -> Any:
+def fail(body: dict[str, Any], *warnings: str) -> Any:
     host = FakeHost(Server)
     call = host.start(host.node.call("n2", Put("x")))
     host.deliver({"in_reply_to": 1, **body})
-    assert host.reports == []
+    assert tuple(map(str, host.reports)) == warnings
     return call.exception()
 
 
@@ -199,8 +199,6 @@ def test_error_text_is_optional() -> None:
 @pytest.mark.parametrize(
     ("body", "message"),
     [
-        ({"type": "put_ok"}, "'put_ok' from n2 does not fit its type: Object missing required"),
-        ({"type": "put_ok", "version": "x"}, "Expected `int`, got `str` - at `$.version`"),
         ({"type": "get_ok"}, "n2 replied with 'get_ok' instead of 'put_ok' or 'busy'"),
         ({"type": "error"}, "'error' from n2 does not fit its type: Object missing required"),
         ({"type": "error", "code": "x"}, "'error' from n2 does not fit its type"),
@@ -210,6 +208,25 @@ def test_an_invalid_reply_raises_malformed_request(body: dict[str, Any], message
     error = fail(body)
     assert isinstance(error, MalformedRequest)
     assert message in str(error)
+
+
+@pytest.mark.parametrize(
+    ("fields", "message", "warning"),
+    [
+        ({}, "Object missing required field `version`", "is missing"),
+        (
+            {"version": "x"},
+            "Expected `int`, got `str` - at `$.version`",
+            "is a str, but must be int",
+        ),
+    ],
+)
+def test_a_reply_with_invalid_fields_also_causes_a_warning(
+    fields: dict[str, Any], message: str, warning: str
+) -> None:
+    start = "'put_ok' from n2 does not fit its type: "
+    error = fail({"type": "put_ok", **fields}, f"{start}PutOk.version {warning}")
+    assert (type(error), str(error)) == (MalformedRequest, start + message)
 
 
 @pytest.mark.parametrize("body", [Rumor("x"), Put, {"type": "put"}, None])

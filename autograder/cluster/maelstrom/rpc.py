@@ -11,6 +11,7 @@ import msgspec
 
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.protocol_errors import cite, excerpt
+from labs.node.type_errors import explain
 
 ReplyT = TypeVar("ReplyT", bound="Reply")
 
@@ -45,10 +46,13 @@ class Rpc(Generic[ReplyT]):
         """Parse a reply from `node`. Raises `NodeFault` if it is malformed."""
         if body.get("type") != f"{self.name}_ok":
             raise self.invalid_reply(node, body, f"its type must be '{self.name}_ok'")
+        fields = {**body, **_fill_null_collections(self.reply, body)}
         try:
-            return msgspec.convert({**body, **_fill_null_collections(self.reply, body)}, self.reply)
+            return msgspec.convert(fields, self.reply)
         except msgspec.ValidationError as error:
-            raise self.invalid_reply(node, body, str(error)) from None
+            raise self.invalid_reply(
+                node, body, explain(fields, self.reply, "reply", error)
+            ) from None
 
     def invalid_reply(self, node: str, body: dict[str, Any], why: str) -> NodeFault:
         """Build the error for a malformed reply."""

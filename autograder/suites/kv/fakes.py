@@ -18,6 +18,7 @@ from autograder.cluster.member import Member
 from autograder.cluster.runner.violation import Violation
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
+from labs.node.type_errors import explain
 
 _REPLY_TIMEOUT = 10.0  # seconds
 ARGUMENTS = {"get": ("key",), "put": ("key", "value", "version")}
@@ -79,8 +80,9 @@ class FakeClerk:
                 return None
             entry = msgspec.convert(reply, GetOk)
         except DECODE_ERRORS as error:
+            why = explain(reply, PutOk if name == "put" else GetOk, "reply", error)
             raise NodeFault(
-                self._server.id, f"sent the invalid reply {reply} to a {name}: {error}"
+                self._server.id, f"sent the invalid reply {reply} to a {name}: {why}"
             ) from None
         return entry.value, entry.version
 

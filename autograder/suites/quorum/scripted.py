@@ -16,6 +16,7 @@ from autograder.suites.quorum.fakes import Entry, QueryOk
 from autograder.suites.quorum.harness import REPLICA
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
+from labs.node.type_errors import explain
 
 REPLY_LIMIT = 0.01  # seconds: 5 ms for the replica, and the rest for the network
 
@@ -51,7 +52,8 @@ class Replica:
         try:
             reply = msgspec.convert(body, QueryOk)
         except DECODE_ERRORS as error:
-            raise NodeFault(self.member.id, f"sent an invalid reply to a Query: {error}") from None
+            why = explain(body, QueryOk, "reply", error)
+            raise NodeFault(self.member.id, f"sent an invalid reply to a Query: {why}") from None
         return Entry(reply.timestamp, reply.value)
 
     async def must_have(self, key: str, *allowed: Entry, after: str = "") -> Entry:

@@ -87,7 +87,10 @@ class Invocation(msgspec.Struct, array_like=True):
 
 
 class Response(msgspec.Struct, array_like=True):
-    """The result of an `Invocation`: a value, or the code and text of an `RPCError`."""
+    """The result of an `Invocation`: a value, or the code and text of an `RPCError`.
+
+    With a value, `text` is the name of its Python type, which JSON does not preserve.
+    """
 
     number: int
     value: msgspec.Raw

@@ -20,6 +20,7 @@ from labs.node.hosts import load
 from labs.node.hosts.control import TOLD, Invocation, Response, SessionSpec
 from labs.node.messages import ENCODE_ERRORS, encode_json
 from labs.node.node import Node
+from labs.node.type_errors import explain, type_of
 
 _JSON_NULL = msgspec.Raw(b"null")
 # The number of the invocation that the current task belongs to.
@@ -57,7 +58,7 @@ class Sessions:
         except RPCError as error:
             response = Response(invocation.number, _JSON_NULL, error.code, error.text)
         else:
-            response = Response(invocation.number, _as_json(value, method))
+            response = Response(invocation.number, _as_json(value, method), text=type_of(value))
         self._responder.respond(response)
 
 
@@ -99,7 +100,11 @@ def _as_json(value: object, method: Any) -> msgspec.Raw:
         return msgspec.Raw(encode_json(value))
     except ENCODE_ERRORS as error:
         function = getattr(method, "__func__", method)
+        problem = (
+            "a coroutine instead of its result. Put await before the call"
+            if inspect.iscoroutine(value)
+            else f"{value!r:.80}, which cannot be encoded: {explain(value, Any, 'result', error)}"
+        )
         raise UsageError(
-            f"{function.__name__} returned {value!r:.80}, which cannot be encoded as JSON: {error}",
-            source_location(function),
+            f"{function.__qualname__} returned {problem}", source_location(function)
         ) from None

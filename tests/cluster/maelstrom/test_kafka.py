@@ -131,13 +131,13 @@ def test_final_reads_happen_once_per_node() -> None:
 @pytest.mark.parametrize(
     ("rpc", "body", "why"),
     [
-        (SEND_RPC, {}, "missing required field `offset`"),
+        (SEND_RPC, {}, "reply.offset is missing"),
         (SEND_RPC, {"offset": -1}, "Expected `int` >= 0"),
-        (SEND_RPC, {"offset": "1"}, "Expected `int`, got `str`"),
-        (POLL_RPC, {"msgs": {"1": [[0, 1, 2]]}}, "length 2"),
-        (POLL_RPC, {"msgs": [[0, 1]]}, "Expected `object`, got `array`"),
-        (POLL_RPC, {"msgs": {"1": [[0, "1"]]}}, "Expected `int`, got `str`"),
-        (LIST_RPC, {"offsets": {"1": None}}, "Expected `int`, got `null`"),
+        (SEND_RPC, {"offset": "1"}, "reply.offset is a str, but must be int"),
+        (POLL_RPC, {"msgs": {"1": [[0, 1, 2]]}}, "is a list[int], but must be tuple[int, int]"),
+        (POLL_RPC, {"msgs": [[0, 1]]}, "reply.msgs is a list[list[int]], but must be dict["),
+        (POLL_RPC, {"msgs": {"1": [[0, "1"]]}}, "reply.msgs['1'][0][1] is a str, but must be int"),
+        (LIST_RPC, {"offsets": {"1": None}}, "reply.offsets['1'] is None, but must be int"),
     ],
 )
 def test_malformed_reply_is_rejected(rpc: Any, body: dict[str, Any], why: str) -> None:

@@ -358,12 +358,12 @@ def test_rejected_release_fails(root: Path) -> None:
 @pytest.mark.parametrize(
     ("workload", "value", "complaint"),
     [
-        (GCounter, "3", "Expected `int`, got `str`"),
-        (GCounter, None, "Expected `int`, got `null`"),
-        (GSet, 3, "Expected `array`, got `int`"),
-        (GSet, [1, "2"], "Expected `int`, got `str`"),
-        (LinKV, "3", "Expected `int | null`, got `str`"),
-        (UniqueIds, 0, "missing required field `id`"),
+        (GCounter, "3", "reply.value is a str, but must be int"),
+        (GCounter, None, "reply.value is None, but must be int"),
+        (GSet, 3, "reply.value is an int, but must be list[int]"),
+        (GSet, [1, "2"], "reply.value[1] is a str, but must be int"),
+        (LinKV, "3", "reply.value is a str, but must be int | None"),
+        (UniqueIds, 0, "reply.id is missing"),
     ],
 )
 def test_malformed_replies(
