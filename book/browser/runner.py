@@ -18,6 +18,8 @@ from pathlib import Path
 from types import CodeType
 from typing import Any
 
+from autograder.cluster.hosts.inline import InlineHost
+from autograder.cluster.hosts.loop_guard import LoopGuard
 from book.browser import testing
 from book.browser.testing import Send
 
@@ -26,6 +28,7 @@ COURSE = Path(__file__).resolve().parents[2]
 SOLUTIONS = COURSE / "solutions"
 OUTPUT_LIMIT = 100_000  # characters of one cell's printed output
 
+_loop_guard = LoopGuard(SOLUTIONS)
 _namespace: dict[str, Any] = {"__name__": "__main__"}  # shared by the cells of the page
 
 
@@ -45,8 +48,13 @@ class _LazyPackages:
 
 
 def initialize(lazy_packages: set[str], fetch: Callable[[str], None]) -> None:
-    """Install the import hook. `fetch` must unpack a package into a directory on `sys.path`."""
+    """Install the import hook and the loop guard.
+
+    `fetch` must unpack a package into a directory on `sys.path`.
+    """
     sys.meta_path.insert(0, _LazyPackages(lazy_packages, fetch))
+    _loop_guard.install()
+    InlineHost.loop_guard = _loop_guard
 
 
 def run_tests(request: str, files: Mapping[str, str], send: Send) -> None:
@@ -75,6 +83,7 @@ def run_exploration(
 def run_cell(source: str, files: Mapping[str, str], send: Send) -> bool:
     """Run a cell and send the output that a notebook would show. Return whether it succeeded."""
     _write_solutions(files)
+    _loop_guard.reset()  # a cell can call the reader's functions outside any node
     os.chdir(COURSE / "book")
     printed = _LimitedOutput()
     value, error = None, ""
@@ -85,6 +94,8 @@ def run_cell(source: str, files: Mapping[str, str], send: Send) -> bool:
             value = None if expression is None else eval(expression, _namespace)
         except BaseException as exception:
             error = _format_traceback(exception)
+    if _loop_guard.message:
+        error = f"{_loop_guard.message}\n{_loop_guard.traceback}".rstrip()
     send("text", str(printed))
     if error:
         send("error", error)

@@ -12,6 +12,7 @@ import pytest
 
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.report.diagram_files import figures_in
@@ -37,7 +38,10 @@ class Request(msgspec.Struct):
 
 
 def run_tests(request_json: str, solutions: Path, send: Send) -> None:
-    """Send the number of tests as "planned", then "started" and "result" for each test."""
+    """Send the number of tests as "planned", then "started" and "result" for each test.
+
+    A test that fails with an infinite loop ends the run, because the others would take seconds each.
+    """
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
     with tempfile.TemporaryDirectory() as figures:
@@ -56,6 +60,8 @@ class _Reporter:
         self._figures = figures
         self._send = send
         self._outputs: dict[int, str] = {}  # of the current test, by seed
+        self._remaining = 0  # planned tests without a result
+        self._has_stopped = False
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
@@ -67,7 +73,12 @@ class _Reporter:
 
         judge = suite_session(session.config)
         session.config.add_cleanup(judge.runner.close)  # which the minimizer keeps using
-        judge.runner = _RecordingRunner(judge.settings, self._outputs)
+
+        def stop() -> None:
+            judge.shrinker = Shrinker(judge.runner, tests=0)
+            session.shouldfail = "infinite loop"
+
+        judge.runner = _RecordingRunner(judge.settings, self._outputs, stop)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
@@ -78,10 +89,15 @@ class _Reporter:
             case Refused(reason):
                 self._send("text", reason)
             case Planned(tests):
+                self._remaining = len(tests)
                 self._send("planned", str(len(tests)))
-            case Decided(verdict):
+            case Decided(verdict) if not self._has_stopped:
                 self._send("result", msgspec.json.encode(self._describe(verdict)).decode())
                 self._outputs.clear()
+                self._remaining -= 1
+                self._has_stopped = bool(verdict.infinite_loop)
+                if self._has_stopped and self._remaining:
+                    self._send("text", "The other tests were not run. Fix the infinite loop first.")
         return len(line)
 
     def flush(self) -> None:
@@ -107,10 +123,17 @@ class _Reporter:
 
 
 class _RecordingRunner(Runner):
-    """A runner that stores the nodes' printed output in `outputs`, by seed."""
+    """A runner that stores the nodes' printed output in `outputs`, by seed.
 
-    def __init__(self, settings: Settings, outputs: dict[int, str]) -> None:
+    After an infinite loop it calls `stop`, and runs neither another seed nor the test's fallback.
+    """
+
+    def __init__(
+        self, settings: Settings, outputs: dict[int, str], stop: Callable[[], None]
+    ) -> None:
         super().__init__(settings)
+        self._stop = stop
+        self._looped: Outcome | None = None
         self._outputs = outputs
         self._lines: list[str] = []
         self._latest: Cluster | None = None
@@ -120,7 +143,22 @@ class _RecordingRunner(Runner):
         self._latest = super().cluster(*args, **options)
         return self._latest
 
+    def run(self, test: Test, run_seeds: list[int]) -> list[Outcome]:
+        outcomes = super().run(test, run_seeds)
+        if self._looped is None:
+            return outcomes
+        self._stop()
+        return [self._looped]
+
+    def _run_once(self, *args: Any, **options: Any) -> Outcome:
+        outcome = self._looped or super()._run_once(*args, **options)
+        if outcome.infinite_loop:
+            self._looped = outcome
+        return outcome
+
     def run_once(self, test: Test, seed: int, root: Path | None = None) -> Outcome:
+        if self._looped is not None:
+            return self._looped
         outcome = super().run_once(test, seed, root)
         self._collect()
         lines, self._lines = self._lines, []

@@ -18,16 +18,18 @@ import warnings
 from collections.abc import Callable
 from contextlib import suppress
 from contextvars import Context
+from functools import partial
 from itertools import islice
 from threading import get_ident
 from types import ModuleType
-from typing import Any, TypeVar
+from typing import Any, ClassVar, TypeVar
 
 import msgspec
 
-from autograder.cluster.errors import Unsupported
+from autograder.cluster.errors import NodeFault, Unsupported
 from autograder.cluster.hosts import posix_files
 from autograder.cluster.hosts.base import ExitStatus, RanAhead, ReportHandler
+from autograder.cluster.hosts.loop_guard import LoopGuard
 from autograder.shell import WINDOWS
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import load, node_logging
@@ -56,6 +58,7 @@ _FIRST_ID, _ID_STEP = 0x7F0000000000, 48  # simulated object addresses
 MAX_RUN_AHEAD = 200_000  # waits in one step, after which the step counts as endless
 _READS_PER_WAIT = 10  # clock reads that count as one wait toward that limit
 _MAX_INSPECTED = 2_000  # sleeps in one step at which the tasks are recorded for a failure report
+_OUTPUT = ("out", "err", "advice")  # the notes that are kept from a step with an infinite loop
 
 
 class InlineHost:
@@ -64,6 +67,7 @@ class InlineHost:
     name = "inline"
     virtual = True
     faults = True
+    loop_guard: ClassVar[LoopGuard | None] = None  # only a browser has one
 
     def __init__(self, seed: int, folder: str) -> None:
         self._thread = get_ident()
@@ -107,8 +111,15 @@ class InlineHost:
             process, tasks = self._abandoned.pop()
             for task in tasks:
                 with suppress(Exception, SystemExit, asyncio.CancelledError):
-                    self.run_as(process, task.get_coro().close)
+                    self.run_as(process, partial(self._finalize, task))
+        if self.loop_guard is not None:
+            self.loop_guard.reset()
         self._patches.undo()
+
+    def _finalize(self, task: asyncio.Task[Any]) -> None:
+        if self.loop_guard is not None:
+            self.loop_guard.forbid_loops()  # a loop with a bare `except` would survive `close`
+        task.get_coro().close()
 
     def run_as(self, process: InlineProcess, code: Callable[[], ResultT]) -> ResultT:
         """Call `code` with a node's event loop, clocks, modules and loggers, and capture its output."""
@@ -118,6 +129,8 @@ class InlineHost:
         sys.set_coroutine_origin_tracking_depth(1)  # to locate a forgotten `await`
         self._install_modules(process)
         known = len(sys.modules)
+        if self.loop_guard is not None:
+            self.loop_guard.reset()
         try:
             with running(process.loop):
                 return code()
@@ -244,6 +257,7 @@ class InlineHandle:
 
     def begin(self) -> None:
         code = self._host.run_as(self._process, lambda: self._context.run(self._build))
+        self._check_for_infinite_loop()
         self._host.share(self._process, self._start)
         if code is None:
             self._step()
@@ -270,7 +284,29 @@ class InlineHandle:
         self._step()
 
     def _step(self) -> None:
-        self._report(self._host.run_as(self._process, self._run_until_idle))
+        waits = self._host.run_as(self._process, self._run_until_idle)
+        self._check_for_infinite_loop()
+        self._report(waits)
+
+    def _check_for_infinite_loop(self) -> None:
+        """Raise `NodeFault` if there is a loop guard, and the step had to be stopped."""
+        guard, endless = self._host.loop_guard, self._process.endless
+        if guard is None:
+            return
+        if endless is not None:  # a loop around `time.sleep`, which may be the suite's own
+            guard.blame_latest_loop(MAX_RUN_AHEAD // 2)
+        if not (guard.message or self._loop.is_stuck):
+            return
+        report = endless or self._process.take_report(None)
+        notes = [note for part in (*report.earlier, report) for note in part.notes]
+        self._absorb(Report(report.now, None, [], [note for note in notes if note.kind in _OUTPUT]))
+        located = [note for note in notes if note.kind == "fault" and note.traceback]
+        if located and not guard.message:  # the loop does await, so the event loop has reported it
+            text, traceback = located[0].text, located[0].traceback
+        else:
+            guard.blame_latest_loop()
+            text, traceback = guard.message, guard.traceback
+        raise NodeFault(self._start.id, text, traceback, infinite_loop=True)
 
     def _run_until_idle(self) -> Waits:
         try:

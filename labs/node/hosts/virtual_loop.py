@@ -78,10 +78,15 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
                     handle._run()
             handle = None  # otherwise a failed task's traceback would keep the task alive
 
+    @property
+    def is_stuck(self) -> bool:
+        """Whether the program has failed because it never becomes idle."""
+        return self._busy_steps > MAX_BUSY_STEPS
+
     def _count_busy_step(self) -> None:
         """Raise `UsageError` if the program never becomes idle, since time would barely advance."""
         self._busy_steps += 1
-        if self._busy_steps > MAX_BUSY_STEPS:
+        if self.is_stuck:
             problem = UsageError(
                 "this loop never waits, so time cannot advance. Add await asyncio.sleep(0.01), "
                 "or wait for an asyncio.Event"

@@ -1,0 +1,174 @@
+"""The browser's Python, tested through the messages of `worker.js` without a page."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass
+from textwrap import dedent, indent
+from typing import TYPE_CHECKING, Any
+
+import pytest
+
+from autograder.catalog import REPOSITORY
+from autograder.explorer.loading import lab_scenarios
+from book.browser import pack
+from tests.book.site import served
+
+if TYPE_CHECKING:
+    from playwright.sync_api import Browser, Page
+
+CALL = """([name, args]) => new Promise((resolve, reject) => {
+  window.worker ??= new Worker("worker.js", { type: "module" });
+  const messages = [];
+  setTimeout(() => reject(new Error(`${name} did not end`)), 300_000);
+  worker.onmessage = ({ data: { kind, text } }) => {
+    if (kind === "crashed") reject(new Error(text));
+    else if (kind === "ended") resolve(messages);
+    else if (kind !== "loading" && kind !== "ready") messages.push([kind, text]);
+  };
+  worker.postMessage({ name, args });
+})"""
+LOWER_LIMITS = """
+from autograder.cluster.hosts import inline, loop_guard
+from labs.node.hosts import virtual_loop
+loop_guard.MIN_SECONDS, loop_guard.MIN_ITERATIONS, virtual_loop.MAX_BUSY_STEPS = 0, 20_000, 10
+inline.MAX_RUN_AHEAD = 1_000
+"""
+SERVER, CLERK = "kv/server.py", "kv/clerk.py"
+FILES = {name: (REPOSITORY / "solutions" / name).read_text("utf-8") for name in (SERVER, CLERK)}
+TESTS = ["test_missing_key", "test_keys_are_independent", "test_put_and_get"]
+NEVER_ENDED, NEVER_WAITS = "this loop never ended or awaited", "this loop never waits"
+# The lines before which a loop is inserted.
+IMPORT, INIT, HANDLER = "class KVServer", "        self._entries: ", "        entry = self._entries"
+LOOPS = {
+    "at import": (IMPORT, "while True: pass  # here", NEVER_ENDED),
+    "swallowed in __init__": (
+        INIT,
+        """
+        try:
+            while self:  # here
+                pass
+        except:
+            pass
+        """,
+        NEVER_ENDED,
+    ),
+    "with bare excepts and inner loops": (
+        HANDLER,
+        """
+        for _ in range(2):
+            while True:  # here
+                try:
+                    sum(n for n in range(50))
+                    for n in range(50):
+                        pass
+                    continue
+                except:
+                    continue
+        """,
+        NEVER_ENDED,
+    ),
+    "that blocks": (HANDLER, "import time\nwhile True: time.sleep(1)  # here", NEVER_ENDED),
+    "with awaits that take no time": (
+        HANDLER,
+        """
+        import asyncio
+        while True:
+            await asyncio.sleep(0)  # here
+        """,
+        NEVER_WAITS,
+    ),
+    "that catches the event loop's error": (
+        HANDLER,
+        """
+        import asyncio
+        while True:  # here
+            try: await asyncio.gather(asyncio.sleep(0))
+            except Exception: pass
+        """,
+        NEVER_ENDED,
+    ),
+}
+
+
+@dataclass
+class Worker:
+    page: Page
+
+    def call(self, name: str, *args: Any) -> list[list[str]]:
+        """Call a function of `runner.py`, and return the kind and text of each message."""
+        return self.page.evaluate(CALL, [name, args])
+
+    def run_tests(self, files: dict[str, str]) -> list[list[str]]:
+        request = json.dumps({"lab": "kv", "names": TESTS, "seed": "1"})
+        return self.call("run_tests", request, FILES | files)
+
+
+@pytest.fixture(scope="module")
+def worker(browser: Browser, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Worker]:
+    html = tmp_path_factory.mktemp("html")
+    pack.pack(REPOSITORY, html)
+    with served(html / pack.SITE_DIRECTORY) as address, browser.new_page() as page:
+        page.goto(address)
+        started = Worker(page)
+        assert started.call("run_cell", LOWER_LIMITS, {}) == [["text", ""]]
+        yield started
+
+
+def server_with(before: str, code: str) -> tuple[str, str]:
+    """Insert code into the server. Return the source, and the location of the line with `# here`."""
+    margin = before.removesuffix(before.lstrip())
+    source = FILES[SERVER].replace(before, f"{indent(dedent(code), margin)}\n{before}")
+    line = source.partition("# here")[0].count("\n") + 1
+    return source, f"{SERVER}:{line}"
+
+
+@pytest.mark.parametrize("name", LOOPS)
+def test_infinite_loop_fails_its_test_and_ends_the_run(worker: Worker, name: str) -> None:
+    before, code, message = LOOPS[name]
+    source, place = server_with(before, code)
+    messages = worker.run_tests({SERVER: source})
+    assert [kind for kind, _ in messages] == ["planned", "started", "result", "text"]
+    result = json.loads(messages[2][1])
+    assert result["verdict"] == "FAIL"
+    assert f"{place}: {message}" in result["observed"].splitlines()[0]
+
+
+def test_infinite_loop_outside_a_node_ends_its_cell(worker: Worker) -> None:
+    files = {"kv/loop.py": "def count(n):\n    while n:\n        n -= 1\n"}
+    cell = "exec(compile(open(path := '/course/solutions/kv/loop.py').read(), path, 'exec'))\n"
+    assert worker.call("run_cell", f"{cell}for _ in range(100): count(900)", files) == [
+        ["text", ""]
+    ]
+    kind, text = worker.call("run_cell", "count(-1)", files)[-1]
+    assert kind == "error"
+    assert text.startswith(f"kv/loop.py:2: {NEVER_ENDED}")
+
+
+def test_infinite_loop_ends_an_exploration(worker: Worker) -> None:
+    source, place = server_with(HANDLER, "while True: pass  # here")
+    scenario = next(iter(lab_scenarios("kv")))
+    messages = worker.call("run_exploration", "kv", scenario, 1, 60, FILES | {SERVER: source})
+    assert f"{place}: {NEVER_ENDED}" in dict(messages)["html"]
+
+
+def test_correct_program_passes_the_named_tests_in_order(worker: Worker) -> None:
+    """Its loops exceed the limit in total but not in one step, and one of them catches everything."""
+    code = """
+        import asyncio
+        async def tick():
+            while True:
+                try:
+                    await asyncio.sleep(60)
+                except:
+                    pass
+        self.spawn(tick())
+        for _ in range(15_000):
+            pass
+    """
+    planned, *messages = worker.run_tests({SERVER: server_with(INIT, code)[0]})
+    assert planned == ["planned", "3"]
+    assert messages[::2] == [["started", name] for name in TESTS]
+    results = [json.loads(text) for _, text in messages[1::2]]
+    assert [(each["name"], each["verdict"]) for each in results] == [(n, "PASS") for n in TESTS]
