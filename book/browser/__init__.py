@@ -4,14 +4,15 @@ During the build:
 
 needs.py       records what each cell needs in order to run: a lab's solution, or a notebook
 marks.py       writes those records into the page, and marks lab files and checks
+workspace/     the full-window page in which a lab is written, and its scripts
 pack.py        copies the scripts, the runtime and the course's public code into the site
 
 In the page:
 
 main.js        entry point; adds the buttons of cells and questions
 records.js     reads the records from the page
-labs.js        editors and Run buttons of a lab page
-results.js     runs tests and displays their results
+labs.js        links a lab's pages to its workspace
+diagram.js     shows the diagram of a run in a sandboxed frame
 progress.js    shows which tests of each lab have passed
 cells.js       runs a chapter's cells
 editors.js     CodeMirror editors; completion.js completes the node API

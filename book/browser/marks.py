@@ -22,7 +22,7 @@ _LOGGER = logging.getLogger(__name__)
 
 
 def mark_files(tree: nodes.document, labs: Path) -> None:
-    """Mark the blocks that show a whole stub from the directory `labs`, which get a link to their editor."""
+    """Mark the blocks that show a whole stub from the directory `labs`; each links to its editor."""
     for block in list(tree.findall(nodes.literal_block)):
         source = Path(block.get("source") or "")
         if not source.is_relative_to(labs):

@@ -10,13 +10,14 @@ from book.import_graph import imports_of
 from tests.book.site import BOOK, Site
 from tests.book.test_chapters import secret_lines
 
-DOWNLOAD_LIMIT = 8_000_000  # bytes
+DOWNLOAD_LIMIT = 10_000_000  # bytes
 
 
 def test_download_is_within_the_limit(site: Site) -> None:
     directory = site.html / pack.SITE_DIRECTORY
     names = (*pack.STARTUP_FILES, *pack.SCRIPTS, pack.LAB_DATA, "pyodide.js", "editor.js.gz")
-    assert sum((directory / name).stat().st_size for name in names) <= DOWNLOAD_LIMIT
+    files = [*(directory / name for name in names), *(directory / "workspace").iterdir()]
+    assert sum(file.stat().st_size for file in files) <= DOWNLOAD_LIMIT
 
 
 def test_download_contains_no_solution() -> None:

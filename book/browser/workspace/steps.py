@@ -88,18 +88,17 @@ def _text(page: str, sections: list[Tag]) -> Tag:
         for part in section.find_all(recursive=False):
             if part.name not in ("section", *_HEADINGS):
                 text.append(copy.copy(part))
-    for mark in text.select(".lab-check, .lab-file"):
-        if block := mark.find_next_sibling():
-            block.decompose()
-        if "lab-check" in mark["class"]:
-            mark.insert_after(soup.new_tag("div", attrs={"class": "check"}))
+    for cell in text.select(".lab-check + *"):
+        cell.replace_with(soup.new_tag("div", attrs={"class": "check"}))
     for cell in text.select(".cell:has(.cell_output)"):
         link = soup.new_tag(
             "a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter."
         )
         cell.replace_with(link)
         link.wrap(soup.new_tag("p"))
-    for unused in text.select(".lab-check, .lab-file, .cell-needs, .lab-explore, .cell"):
+    for unused in text.select(
+        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell"
+    ):
         unused.extract()
     for dropdown in text.select("details.sd-dropdown"):
         _simplify_dropdown(dropdown)
