@@ -79,9 +79,9 @@ def _require_same_run(inline: Runner, test: Test, outcome: Outcome, plan: Plan |
 class _Debugger(pdb.Pdb):
     """A pdb that accepts the paths in reports, and whose stack and steps stay inside the program."""
 
-    def __init__(self, folders: Sequence[Path]) -> None:
+    def __init__(self, folders: Sequence[Path], roots: Roots) -> None:
         super().__init__()
-        self._folders, self._roots = folders, Roots(*map(str, folders))
+        self._folders, self._roots = folders, roots
 
     def lookupmodule(self, filename: str) -> str | None:
         paths = (base / filename for base in (*self._folders, self._folders[0].parent))
@@ -112,7 +112,7 @@ def _stop_at_next_line(folders: Sequence[Path]) -> None:
     def on_line(frame: FrameType, event: str, arg: object) -> Any:
         if event != "line" or sys.gettrace() is not on_call:
             return on_line
-        debugger = _Debugger(folders)
+        debugger = _Debugger(folders, roots)
         debugger.set_trace(frame)
         return debugger.trace_dispatch(frame, event, arg)
 
