@@ -43,7 +43,12 @@ latex:
   use_jupyterbook_latex: false
 
 sphinx:
-  local_extensions: { book.sphinx: ., book.edition: ., book.previews: ., book.cli_reference: . }
+  local_extensions:
+    book.sphinx: .
+    book.edition: .
+    book.previews: .
+    book.cli_reference: .
+    book.puzzle_list: . # loads static/puzzle_cards.css and static/puzzle_cards.js
   extra_extensions: [sphinx.ext.autodoc, sphinx.ext.napoleon]
   recursive_update: true
   config:

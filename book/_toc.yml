@@ -3,6 +3,7 @@ root: intro
 parts:
   - caption: Foundations
     chapters:
+      - file: puzzles
       - file: networks
       - file: asyncio
       - file: gossip_begin

@@ -25,7 +25,8 @@ def puzzle(definition: Puzzle) -> Figure:
     best, title = min(tree.wins), text(f"Puzzle: {definition.title}")
     score = f"The best possible score is {best} fault{'s' * (best > 1)}."
     return Figure(
-        f'<figure class="book-figure book-puzzle" role="group" aria-label="{title}">'
+        f'<figure class="book-figure book-puzzle" id="puzzle-{definition.scenario.name}" '
+        f'role="group" aria-label="{title}">'
         f'<p class="figure-title">{title}</p>'
         f'<p class="puzzle-goal"><b>Your goal:</b> {prose(definition.goal)}</p>'
         '<div class="puzzle-live"></div>'

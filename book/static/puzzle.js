@@ -3,7 +3,10 @@
 (() => {
   "use strict";
 
-  const LINK = /^#puzzle-(\w+)-(.*)$/s, MAX_LINK = 300, REPLAY_DELAY = 800; // characters, milliseconds
+  // #puzzle-NAME opens a puzzle, #puzzle-NAME-MOVES replays a solution, and #challenge-NAME-SCORE sets a score to match.
+  const LINK = /^#(puzzle|challenge)-(\w+)(?:-(.*))?$/s, MAX_LINK = 300, REPLAY_DELAY = 800; // characters, milliseconds
+  const SCORES = "course-records/puzzles/"; // a prefix in localStorage, which puzzle_cards.js also reads
+  const LIST = JSON.parse(document.getElementById("puzzle-list")?.textContent ?? "null"); // from book/puzzle_list.py; a notebook has none
   const FATES = { // a row's kind: its tag in the diagram, and its words for a screen reader
     deliver: ["", "arrives"], drop: ["lost", "is lost"], held: ["delayed", "is delayed"], late: ["late", "arrives late"],
     copy: ["copy", "arrives again"], copied: ["copy held", "arrives, and you hold a copy"], flight: ["in flight", "is in flight"],
@@ -24,6 +27,24 @@
 
   const button = (label, onclick, attributes = {}) => make("button", { type: "button", onclick, ...attributes }, label);
   const sentence = ([kind, src, dest, label]) => (src ? `${label} from ${src} to ${dest} ${FATES[kind][1]}.` : `${label}.`);
+
+  // Return the fewest faults with which the reader has solved a puzzle, or 0.
+  function savedScore(name) {
+    try {
+      return Number(localStorage.getItem(SCORES + name)?.match(/^\d+$/) ?? 0);
+    } catch {
+      return 0;
+    }
+  }
+
+  function saveScore(name, score) {
+    try {
+      localStorage.setItem(SCORES + name, Math.min(score, savedScore(name) || score));
+      return true;
+    } catch {
+      return false;
+    }
+  }
 
   // The state after some moves. A game never changes: `after` returns a new one.
   class Game {
@@ -76,6 +97,8 @@
       figure.setAttribute("data-live", "");
       this.show(this.start, true);
       addEventListener("hashchange", () => this.openLink());
+      for (const event of ["storage", "pageshow"]) addEventListener(event, () => this.drawMark());
+      new ResizeObserver(() => this.showLatest()).observe(this.history);
       if (document.readyState === "complete") this.openLink();
       else addEventListener("load", () => this.openLink());
     }
@@ -103,7 +126,20 @@
         if (!this.hint.hidden) this.status.textContent = this.hint.textContent;
       }, { "aria-expanded": false });
       const tools = make("div", { class: "figure-controls puzzle-tools" }, this.undo, button("Restart", () => this.show(this.start)), this.skip, hint);
-      figure.querySelector(".puzzle-live").replaceChildren(this.nodes, this.history, this.prompt, this.moves, this.tray, this.score, tools, this.status);
+      this.mark = make("span", { class: "puzzle-mark" });
+      this.challenge = make("p", { class: "puzzle-challenge", hidden: "" });
+      this.onward = make("div", { class: "puzzle-onward" });
+      const board = make("div", { class: "puzzle-board" },
+        make("div", { class: "puzzle-head" }, figure.querySelector(".figure-title"), this.mark, ...this.navigation()),
+        figure.querySelector(".puzzle-goal"), this.challenge, make("div", { class: "puzzle-diagram" }, this.nodes, this.history),
+        this.prompt, this.moves, this.tray, make("div", { class: "puzzle-foot" }, this.score, tools), this.hint);
+      figure.querySelector(".puzzle-live").replaceChildren(board, this.answer, this.onward, this.status);
+      figure.style.setProperty("--rows", this.start.follow(data.solution).at(-1).rows.length);
+    }
+
+    navigation() {
+      const place = LIST?.puzzles.find(({ name }) => name === this.data.name);
+      return place ? [make("span", { class: "puzzle-nav" }, make("a", { href: `#${place.section}` }, "Read the program"), make("a", { href: LIST.page }, "All puzzles"))] : [];
     }
 
     // ---- user actions ----
@@ -115,42 +151,56 @@
     }
 
     openLink() {
-      const [, name, text] = location.hash.match(LINK) ?? [];
+      const [, kind, name, text] = location.hash.match(LINK) ?? [], { best, budget } = this.data;
       if (name !== this.data.name) return;
+      if (kind === "challenge") {
+        this.rival = /^\d+$/.test(text) && text >= best && text <= budget ? Number(text) : 0;
+        this.challenge.hidden = !this.rival;
+        this.challenge.replaceChildren(make("b", {}, "A challenge:"), ` your friend broke this program with ${faults(this.rival)}. Can you ${this.rival > best ? "beat" : "match"} that?`);
+        this.rival ? this.show(this.start) : this.rejectLink();
+        if (this.rival) this.status.prepend(this.challenge.textContent, " ");
+      } else if (text !== undefined) this.replay(text);
       this.figure.scrollIntoView({ behavior: "instant" });
       this.prompt.focus({ preventScroll: true });
-      this.replay(text);
+    }
+
+    rejectLink() {
+      this.show(this.start);
+      this.status.textContent = "The link does not match this puzzle, so you start from the beginning.";
+      this.prompt.prepend(make("span", { class: "puzzle-problem" }, this.status.textContent));
     }
 
     replay(text) {
       const games = this.start.follow(text);
+      if (!games) return this.rejectLink();
       this.show(this.start);
-      if (!games) {
-        this.status.textContent = "The link does not match this puzzle, so you start from the beginning.";
-        return this.prompt.prepend(make("span", { class: "puzzle-problem" }, this.status.textContent));
-      }
-      if (matchMedia("(prefers-reduced-motion: reduce)").matches) return this.show(games.at(-1));
+      const play = (game) => {
+        this.isReplay = true; // until the game is back at its start
+        this.show(game);
+      };
+      if (matchMedia("(prefers-reduced-motion: reduce)").matches) return play(games.at(-1));
       const next = () => {
-        this.show(games.shift());
+        play(games.shift());
         if (games.length) this.timer = setTimeout(next, REPLAY_DELAY);
       };
       this.timer = setTimeout(next, REPLAY_DELAY);
     }
 
-    async share(place) {
-      const link = `${location.href.split("#")[0]}#puzzle-${this.data.name}-${this.game.moves.join("")}`;
-      const field = make("input", { type: "text", readonly: "", value: link, "aria-label": "A link that replays your solution" });
-      const result = make("span", { class: "figure-note" });
+    async share(place, fragment, description) {
+      const link = `${location.href.split("#")[0]}#${fragment}`;
+      const field = make("input", { type: "text", readonly: "", value: link, "aria-label": "The link to share" });
+      const result = make("span", { class: "figure-note" }, description);
       place.replaceChildren(field, result);
       field.focus();
       field.select();
       try {
         await navigator.clipboard.writeText(link);
-        result.textContent = "Copied.";
+        result.textContent = `Copied. ${description}`;
       } catch {
-        result.textContent = "Copy this link.";
+        result.textContent = `Copy this link. ${description}`;
       }
       this.status.textContent = result.textContent;
+      place.scrollIntoView({ block: "nearest" });
     }
 
     // ---- rendering ----
@@ -162,9 +212,11 @@
       const isForward = before && game.moves.length > before.moves.length;
       const shown = [...game.rows, ...(game.isOver ? [] : [["flight", ...game.message.slice(1)]])];
       this.game = game;
+      if (!game.previous) this.isReplay = false;
+      const isSolved = game.violation && !this.isReplay, isSaved = isSolved && saveScore(this.data.name, game.score);
+      this.drawMark();
       this.drawNodes(isForward ? before.states : game.states);
       this.rows.replaceChildren(...shown.map((row, n) => this.row(row, isForward && n >= before.rows.length)));
-      this.history.scrollTop = this.history.scrollHeight;
       this.prompt.className = `puzzle-prompt${game.violation ? " won" : game.isOver ? " survived" : ""}`;
       game.isOver ? this.drawEnd() : this.drawMoves();
       this.tray.replaceChildren(...(game.isOver ? [] : [...game.held].map(([number, message]) => this.heldMessage(number, message))));
@@ -172,9 +224,21 @@
       this.undo.setAttribute("aria-disabled", !game.previous);
       this.skip.setAttribute("aria-disabled", game.isOver);
       this.answer.hidden = !game.violation;
+      this.onward.replaceChildren(...(game.violation ? this.nextSteps(isSaved) : []));
+      this.showLatest();
+      if (isSolved) this.onward.scrollIntoView({ block: "nearest" }); // on a phone, the explanation is below the board
       // Focus stays on Deliver, so that pressing Enter again never spends a fault.
       if (losesFocus) (game.isOver ? this.prompt : this.moves.firstChild).focus({ preventScroll: true });
       if (!silently) this.announce(isForward ? before : null);
+    }
+
+    showLatest() {
+      this.history.scrollTop = this.history.scrollHeight;
+    }
+
+    drawMark() {
+      const score = savedScore(this.data.name);
+      this.mark.textContent = score ? `✓ Solved with ${faults(score)}` : "";
     }
 
     announce(before) {
@@ -226,11 +290,38 @@
     }
 
     drawEnd() {
-      const { violation, score } = this.game, { best, guarantee } = this.data, place = make("span", { class: "puzzle-link" });
+      const { violation, score } = this.game, { best, guarantee } = this.data;
       const [praise, challenge] = score === best ? [", the best possible score", ""] : ["", ` Can you do it with ${best}?`];
-      if (violation) this.prompt.replaceChildren(make("b", {}, `You broke it with ${faults(score)}${praise}.`), ` ${violation}${challenge}`);
+      const contest = this.rival && !this.isReplay ? ` ${["You beat your friend.", "You matched your friend.", `Your friend needed only ${this.rival}.`][Math.sign(score - this.rival) + 1]}` : "";
+      if (violation) this.prompt.replaceChildren(make("b", {}, `You broke it with ${faults(score)}${praise}.`), ` ${violation}${contest}${challenge}`);
       else this.prompt.replaceChildren(make("b", {}, "The program survived."), ` Its guarantee held: ${guarantee}`);
-      this.moves.replaceChildren(...(violation ? [button("Share as a link", () => this.share(place)), place] : [button("Try again", () => this.show(this.start))]));
+      this.moves.replaceChildren(...(violation ? [] : [button("Try again", () => this.show(this.start))]));
+    }
+
+    // Return the controls that follow a win. They come after the explanation, so that the reader does not skip it.
+    nextSteps(isSaved) {
+      const { name } = this.data, { score, moves } = this.game, place = make("div", { class: "puzzle-link" });
+      const note = (text) => make("p", { class: "figure-note" }, text), controls = (...children) => make("div", { class: "figure-controls" }, ...children);
+      if (this.isReplay) {
+        const retry = () => {
+          this.show(this.start);
+          this.figure.scrollIntoView({ block: "nearest" });
+          this.moves.firstChild.focus({ preventScroll: true });
+        };
+        return [note("A replay does not count as solved."), controls(...this.nextLink(), button("Try it yourself", retry))];
+      }
+      return [...(isSaved ? [] : [note("This browser could not save your score.")]), controls(...this.nextLink(),
+        button("Challenge a friend", () => this.share(place, `challenge-${name}-${score}`, "It shows your score, but not your moves.")),
+        button("Share the solution", () => this.share(place, `puzzle-${name}-${moves.join("")}`, "It replays your moves."))), place];
+    }
+
+    // Link to the next unsolved puzzle, or to the list if no other is left.
+    nextLink() {
+      if (!LIST) return [];
+      const { puzzles, page } = LIST, { name } = this.data, index = puzzles.findIndex((each) => each.name === name);
+      const next = [...puzzles.slice(index + 1), ...puzzles.slice(0, index)].find((each) => !savedScore(each.name));
+      const label = next ? "Next puzzle" : savedScore(name) ? "You solved them all" : "Back to the puzzles";
+      return [make("a", { class: "puzzle-next", href: next?.link ?? page }, label)];
     }
   }
 

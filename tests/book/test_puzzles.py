@@ -79,7 +79,7 @@ FIXES = {
         "asyncio.get_running_loop().call_later(1.5, self.give_up)": "pass",
     }),
 }  # fmt: skip
-PROMPT, SCORE = ".puzzle-prompt", ".puzzle-score"
+PROMPT, SCORE, MARK = ".puzzle-prompt", ".puzzle-score", ".puzzle-mark"
 
 
 @functools.cache
@@ -93,6 +93,11 @@ def data(name):
 
 def press(page, label):
     page.get_by_role("button", name=label, exact=True).click()
+
+
+def play(page, moves):
+    for move in re.findall(r"\D\d*", moves):
+        page.locator(f"[data-move='{move}']").click()
 
 
 def follow(page, fragment):
@@ -155,7 +160,7 @@ def test_puzzle_is_on_one_page_and_in_the_list(constant):
     label = CONSTANTS[constant].scenario.name.replace("_", "-")
     [page] = [text for text in pages.values() if f"\npuzzle({constant})\n" in text]
     assert f"\n({label})=\n" in page
-    assert f"| [{CONSTANTS[constant].title}]({label}) |" in pages["testing"]
+    assert f"\n{CONSTANTS[constant].scenario.name}: " in pages["puzzles"]
 
 
 # ---- in a browser --------------------------------------------------------------------------------
@@ -214,7 +219,7 @@ def test_budget_limits_faults_and_dropped_messages_stay_lost(reader):
 def test_shared_link_replays_the_solution(reader):
     with opened(reader, figure("late_request"), figure("double_charge")) as watched:
         page, shown = watched.page, watched.page.locator(".book-puzzle").last
-        for label in ("Drop", "Deliver", "Drop", "Deliver all", "Share as a link"):
+        for label in ("Drop", "Deliver", "Drop", "Deliver all", "Share the solution"):
             press(shown, label)
         result, link = shown.locator(PROMPT).text_content(), shown.locator("input").input_value()
         assert result.endswith("Can you do it with 1?")
@@ -225,6 +230,60 @@ def test_shared_link_replays_the_solution(reader):
         page.clock.run_for(10_000)
         assert shown.locator(PROMPT).text_content() == result
         assert page.locator(SCORE).first.text_content().startswith("Faults used: 0 ")
+
+
+def test_challenge_shows_the_score_but_no_moves(reader):
+    with opened(reader, figure("double_charge"), reduced_motion="reduce") as watched:
+        page = watched.page
+        play(page, "xdxdd")
+        press(page, "Challenge a friend")
+        link = page.locator("input").input_value()
+        assert link.endswith(".html#challenge-double_charge-2")
+        page.goto("about:blank")
+        page.goto(link)
+        assert "with 2 faults. Can you beat that?" in page.inner_text(".puzzle-challenge")
+        assert page.locator(".puzzle-rows li").count() == 1  # the first message, in flight
+        assert not page.locator(".puzzle-answer").is_visible()
+        assert violations(page) == []
+        for moves, result in {
+            "dxdd": "You beat your friend.",
+            "xdxdd": "You matched your friend.",
+            "xxdxdd": "Your friend needed only 2.",
+        }.items():
+            play(page, moves)
+            assert result in page.text_content(PROMPT)
+            press(page, "Restart")
+        for score in ("0", "4", "", "1.5", "<b>"):
+            follow(page, f"challenge-double_charge-{score}")
+            assert page.text_content(PROMPT).startswith("The link does not match"), score
+            assert not page.locator(".puzzle-challenge").is_visible()
+
+
+def test_best_own_score_is_saved_and_replays_do_not_count(reader):
+    with opened(reader, figure("double_charge"), reduced_motion="reduce") as watched:
+        page = watched.page
+        press(page, "Hint")
+        press(page, "Show a solution")
+        press(page, "Undo")
+        press(page, "Deliver")
+        assert page.text_content(PROMPT).startswith("You broke it")
+        assert page.text_content(MARK) == ""
+        press(page, "Try it yourself")
+        for moves, saved in (("xdxdd", "2 faults"), ("dxdd", "1 fault"), ("xdxdd", "1 fault")):
+            play(page, moves)
+            page.reload()
+            assert page.text_content(MARK) == f"✓ Solved with {saved}"
+
+
+def test_puzzle_works_without_storage(reader):
+    with opened(reader, figure("double_charge"), reduced_motion="reduce") as watched:
+        page = watched.page
+        page.add_init_script(
+            "Object.defineProperty(window, 'localStorage', { get() { throw new Error('denied'); } })"
+        )
+        page.reload()
+        play(page, "dxdd")
+        assert "could not save your score" in page.inner_text(".puzzle-onward")
 
 
 def test_invalid_links_are_rejected(reader):
