@@ -49,6 +49,7 @@ sphinx:
     book.previews: .
     book.cli_reference: .
     book.puzzle_list: . # loads static/puzzle_cards.css and static/puzzle_cards.js
+    book.search: . # loads static/search.js
   extra_extensions: [sphinx.ext.autodoc, sphinx.ext.napoleon]
   recursive_update: true
   config:

@@ -1,0 +1,110 @@
+"""A search for a subject finds the chapter that teaches it first, and quotes no figure."""
+
+from __future__ import annotations
+
+import json
+
+from autograder.course.stubs.notebook import pages_in
+from book.sphinx import REFERENCE_PARTS
+from tests.book.session import WIDE, open_session
+from tests.book.site import contents
+
+SUBJECTS = {
+    "puzzles": ["puzzles"],
+    "networks": ["RPC", "timeouts", "retry", "idempotent", "at least once"],
+    "asyncio": ["asyncio", "event loop", "coroutines"],
+    "gossip_begin": ["first lab"],
+    "failure_models": ["failure detector", "failure models", "two generals"],
+    "linearizability": ["linearizability", "linearizable"],
+    "kv": ["key/value store", "key-value store"],
+    "lock": ["lock", "distributed locks", "mutual exclusion"],
+    "lease": ["leases", "fencing token"],
+    "exactly_once": ["exactly once", "exactly-once", "deduplication"],
+    "storage": ["storage", "fsync", "write-ahead log", "durability"],
+    "order": ["logical clocks", "vector clocks", "Lamport clock", "happens-before"],
+    "primary_backup": ["primary-backup", "chain replication"],
+    "raft": ["Raft", "leader election", "consensus", "Raft lab"],
+    "raft_log": ["log replication", "AppendEntries"],
+    "raft_crashes": ["persistent state", "Raft crashes"],
+    "raft_snapshots": ["snapshots", "log compaction"],
+    "paxos": ["Paxos", "FLP"],
+    "replicated": ["replicated state machine", "state machine replication", "fault tolerance"],
+    "production_raft": ["Raft in production", "membership changes"],
+    "shards": ["sharding", "shards"],
+    "twopc": ["two-phase commit", "Two Phase Commit", "2PC", "atomic commit"],
+    "partitioning": ["partitioning", "consistent hashing", "hot keys"],
+    "byzantine": ["Byzantine", "Byzantine fault tolerance", "PBFT"],
+    "gossip": ["gossip", "reliable broadcast", "eventual consistency"],
+    "gossip_cost": ["cost of broadcast", "latency"],
+    "replicas": ["CRDT", "CRDTs"],
+    "gossip_counters": ["counters"],
+    "cap": ["CAP", "CAP theorem"],
+    "quorum": ["quorum", "ABD", "read repair"],
+    "causal": ["causal consistency", "ordered broadcast"],
+    "gossip_log": ["Kafka"],
+    "isolation": ["transactions", "serializability", "snapshot isolation", "write skew"],
+    "gossip_transactions": ["totally available transactions"],
+    "mapreduce": ["MapReduce"],
+    "case_studies": ["GFS", "ZooKeeper", "Spanner"],
+    "testing": ["testing", "model checking"],
+}
+LOOKUPS = {
+    "two-phase commit lab": "twopc_lab.html",
+    "glossary": "glossary.html",
+    "node.call": "api_node.html#labs.node.Node.call",
+    "CallTimeout": "api_node.html#labs.node.CallTimeout",
+    "Gradescope": "instructors_gradescope.html",
+}
+# Runs each search as a new page would. Sphinx shows the first result at once, and the rest later.
+FIRST_RESULTS = """(queries) => {
+  DOCUMENTATION_OPTIONS.SHOW_SEARCH_SUMMARY = false; // or each result would fetch its page
+  return Object.fromEntries(queries.map((q) => {
+    history.replaceState(null, "", `?${new URLSearchParams({ q })}`);
+    Search.init();
+    return [q, Search.output.querySelector("a")?.getAttribute("href")];
+  }));
+}"""
+
+
+def test_every_teaching_chapter_has_subjects():
+    parts = [part for part in contents()["parts"] if part["caption"] not in REFERENCE_PARTS]
+    assert {name for name in pages_in({"parts": parts}) if not name.endswith("_lab")} == {*SUBJECTS}
+
+
+def test_subject_finds_its_chapter_first(browser, address):
+    expected = {query: f"{page}.html" for page, queries in SUBJECTS.items() for query in queries}
+    with open_session(browser, address, WIDE) as session:
+        session.open("search.html")
+        found = session.page.evaluate(FIRST_RESULTS, [*expected, *LOOKUPS])
+        assert session.page.evaluate(FIRST_RESULTS, ["constructor"])["constructor"]
+    assert {query: link and link.partition("#")[0] for query, link in found.items()} == {
+        query: link.partition("#")[0] for query, link in (expected | LOOKUPS).items()
+    }
+    assert {query: found[query] for query in LOOKUPS} == LOOKUPS
+
+
+def test_index_has_prose_but_not_figures(site):
+    script = (site.html / "searchindex.js").read_text(encoding="utf-8")
+    index = json.loads(script.removeprefix("Search.setIndex(").removesuffix(")"))
+
+    def pages_with(word):
+        found = index["terms"].get(word, [])
+        return {index["docnames"][n] for n in (found if isinstance(found, list) else [found])}
+
+    assert "The cold house" in site.page("networks").select_one(".book-puzzle").get_text()
+    assert "networks" in pages_with("thermostat")
+    assert "networks" not in pages_with("cold")
+
+
+def test_excerpts_quote_prose(browser, address):
+    with open_session(browser, address, WIDE) as session:
+        session.open("search.html?q=two-phase+commit")
+        first = session.page.locator("#search-results li").first
+        assert first.locator("a").get_attribute("href") == "twopc.html"
+        assert "two-phase commit" in first.locator(".context").inner_text().lower()
+        html = (
+            '<article><div class="output text_html"><p>term 1, committed</p></div>'
+            "<p>Other words.</p><p>An entry is committed.</p></article>"
+        )
+        excerpt = "(html) => Search.makeSearchSummary(html, ['term', 'commit'], '').textContent"
+        assert session.page.evaluate(excerpt, html) == "An entry is committed."
