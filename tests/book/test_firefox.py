@@ -5,20 +5,24 @@ from __future__ import annotations
 import os
 import shutil
 import socket
+from importlib.util import find_spec
 
 import pytest
 
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.workspace import ECHO, UNIQUE_IDS
 
+pytestmark = pytest.mark.filterwarnings("ignore:.telnetlib. is deprecated")  # in marionette_driver
 CSS = "css selector"
 
 
 @pytest.fixture
 def firefox(tmp_path):
     binary = shutil.which("firefox-esr") or shutil.which("firefox")
-    if binary is None:
-        (pytest.fail if os.environ.get("REQUIRE_BROWSER") else pytest.skip)("this needs Firefox")
+    if binary is None or find_spec("marionette_driver") is None:
+        (pytest.fail if os.environ.get("REQUIRE_BROWSER") else pytest.skip)(
+            "this test needs Firefox on Linux"
+        )
     from marionette_driver.marionette import Marionette
 
     with socket.create_server(("127.0.0.1", 0)) as unused:

@@ -10,10 +10,11 @@ from zipfile import ZIP_DEFLATED, ZipFile
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from autograder.catalog import LABS, REPOSITORY
+from autograder.course.submission_files import collect
 from tests.book.site import environment
 from tests.book.workspace import CLERK, SERVER, SOLUTION, STUB, Workspace, open_workspace
-from tests.course.lms.imports import imported, run_import
+from tests.course.lms.imports import run_import
 
 TEXT = "# Grüße\nx = 1\n"
 FILL_STORAGE = """() => {
@@ -75,7 +76,8 @@ def test_export_is_accepted_by_start_pytest_and_import(tab, tmp_path, monkeypatc
     monkeypatch.chdir(tmp_path)
     result = run_import({"ann/my-labs.zip": archive.read_bytes()}, "id\nann\n", lab="kv")
     assert result.exit_code == 0, result.output
-    assert {*SOLUTION.values()} <= {*imported("kv").values()}
+    collected = collect(tmp_path / "submitted" / "ann" / "kv", LABS["kv"])
+    assert {file: collected.files[file].decode() for file in SOLUTION} == SOLUTION
 
 
 @pytest.mark.parametrize(
