@@ -14,10 +14,6 @@ const NEEDS_REFERENCE = "This figure depends on internals of the reference solut
 const NEEDS_OMITTED_LAB = "This code runs the solution to a lab that is not part of this edition.";
 const NEEDS_FILE = "To try this, install the course, edit the file, and open this chapter in JupyterLab.";
 const PROGRAM_FILE = /\bprograms\/[\w/]+\.py/;
-const COMMON_NAMES = new Set(["await", "print", "sleep", "pass", "put", "get", "check"]);
-const defines = (name) => new RegExp(`^(?:async )?(?:def|class) ${name}\\b|^${name} = `, "m");
-const calls = (name) => new RegExp(`\\b${name}\\(`);
-const mentions = (name) => new RegExp(`\\b${name}\\b`);
 
 const visibleCells = executed.filter(codeOf);
 
@@ -63,31 +59,17 @@ function setUpCell(cell) {
   if (cell.querySelector("[data-problem]")) folded.before(element("div", "live-bar", runButton("New variant", () => showVariant(cell))));
 }
 
-// Find the cell that a question refers to: by a name that the cell defines or calls, or by its figure's title.
-function findCell(question, text) {
-  const names = [...question.querySelectorAll(":scope > p code")]
-    .flatMap((code) => code.textContent.match(/^\w+|\w+(?=\()/g) ?? [])
-    .filter((name) => !COMMON_NAMES.has(name));
-  const titles = [...text.matchAll(/[“"]([^”"]+ [^”"]+)[”"]/g)].map((match) => `"${match[1].replace(/,$/, "")}"`);
-  const lastThat = (pattern, candidates = names) =>
-    visibleCells.findLast((cell) => candidates.some((name) => pattern(name).test(codeOf(cell))));
-  return lastThat(defines) ?? lastThat(calls)
-    ?? visibleCells.findLast((cell) => titles.some((title) => codeOf(cell).includes(title)))
-    ?? lastThat(mentions, names.filter((name) => name.includes("_")));
-}
-
+// A question that begins with `{.try-NAME}` refers to the cell with the tag `try-NAME`. It may name several cells.
 function setUpQuestion(question) {
   const textOf = (parent) => [...parent.querySelectorAll(":scope > p")].map((each) => each.textContent).join();
-  const text = textOf(question), cell = findCell(question, text);
-  const needsFile = PROGRAM_FILE.test(textOf(question.closest("#questions")) + text);
-  if (!cell && !needsFile) return;
+  const names = [...(question.querySelector(":scope > p")?.classList ?? [])];
+  const cells = visibleCells.filter((cell) => names.some((name) => cell.classList.contains(`tag_${name}`)));
+  const needsFile = PROGRAM_FILE.test(textOf(question.closest("#questions")) + textOf(question));
+  if (!cells.length && !needsFile) return;
   const bar = element("div", "live-bar");
   (question.querySelector(":scope > details") ?? question.lastChild).before(bar);
-  if (needsFile) return bar.append(note(NEEDS_FILE));
-  // A cell without output shows no effect by itself, so the copy continues to the next cell that has some.
-  const rest = visibleCells.slice(visibleCells.indexOf(cell));
-  const copied = rest.slice(0, Math.max(0, rest.findIndex((each) => each.querySelector(".cell_output"))) + 1);
-  offer("Try it here", copied.at(-1), bar, () => editCopy(copied, bar));
+  if (cells.length) offer("Try it here", cells.at(-1), bar, () => editCopy(cells, bar));
+  else bar.append(note(NEEDS_FILE));
 }
 
 setUpLabs();
