@@ -22,7 +22,10 @@ _FULLY_AUDITED = "networks"  # the one page on which axe also checks code, figur
 # Axe is slow even on excluded elements, so they are removed instead.
 _REMOVE = "(names) => { for (const node of document.querySelectorAll(names)) node.remove(); }"
 # Axe must not see an intermediate state of a transition.
-_FINISH_ANIMATIONS = "() => { for (const each of document.getAnimations()) each.finish(); }"
+_FINISH_ANIMATIONS = """() => {
+  const ends = (animation) => animation.effect.getComputedTiming().endTime < Infinity;
+  for (const each of document.getAnimations().filter(ends)) each.finish();
+}"""
 # The theme makes scrolling blocks focusable shortly after their width changes.
 _BLOCKS_ARE_FOCUSABLE = """() => {
   const blocks = "article :is(pre, .cell_output > .output, .pst-scrollable-table-container)";

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import shutil
 import socket
@@ -12,7 +13,8 @@ import pytest
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.workspace import ECHO, UNIQUE_IDS
 
-pytestmark = pytest.mark.filterwarnings("ignore:.telnetlib. is deprecated")  # in marionette_driver
+# marionette_driver imports telnetlib, and leaves a socket open each time that it polls for Firefox.
+pytestmark = pytest.mark.filterwarnings("ignore:.telnetlib. is dep", "ignore::ResourceWarning")
 CSS = "css selector"
 
 
@@ -38,6 +40,7 @@ def firefox(tmp_path):
         yield driver
     finally:
         driver.cleanup()
+        gc.collect()  # while its warnings are ignored
 
 
 def test_first_lab(firefox, address):
