@@ -82,7 +82,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
       EditorView.contentAttributes.of({ "aria-label": `${label}; press Escape, then Tab to leave`, tabindex: "0" }),
     ],
   });
-  const keys = note("Ctrl+Enter (⌘Enter on a Mac) runs. Escape, then Tab leaves the editor.");
+  const keys = note(`${onEdit ? "Ctrl+Enter (⌘Enter on a Mac) runs." : "This file is provided, and read-only."} Escape, then Tab leaves the editor.`);
   return { view, box: element("div", "live-editor", view.dom, keys) };
 }
 

@@ -1,5 +1,5 @@
 // The middle pane: a tab and an editor for each file. Every edit is saved at once.
-import { button, element } from "../dom.js";
+import { button } from "../dom.js";
 import { createEditor, revealRange, stubOf, textOf } from "../editors.js";
 import { setStatus } from "../python.js";
 import { onChange } from "../storage.js";
@@ -48,17 +48,17 @@ function tabOf(file) {
   if (!opened.has(file)) {
     const tab = button(file.startsWith(`${lab.lab}/`) ? baseName(file) : file, () => pressTab(file));
     tab.className = isProvided(file) ? "provided" : "";
-    if (isProvided(file)) tab.append(element("small", "", " read-only"));
+    if (isProvided(file)) tab.title = "Provided, and read-only";
     opened.set(file, { tab: byId("file-tabs").appendChild(tab) });
   }
   return opened.get(file);
 }
 
-// Select the unfinished stub that `names` mentions first, or else the file's first one.
+// Select the file's first unfinished stub or, with `names`, the one that they mention first.
 function selectStub(view, names) {
   const stubs = [...view.state.doc.toString().matchAll(UNFINISHED)];
-  const named = names.map((name) => stubs.find(([, stub]) => stub === name || stub.endsWith(`.${name}`)));
-  const stub = named.find(Boolean) ?? stubs[0];
+  const named = names?.map((name) => stubs.find(([, stub]) => stub === name || stub.endsWith(`.${name}`)));
+  const stub = (named ?? stubs).find(Boolean);
   if (stub) revealRange(view, stub.index, stub.index + stub[0].length);
 }
 
@@ -74,14 +74,14 @@ function showFile(file) {
     if (editor) editor.box.hidden = name !== file;
   }
   entry.tab.scrollIntoView({ block: "nearest", inline: "nearest" });
-  if (isNew) selectStub(entry.editor.view, []);
+  if (isNew) selectStub(entry.editor.view);
   return entry.editor.view;
 }
 
 // A file opens where the reader left it. Pressing its tab again goes to its next unfinished stub.
 function pressTab(file) {
   const isAgain = file === current, view = showFile(file);
-  if (isAgain) selectStub(view, []);
+  if (isAgain) selectStub(view);
   view.focus();
 }
 

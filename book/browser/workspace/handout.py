@@ -49,7 +49,8 @@ def _anchor(title: str) -> str:
 
 def _mark_section(handout: BeautifulSoup, heading: Tag) -> None:
     title = _NUMBER.sub("", heading.get_text())
-    section = handout.new_tag("section", attrs={"id": _anchor(title), "data-label": title})
+    attributes = {"id": _anchor(title), "data-label": f"Handout: {title}"}
+    section = handout.new_tag("section", attrs=attributes)
     heading.insert_after(section)
     while (part := section.find_next_sibling()) and part.name not in ("h2", "h3"):
         section.append(part)
