@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import gc
 import os
 import sys
 from typing import Any
@@ -48,6 +50,7 @@ SECTIONS = {
     },
 }
 _WINDOWS_COMMANDS = (*SECTIONS["For students"], "check")
+_GC_THRESHOLD = 10_000  # new objects between collections; importing a command creates many
 COMMANDS = {name: target for section in SECTIONS.values() for name, target in section.items()}
 
 
@@ -95,6 +98,8 @@ def main() -> None:
     """Run the command line."""
     if sys.argv[1:2] == ["explore"]:  # its nodes run in this process, and its runs must replay
         _fix_hash_seed()
+    gc.set_threshold(_GC_THRESHOLD)
+    atexit.register(gc.freeze)  # so that Python does not collect the whole heap as it exits
     try:
         autograder(prog_name="autograder")
     except MissingSuite as error:

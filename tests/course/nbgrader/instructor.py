@@ -7,10 +7,17 @@ A step is an nbgrader command, or a function of this module that uses the gradeb
 
 from __future__ import annotations
 
+import atexit
+import gc
 import json
 import sys
 from pathlib import Path
 from typing import Any
+
+# Garbage collection would be a third of the cost of starting and exiting.
+if __name__ == "__main__":
+    gc.set_threshold(50_000)
+    atexit.register(gc.freeze)
 
 from nbgrader import apps
 from nbgrader.api import Gradebook
