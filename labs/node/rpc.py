@@ -198,11 +198,11 @@ def _decode_reply(
     request: type[Request[Any]], header: Header, envelope: Envelope, host: Host
 ) -> Message:
     """Decode the reply to a request, or raise `RPCError` if it is an error or is malformed."""
+    codecs = messages.reply_codecs(request)
     try:
         if header.type == "error":
             error = messages.decode_error(envelope.body)
             raise RPCError.from_code(error.code, error.text)
-        codecs = messages.reply_codecs(request)
         if header.type in codecs:
             reply: Message = codecs[header.type].decode(envelope.body)
             return reply

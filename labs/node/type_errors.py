@@ -62,7 +62,8 @@ def format_annotation(annotation: Any) -> str:
         return f"{format_annotation(origin)}[{', '.join(map(format_annotation, args))}]"
     if isinstance(annotation, type) and hasattr(annotation, "_fields"):
         return _named_tuple(annotation, map(format_annotation, _hints(annotation).values()))
-    return getattr(annotation, "__name__", None) or getattr(annotation, "_name", repr(annotation))
+    name = getattr(annotation, "__name__", None) or getattr(annotation, "_name", None)
+    return str(name or repr(annotation))
 
 
 def with_article(name: str) -> str:

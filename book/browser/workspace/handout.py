@@ -44,7 +44,7 @@ def _render(file: Path) -> BeautifulSoup:
 
 
 def _anchor(title: str) -> str:
-    return make_id(f"handout {title}")
+    return str(make_id(f"handout {title}"))
 
 
 def _mark_section(handout: BeautifulSoup, heading: Tag) -> None:
