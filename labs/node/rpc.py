@@ -198,7 +198,7 @@ def _decode_reply(
     request: type[Request[Any]], header: Header, envelope: Envelope, host: Host
 ) -> Message:
     """Decode the reply to a request, or raise `RPCError` if it is an error or is malformed."""
-    codecs = messages.reply_codecs(request)
+    codecs = {} if header.type == "error" else messages.reply_codecs(request)
     try:
         if header.type == "error":
             error = messages.decode_error(envelope.body)
@@ -207,7 +207,7 @@ def _decode_reply(
             reply: Message = codecs[header.type].decode(envelope.body)
             return reply
     except messages.DECODE_ERRORS as problem:
-        if header.type != "error":
+        if header.type in codecs:
             _warn_of_malformed(host, envelope, codecs[header.type], problem)
         raise _malformed_error(envelope.src, header.type, problem) from None
     expected = " or ".join(f"'{name}'" for name in codecs)
