@@ -1,7 +1,7 @@
 // The reader's code, its earlier versions, test results and progress, saved in localStorage.
 const FILES = "course/"; // readers have code under this prefix, so it must never change
 const RECORDS = "course-records/";
-export const VERSIONS = "versions/"; // the prefix of records that hold earlier versions of files
+export const RESULTS = "results/", VERSIONS = "versions/"; // prefixes of the records that a full storage drops
 const fallback = new Map(); // for browsers that deny access to localStorage or have no room left
 const listeners = [];
 
@@ -32,11 +32,11 @@ function storedKeys() {
   }
 }
 
-// Return the keys that may be dropped to make room for `key`: results, which can be recomputed, and then, for a
-// file, earlier versions from the oldest on.
+// Return the keys that may be dropped to make room for `key`: results, which can be recomputed, and then,
+// unless `key` is a result itself, earlier versions from the oldest on.
 function expendableKeys(key) {
   const startingWith = (prefix) => storedKeys().filter((each) => each.startsWith(RECORDS + prefix)).sort();
-  return [...startingWith("results/"), ...(key.startsWith(FILES) ? startingWith(VERSIONS) : [])];
+  return [...startingWith(RESULTS), ...(key.startsWith(RECORDS + RESULTS) ? [] : startingWith(VERSIONS))];
 }
 
 // Drop expendable records until `text` fits. If it never does, put them back.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import json
 import random
 import subprocess
 import sys
@@ -174,6 +175,16 @@ def test_two_tabs_show_the_same_text_and_keep_both_versions(tab):
         tab.wait_for("server.py was changed in another tab")
         assert tab.editor.inner_text() == "# second tab"
         assert "# first tab" in versions(tab)
+
+
+def test_full_storage_drops_the_oldest_version_to_save_a_file(tab):
+    old, new = (f"course-records/versions/170000000000{n} {CLERK}" for n in (1, 2))
+    text = json.dumps({"text": "x" * 1000})
+    tab.page.evaluate("(items) => { Object.assign(localStorage, items); }", {old: text, new: text})
+    tab.page.evaluate(FILL_STORAGE)
+    tab.edit(SERVER, "# fits")
+    assert tab.saved(SERVER) == "# fits"
+    assert {old, new} & {*tab.page.evaluate("Object.keys(localStorage)")} == {new}
 
 
 def test_full_storage_drops_results_and_then_warns(browser, address, tmp_path):

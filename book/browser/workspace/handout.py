@@ -31,7 +31,9 @@ def render_handout(labs: Path, lab: str) -> str:
         target = str(link["href"])
         if target.endswith(LIMITS):
             link["href"] = "#limits"
-        elif not urlsplit(target).scheme:
+        elif urlsplit(target).scheme:
+            link["target"] = "_blank"
+        else:
             link.unwrap()  # a file of the repository, which the site does not have
     for heading in [*handout.find_all("h1"), *limits.find_all("h1")]:
         heading.name = "h2"

@@ -80,7 +80,7 @@ def _next_page(page: BeautifulSoup) -> dict[str, str] | None:
 
 def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
     """Describe the workspaces for `records.js`, and give the address of each file's editor."""
-    first_tests = [name for each in workspaces if each.name == FIRST for name in each.tests]
+    first_tests = {each.lab: each.tests for each in workspaces if each.name == FIRST}
     described = [
         {
             "title": each.title,
@@ -90,7 +90,7 @@ def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
             "files": each.files,
             "total": len(each.tests),
             # Progress is saved per lab. Listing every workspace's tests would enlarge all pages.
-            "only" if each.name == FIRST else "except": first_tests if each.lab == "gossip" else [],
+            "only" if each.name == FIRST else "except": first_tests.get(each.lab, []),
         }
         for each in workspaces
     ]

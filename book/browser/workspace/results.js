@@ -1,9 +1,9 @@
 // The latest result of each test. Diagrams are too large to save, so they last only as long as the page.
 import { recordVerdict } from "../progress.js";
-import { loadFile, loadRecord, recordNames, saveRecord } from "../storage.js";
+import { loadFile, loadRecord, recordNames, RESULTS, saveRecord } from "../storage.js";
 import { lab } from "./lab.js";
 
-const PREFIX = `results/${lab.lab}`;
+const PREFIX = RESULTS + lab.lab;
 const results = new Map();
 
 // Return a hash of the reader's code for the lab, to detect results that are out of date.
