@@ -107,7 +107,7 @@ def failure_of(root: Path, test: Test) -> str:
     [
         ("never", "timed out after 50 s; expected: get('never') by c1 returns"),
         ("flood", "get('flood') by c1 has not returned, and its process sent "),
-        ("number", "Clerk.get returned '7'"),
+        ("number", "Clerk.get returned an int, but must return tuple[str, int]"),
         (
             "x",
             "get('x') by c1 raised CallTimeout (no answer); expected the clerk to retry",
