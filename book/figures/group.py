@@ -1,131 +1,143 @@
-"""An interactive Raft group in which the reader crashes servers and partitions the network.
+"""An animated Raft group in which the reader crashes servers and partitions the network.
 
-All scenarios are run in advance. The figure stores the frames for every choice and only displays them.
+The figure plays a graph of moments that were recorded on real servers. A moment lasts while one round
+of messages is in flight. Its edges lead to the next round, and to the same round after each fault.
+
+Moments refer to servers by *place*. A crashed server moves behind the running ones that are
+interchangeable with it, so that runs which differ only in the servers' names share their moments.
 """
 
 from __future__ import annotations
 
+import base64
 import re
-from collections.abc import Iterator, Mapping, Sequence
-from itertools import product
+import zlib
+from collections.abc import Collection, Hashable, Iterator, Sequence
 from typing import NamedTuple
 
-from autograder.sanitize import script_json
-from book.figures.logs import Entry, cells
+import msgspec
+
+from book.figures.logs import Entry
 from book.figures.page import Figure, assets, text
 from book.figures.runs import PROGRAMS
 
 SIZE = 5
 NAMES = tuple(f"n{n}" for n in range(1, SIZE + 1))
-MEMBER = f"{PROGRAMS}/crown/member.py:Member"  # a server that the figure controls
-PLACES = re.compile(r"\{(\d+)\}")
+CUSTOMERS = ("Ann", "Bob")  # their places follow those of the servers
+MINORITY = 2  # the partition separates this many servers from the others
+PARTITION = SIZE  # a fault is this, or the place of a server to crash
+MEMBER = f"{PROGRAMS}/crown/member.py:Member"  # a server that a figure controls
+PLACE = re.compile(r"\{(\d)\}")
 
 
 class Server(NamedTuple):
-    """A server's state in one frame."""
+    """A running server. Its log omits no-op entries."""
 
-    alive: bool
-    leads: bool
+    role: str
     term: int
     log: tuple[Entry, ...]
 
 
+class Packet(NamedTuple):
+    """A message in flight between two places. `label` is the customer whose sale it carries."""
+
+    src: int
+    dest: int
+    kind: str
+    label: str = ""
+
+
 class Frame(NamedTuple):
-    """The servers' states and a caption. In the caption, `{02}` is a placeholder for servers 0 and 2."""
+    """The visible state of a moment. A crashed server is None, and messages to it are left out."""
 
-    said: str
-    servers: Sequence[Server]
-
-
-class Faults(NamedTuple):
-    """The crashed servers, and those partitioned from server 0, which is the initial leader."""
-
-    dead: frozenset[int] = frozenset()
-    apart: frozenset[int] = frozenset()
-    cut: bool = False
+    servers: tuple[Server | None, ...]
+    packets: tuple[Packet, ...]
+    customers: tuple[str, ...]  # "", "waiting", "granted" or "refused"
+    owner: str  # the customer whose sale is committed, if any
+    is_cut: bool
 
 
-class Choice(NamedTuple):
-    """The reader's choice: the servers to crash, and a partition above server `cut` (0 for none)."""
+class Caption(NamedTuple):
+    """The description of a step, in which `{2}` is the server at place 2. If empty, the last one stays."""
 
-    dead: tuple[int, ...]
-    cut: int
-
-    def places(self) -> tuple[int, ...]:
-        """Order the servers by fault: server 0, then connected, partitioned and crashed servers."""
-        return (0, *sorted(range(1, SIZE), key=self._fate))
-
-    def _fate(self, server: int) -> int:
-        return 2 if server in self.dead else int(0 < self.cut <= server)
-
-    def faults(self) -> Faults:
-        """Return the faults by position in `places`, so that equivalent choices share one scenario."""
-        fates = list(enumerate(map(self._fate, self.places())))
-        dead = frozenset(place for place, fate in fates if fate == 2)
-        return Faults(dead, frozenset(place for place, fate in fates if fate == 1), self.cut > 0)
+    words: str = ""
+    is_answer: bool = False
 
 
-def choices() -> Iterator[Choice]:
-    """Yield every choice that the reader can make."""
-    for fates in product((False, True), repeat=SIZE):
-        dead = tuple(server for server, is_dead in enumerate(fates) if is_dead)
-        yield from (Choice(dead, cut) for cut in range(SIZE))
+class Moment(NamedTuple):
+    """A node of the graph. `next` and the values of `faults` are indexes of other moments."""
+
+    frame: Frame
+    next: int
+    caption: Caption  # of the step to `next`
+    faults: dict[int, int]
 
 
-def group(stories: Mapping[Faults, Sequence[Frame]], title: str) -> Figure:
-    """Build the figure from the frames for each choice's faults.
+def reordered(order: Sequence[str], crashed: Collection[str]) -> list[str]:
+    """Return the servers by place after a crash. `group.js` applies the same rule.
 
-    Without scripts, it shows one example scenario.
+    The first two places are special only while there is or can be a partition: up to the first crash.
     """
-    rows: dict[str, int] = {}
-    encoded = {
-        faults: [[f.said, [rows.setdefault(row(s), len(rows)) for s in f.servers]] for f in frames]
-        for faults, frames in stories.items()
-    }
-    numbers = {faults: n for n, faults in enumerate(encoded)}
-    chosen = {
-        f"{''.join(map(str, each.dead))}/{each.cut}": [
-            numbers[each.faults()],
-            "".join(map(str, each.places())),
-        ]
-        for each in choices()
-    }
-    data = script_json(
-        {"names": NAMES, "rows": list(rows), "stories": list(encoded.values()), "chosen": chosen}
-    )
-    example = stories[Choice((), 2).faults()]
+    fixed = MINORITY if len(crashed) < 2 else 0
+    return [*order[:fixed], *sorted(order[fixed:], key=lambda name: name in crashed)]
+
+
+def group(moments: Sequence[Moment], question: str, opening: str) -> Figure:
+    """Build the figure. `opening` is the caption of the first moment.
+
+    In print and without scripts, the figure lists the steps of a run with a partition.
+    """
+    story = [named(words) for words in (opening, *_partitioned_run(moments))]
+    items = "".join(f"<li>{text(words)}</li>" for words in story)
+    graph = msgspec.json.encode({"opening": opening, **_encode(moments)})
+    data = base64.b64encode(zlib.compress(graph, 9)).decode()
     return Figure(
-        f'<figure class="book-figure book-group" role="group" aria-label="{text(title)}">'
-        f'<p class="figure-title">{text(title)}</p><div class="group-live"></div>'
-        f'<ol class="group-told">{"".join(map(in_print, example))}</ol>'
-        f'<script type="application/json" class="group-data">{data}</script></figure>',
-        "\n".join([title, *(f"  {named(frame.said)}" for frame in example)]),
-        assets("logs", "group"),
+        f'<figure class="book-figure book-group" role="group" aria-label="{text(question)}">'
+        f'<p class="figure-title">{text(question)}</p><div class="group-live"></div>'
+        f'<ol class="group-told">{items}</ol>'
+        f'<script type="application/octet-stream" class="group-data">{data}</script></figure>',
+        "\n".join([question, *(f"  {words}" for words in story)]),
+        assets("group"),
     )
 
 
-def row(server: Server) -> str:
-    """Render a server's role, term and log."""
-    role = "dead" if not server.alive else "leader" if server.leads else "follower"
-    label = role if server.alive else "crashed"
-    return (
-        f'<span class="group-role {role}"><b>{label}</b> <span>term {server.term}</span></span>'
-        f"{cells(server.log)}"
-    )
+def _partitioned_run(moments: Sequence[Moment]) -> Iterator[str]:
+    yield f"A partition separates {listed(NAMES[:MINORITY])} from {listed(NAMES[MINORITY:])}."
+    moment = moments[moments[0].faults[PARTITION]]
+    while not moment.caption.is_answer:
+        if moment.caption.words:
+            yield moment.caption.words
+        moment = moments[moment.next]
+    yield moment.caption.words
 
 
-def in_print(frame: Frame) -> str:
-    """Render a frame for printing and for browsers without scripts."""
-    rows = "".join(
-        f'<div class="group-row"><b>{name}</b>{row(server)}</div>'
-        for name, server in zip(NAMES, frame.servers, strict=True)
-    )
-    return f"<li><p>{text(named(frame.said))}</p>{rows}</li>"
+def _encode(moments: Sequence[Moment]) -> dict[str, object]:
+    """Store each distinct value once, in `values`, and each moment as a row of numbers.
+
+    Edges are relative to their row, because that makes them short. Only an edge to `next` can be a
+    loop, so 0 marks a fault that is not available.
+    """
+    values: dict[Hashable, int] = {}
+
+    def index(value: Hashable) -> int:
+        return values.setdefault(value, len(values))
+
+    rows = []
+    for n, (frame, following, caption, faults) in enumerate(moments):
+        parts = (
+            tuple(map(index, frame.servers)),
+            tuple(map(index, frame.packets)),
+            (frame.customers, frame.owner, frame.is_cut),
+            caption,
+        )
+        edges = [faults.get(fault, n) - n for fault in range(max(faults, default=-1) + 1)]
+        rows.append([*map(index, parts), following - n, *edges])
+    return {"values": list(values), "moments": rows}
 
 
-def named(said: str) -> str:
-    """Replace a caption's placeholders with server names."""
-    return PLACES.sub(lambda match: listed([NAMES[int(place)] for place in match[1]]), said)
+def named(words: str) -> str:
+    """Replace a caption's placeholders with the servers that are at those places at first."""
+    return PLACE.sub(lambda match: NAMES[int(match[1])], words)
 
 
 def listed(names: Sequence[str]) -> str:

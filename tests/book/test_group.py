@@ -1,87 +1,295 @@
-"""Raft group figures: each choice of faults shows the frames of a real run."""
+"""Raft group figures: the recording, its player, and the figures about elections."""
 
 from __future__ import annotations
 
-import functools
-from collections.abc import Sequence
+import base64
+import json
+import zlib
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from random import Random
+from typing import TYPE_CHECKING, Any
 
+import msgspec
 import pytest
 
 from autograder.catalog import REPOSITORY
-from book.figures import Figure
-from book.figures.group import NAMES, SIZE, Choice, choices
+from autograder.cluster import Cluster
+from book.figures import Figure, run
+from book.figures.group import (
+    CUSTOMERS,
+    NAMES,
+    PARTITION,
+    SIZE,
+    Caption,
+    Frame,
+    Moment,
+    named,
+    reordered,
+)
 from book.figures.guess import Option, guess
-from book.programs.crown.night import nights
+from book.figures.page import assets
+from book.programs.crown.lockstep import MAJORITY, Lockstep
 from book.programs.crown.votes import voters_for, votes_needed, winners
-from tests.book.figures import opened, violations
+from tests.book.figures import LOOKS, opened, violations
+from tests.book.site import Site
 from tests.report.conftest import Reader
 
+if TYPE_CHECKING:
+    from playwright.sync_api import Page
+
 REFERENCE = "raft/raft.py:Raft", REPOSITORY / "solutions"
-CAPTION, KILL, CUT = ".group-said", ".group-kill", ".group-gap"
+CAPTION, ANSWER = ".group-said", ".group-said.answer"
+STEP = "Step"  # a move is this, "Partition", or the name of a server to crash
+# Make each move, and return what the figure shows before the first and after each one.
+PLAY = """(moves) => {
+  const all = (selector) => [...document.querySelectorAll(selector)];
+  const press = (label) => (document.querySelector(`.group-server.${label.split(" ")[0]}`)
+    ?? all("button").find((button) => button.textContent === label)).click();
+  return ["Start over", ...moves].map((move) => {
+    press(move);
+    return {
+      servers: all(".group-server").map((server) => server.ariaLabel.replace("Crash ", "")),
+      messages: all(".group-packet").map((packet) => `${packet.classList[1]} ${packet.style.cssText}`),
+      customers: all(".group-customer").map((customer) => customer.dataset.status),
+      seat: document.querySelector(".group-seat span").textContent,
+    };
+  });
+}"""
 
 
-@functools.cache
-def raft_figure() -> Figure:
-    """Build the figure of the Raft chapter."""
-    return nights(*REFERENCE)
+@pytest.fixture(scope="module")
+def figure(site: Site) -> Figure:
+    """The front page's figure. Recording it again would take hundreds of runs."""
+    return Figure(str(site.page("intro").select_one(".book-group")), "", assets("group"))
 
 
-# ---- choices -------------------------------------------------------------------------------------
+@pytest.fixture(scope="module")
+def moments(site: Site) -> list[Moment]:
+    """The recording that the front page plays."""
+    [script] = site.page("intro").select(".group-data")
+    data = json.loads(zlib.decompress(base64.b64decode(str(script.string))))
+    values, found = data["values"], []
+    for n, (servers, packets, rest, caption, following, *faults) in enumerate(data["moments"]):
+        lists = ([values[each] for each in values[part]] for part in (servers, packets))
+        frame = msgspec.convert([*lists, *values[rest]], Frame)
+        edges = {fault: n + offset for fault, offset in enumerate(faults) if offset}
+        found.append(Moment(frame, n + following, Caption(*values[caption]), edges))
+    return found
 
 
-def test_choice_groups_servers_by_fault() -> None:
-    choice = Choice(dead=(2, 4), cut=2)
-    assert choice.places() == (0, 1, 3, 2, 4)
-    dead, apart, is_cut = choice.faults()
-    assert (sorted(dead), sorted(apart), is_cut) == ([3, 4], [2], True)
+@contextmanager
+def paused(reader: Reader, figure: Figure, *others: Figure, **options: Any) -> Iterator[Page]:
+    """Open the figure for a reader who prefers reduced motion, so that it moves only on request."""
+    with opened(reader, figure, *others, reduced_motion="reduce", **options) as watched:
+        watched.page.locator(".group-disc").first.wait_for()
+        yield watched.page
 
 
-def test_every_choice_has_all_servers_and_the_first_leader_first() -> None:
-    found = list(choices())
-    assert len(set(found)) == len(found) == 2**SIZE * SIZE
-    assert {choice.places()[0] for choice in found} == {0}
-    assert all(sorted(choice.places()) == list(range(SIZE)) for choice in found)
+def press(page: Page, name: str, times: int = 1) -> None:
+    for _ in range(times):
+        page.get_by_role("button", name=name).click()
 
 
-def test_one_full_scenario_is_shown_without_scripts() -> None:
-    figure = raft_figure()
-    assert figure.html.count("<li><p>") == 6
-    assert "n3 times out and starts an election for term 2" in figure.words
-    assert "seat 12A is Bob's" in figure.words
-    assert "{" not in figure.words
+# ---- the recording -------------------------------------------------------------------------------
+
+
+def by_name(frame: Frame, order: Sequence[str]) -> tuple[dict[str, Any], set[tuple[str, ...]]]:
+    """Return a frame's running servers and its messages, with names instead of places."""
+    names = [*order, *CUSTOMERS]
+    servers = {name: each for name, each in zip(order, frame.servers, strict=True) if each}
+    return servers, {(names[src], names[dest], *rest) for src, dest, *rest in frame.packets}
+
+
+def test_no_fault_at_any_moment_changes_the_past(moments: list[Moment]) -> None:
+    assert {fault for moment in moments for fault in moment.faults} == {*range(SIZE), PARTITION}
+    for before, _, _, faults in moments:
+        servers, messages = by_name(before, NAMES)
+        for fault, target in faults.items():
+            after, order, victim = moments[target].frame, list(NAMES), None
+            if fault != PARTITION:
+                victim = NAMES[fault]
+                order = reordered(NAMES, {victim} | ({*NAMES} - servers.keys()))
+            assert by_name(after, order) == (
+                {name: each for name, each in servers.items() if name != victim},
+                {message for message in messages if message[1] != victim},
+            )
+            assert (after.customers, after.owner) == (before.customers, before.owner)
+            assert after.is_cut == (before.is_cut or fault == PARTITION)
+
+
+def test_no_step_takes_back_a_committed_sale(moments: list[Moment]) -> None:
+    assert {moment.frame.owner for moment in moments} == {"", *CUSTOMERS}
+    for moment in moments:
+        before, after = moment.frame, moments[moment.next].frame
+        assert before.owner in ("", after.owner)
+        for customer, status in zip(CUSTOMERS, after.customers, strict=True):
+            assert status != "granted" or customer == after.owner
+        for old, new in zip(before.servers, after.servers, strict=True):
+            assert (old is None) == (new is None)
+            if old and new:
+                assert old.term <= new.term
+                assert {entry for entry in old.log if entry.committed} <= {*new.log}
+
+
+def test_every_run_ends_with_the_answer(moments: list[Moment]) -> None:
+    for start in moments:
+        moment = start
+        for _ in range(30):
+            moment = moment if moment.caption.is_answer else moments[moment.next]
+        frame, (words, is_answer) = moment.frame, moment.caption
+        assert is_answer
+        if SIZE - frame.servers.count(None) >= MAJORITY:
+            assert words.startswith(f"No. The seat is {frame.owner}'s alone.")
+            sales = {server.log[-1].said for server in frame.servers if server}
+            assert sales == {f"12A {frame.owner}"}
+        else:
+            assert "Raft can commit nothing" in words
+
+
+def test_the_chapter_has_the_same_recording(site: Site) -> None:
+    [front], [chapter] = (site.page(name).select(".group-data") for name in ("intro", "raft"))
+    assert front.string == chapter.string
 
 
 # ---- in a browser --------------------------------------------------------------------------------
 
 
-def test_reader_crashes_partitions_and_steps(reader: Reader) -> None:
-    with opened(reader, raft_figure()) as watched:
+def random_run(seed: int) -> tuple[list[str], list[tuple[Frame, list[str]]]]:
+    """Make random moves on a new cluster. Return them, and the frame and order after each."""
+    random, moves, frames = Random(seed), [], []
+
+    async def scenario(cluster: Cluster) -> None:
+        group = Lockstep(cluster)
+        await group.start(REFERENCE[0])
+        for _ in range(30):
+            if (faults := group.state().faults) and random.random() < 0.2:
+                fault = random.choice([*faults, faults[-1]])
+                moves.append("Partition" if fault == PARTITION else group.order[fault])
+                await group.inject(fault)
+            else:
+                moves.append(STEP)
+                await group.step()
+            frames.append((group.state().frame, group.order))
+
+    run(scenario, seed, REFERENCE[1]).must_pass()
+    return moves, frames
+
+
+def test_the_figure_shows_what_real_servers_do(reader: Reader, figure: Figure) -> None:
+    """The recording joins runs at equal states, so compare it with runs that were never joined."""
+    with paused(reader, figure) as page:
+        for seed in range(12):
+            moves, frames = random_run(seed)
+            screens = page.evaluate(PLAY, moves)[1:]
+            for move, (frame, order), shown in zip(moves, frames, screens, strict=True):
+                servers, _ = by_name(frame, order)
+                for name, label in zip(NAMES, shown["servers"], strict=True):
+                    expected = f"{name}: crashed"
+                    if server := servers.get(name):
+                        log = [e.said + ", not committed" * (not e.committed) for e in server.log]
+                        expected = (
+                            f"{name}: {server.role}, term {server.term}. Log: {'; '.join(log)}"
+                        )
+                    assert (label if server else label.partition(",")[0]) == expected, moves
+                assert tuple(shown["customers"]) == frame.customers, moves
+                if move == STEP:
+                    kinds = [message.split()[0] for message in shown["messages"]]
+                    assert kinds == [packet.kind for packet in frame.packets], moves
+
+
+def test_a_fault_changes_only_its_victim_on_the_screen(reader: Reader, figure: Figure) -> None:
+    with paused(reader, figure) as page:
+        for steps in range(9):
+            for fault in (*NAMES, "Partition"):
+                *_, before, after = page.evaluate(PLAY, [*[STEP] * steps, fault])
+                before["servers"] = [
+                    f"{fault}: crashed,{label.partition(',')[2]}" if label[:2] == fault else label
+                    for label in before["servers"]
+                ]
+                assert after == before, (steps, fault)
+
+
+def test_ann_keeps_the_seat_if_the_leader_crashes_after_the_commit(
+    reader: Reader, figure: Figure
+) -> None:
+    with paused(reader, figure) as page:
+        press(page, STEP, 3)
+        assert "so it is committed. Ann gets the ticket." in page.inner_text(CAPTION)
+        sales = page.locator(".group-entry.Ann.committed")
+        press(page, "Crash n1")
+        assert page.inner_text(CAPTION) == "n1 crashes."
+        for _ in range(8):
+            assert sales.count() == SIZE
+            press(page, STEP)
+        assert page.locator(".group-server.leader b").all_inner_texts() == ["n2"]
+        assert page.inner_text(ANSWER).startswith("No. The seat is Ann's alone.")
+        assert page.locator(".group-customer span").all_inner_texts() == ["has a ticket", "refused"]
+
+
+def test_it_plays_pauses_and_crashes_by_keyboard(reader: Reader, figure: Figure) -> None:
+    with opened(reader, figure, reduced_motion="no-preference") as watched:
         page = watched.page
-        page.locator(KILL).nth(2).click()
-        assert page.text_content(CAPTION) == "n3 has crashed."
-        page.locator(KILL).nth(0).click()
-        assert page.text_content(CAPTION) == "n1 and n3 have crashed."
-        for _ in range(2):
-            page.get_by_role("button", name="Next").click()
-        assert str(page.text_content(CAPTION)).startswith("n2 times out")
-        leaders = page.locator(".group-live .group-row", has=page.locator(".leader"))
-        assert [each.strip()[:2] for each in leaders.all_text_contents()] == ["n2"]
-        page.locator(KILL).nth(2).click()
-        page.locator(CUT).nth(3).click()
-        assert page.text_content(CAPTION) == "n1 has crashed. The network is partitioned."
-        page.get_by_role("button", name="Reset").click()
-        assert str(page.text_content(CAPTION)).startswith("n1 is the leader")
+        page.locator(".group-packet").wait_for()
+        page.get_by_role("button", name="Pause").focus()
+        watched.press("Space")
+        still = page.inner_html(".group-stage")
+        page.wait_for_timeout(200)
+        assert page.inner_html(".group-stage") == still
+        for key in ("Shift+Tab", "Enter"):
+            watched.press(key)
+        assert page.inner_text(CAPTION) == "n5 crashes."
+        assert page.locator(".group-server.crashed:focus").count() == 1
+        for key in ("Tab", "Enter"):
+            watched.press(key)
+        page.locator(".group-packet.append").first.wait_for()
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
-def test_figures_are_accessible_and_fit_a_phone(reader: Reader, theme: str) -> None:
+def test_nothing_moves_with_reduced_motion(reader: Reader, figure: Figure) -> None:
+    with paused(reader, figure) as page:
+        still = page.inner_html(".group-stage")
+        press(page, "Play")
+        page.wait_for_timeout(200)
+        assert page.inner_html(".group-stage") == still
+        page.locator(".group-packet.append").first.wait_for()
+
+
+def test_a_fault_beyond_the_recording_is_explained(reader: Reader, figure: Figure) -> None:
+    with paused(reader, figure) as page:
+        *_, before, after = page.evaluate(PLAY, ["n1", "n2", "Partition"])
+        assert after == before
+        assert page.locator(".group-stage.cut").count() == 0
+        assert "Start over to try others" in page.inner_text(".figure-note")
+
+
+@pytest.mark.parametrize("width", [390, 520, 720])
+def test_no_caption_moves_the_controls(
+    reader: Reader, figure: Figure, moments: list[Moment], width: int
+) -> None:
+    captions = sorted({named(moment.caption.words) for moment in moments})
+    measure = "(box, all) => all.map((words) => (box.textContent = words, box.offsetHeight))"
+    with paused(reader, figure, width=width) as page:
+        assert len({*page.locator(CAPTION).evaluate(measure, captions)}) == 1
+
+
+def test_one_run_is_told_without_scripts(reader: Reader, figure: Figure) -> None:
+    with opened(reader, figure, java_script_enabled=False) as watched:
+        story = watched.page.inner_text(".group-told")
+    assert "n3 wins a majority and leads term 2" in story
+    assert "The seat is Bob's alone" in story
+    assert "{" not in story
+
+
+@pytest.mark.parametrize(("theme", "width"), LOOKS)
+def test_figures_are_accessible_and_fit(
+    reader: Reader, figure: Figure, theme: str, width: int
+) -> None:
     asked = guess("Which?", [Option("this", True, "it is"), Option("that", False, "it is not")])
-    with opened(reader, raft_figure(), asked, width=390, theme=theme) as watched:
-        watched.page.locator(CUT).nth(1).click()
-        watched.page.locator(".book-guess summary").click()
-        assert violations(watched.page) == []
-        assert watched.page.evaluate("document.documentElement.scrollWidth") <= 390
+    with paused(reader, figure, asked, width=width, theme=theme) as page:
+        page.evaluate(PLAY, ["Partition", STEP, STEP, "n2", *[STEP] * 6])
+        page.locator(".book-guess summary").click()
+        assert violations(page) == []
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
 
 
 def test_a_wrong_guess_is_marked_once_the_answer_is_open(reader: Reader) -> None:
