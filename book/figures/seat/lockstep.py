@@ -7,7 +7,7 @@ import copy
 import enum
 from collections.abc import Hashable
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -25,10 +25,9 @@ from book.figures.group import (
     reordered,
 )
 from book.figures.logs import Entry
-from book.programs.crown.seller import SEAT
+from book.figures.seat.seller import HEARTBEAT, SEAT
 
 SELLER = f"{Path(__file__).with_name('seller.py')}:Seller"
-HEARTBEAT = 0.1  # seconds; the interval of the reference solution
 ROUND = 0.001  # seconds within which a server handles its messages
 MAJORITY = SIZE // 2 + 1
 
@@ -52,6 +51,12 @@ class Report(NamedTuple):
     next_index: dict[str, int]
     match_index: dict[str, int]
 
+    @property
+    def is_established(self) -> bool:
+        """Whether this is a leader that has committed an entry of its own term."""
+        committed = self.log[: self.commit_index]
+        return self.role == "leader" and any(term == self.term for term, _ in committed)
+
 
 class State(NamedTuple):
     """The state of a run. Runs with equal states continue with equal frames."""
@@ -72,7 +77,7 @@ class Lockstep:
         self._customers = dict.fromkeys(CUSTOMERS, "")
         self._asked_term = 0  # of the last leader that Bob asked
         self._committed: set[tuple[int, str]] = set()  # the sales that any server has committed
-        self._requests = 0
+        self._requests = dict.fromkeys(CUSTOMERS, 0)  # the ID of each customer's latest request
 
     async def start(self, raft: str) -> None:
         """Elect n1, sell another seat so that the logs are not empty, and send Ann's request."""
@@ -139,7 +144,7 @@ class Lockstep:
             await self._cluster.ask(self._cluster.members[candidate], "start_election")
             await self._settle(candidate)
             return "election"
-        leaders = [(each.term, id) for id, each in self._reports.items() if each.role == "leader"]
+        leaders = [(each.term, id) for id, each in self._reports.items() if each.is_established]
         term, leader = max(leaders, default=(0, ""))
         if term > self._asked_term and self._customers["Bob"] != "granted":
             self._asked_term = term
@@ -167,8 +172,8 @@ class Lockstep:
         return max(side, key=lambda id: (self._reports[id].log[-1][0], len(self._reports[id].log)))
 
     def _buy(self, customer: str, server: str) -> None:
-        self._requests += 1
-        body = {"type": "buy", "msg_id": self._requests, "customer": customer}
+        self._requests[customer] += 1
+        body = {"type": "buy", "msg_id": self._requests[customer], "customer": customer}
         line = msgspec.json.encode({"src": customer, "dest": server, "body": body})
         self._cluster.network.send(self._cluster.engine.now, customer, msgspec.Raw(line))
         self._customers[customer] = "waiting"
@@ -203,9 +208,13 @@ class Lockstep:
         return (src in NAMES[:MINORITY]) == (dest in NAMES[:MINORITY])
 
     def _in_flight(self) -> list[Message]:
-        """Return the held messages whose recipient is running."""
-        running = {*self._reports, *CUSTOMERS}
-        return [message for message in self._hold.messages if message.dest in running]
+        """Return the held messages to running servers, and the replies that a customer waits for."""
+        return [
+            message
+            for message in self._hold.messages
+            if message.dest in self._reports
+            or (message.dest, message.in_reply_to) in self._requests.items()
+        ]
 
     # ---- observation -----------------------------------------------------------------------------
 
@@ -227,6 +236,7 @@ class Lockstep:
         reports = [self._reports[id] for id in running]
         progress = tuple(
             (
+                each.commit_index,
                 tuple(each.next_index.get(id) for id in running),
                 each.commit_index < len(each.log) and tuple(sorted(each.match_index.values())),
             )
@@ -234,7 +244,8 @@ class Lockstep:
             if each.role == "leader"
         )
         has_asked = all(each.term <= self._asked_term for each in reports if each.role == "leader")
-        return self._network, has_asked, progress, tuple(each.log for each in reports)
+        commits = frozenset(_body(message).get("leader_commit") for message in self._in_flight())
+        return self._network, has_asked, progress, commits, tuple(each.log for each in reports)
 
     def _server(self, id: str) -> Server:
         report = self._reports[id]
@@ -244,7 +255,7 @@ class Lockstep:
     def _packet(self, message: Message) -> Packet:
         places = [*self.order, *CUSTOMERS]
         src, dest = places.index(message.src), places.index(message.dest)
-        body = msgspec.json.decode(message.line)["body"]
+        body = _body(message)
         if "entries" in body:
             buyers = "".join(_buyer(entry["command"] or "") for entry in body["entries"])
             return Packet(src, dest, "append", buyers)
@@ -256,6 +267,10 @@ class Lockstep:
             if field in body:
                 return Packet(src, dest, kinds[body[field]])
         return Packet(src, dest, message.type)
+
+
+def _body(message: Message) -> Any:
+    return msgspec.json.decode(message.line)["body"]
 
 
 def _buyer(sale: str) -> str:

@@ -12,8 +12,8 @@ from pathlib import Path
 from autograder.cluster import Cluster
 from book.figures.group import Caption, Moment
 from book.figures.runs import run
-from book.programs.crown.captions import caption
-from book.programs.crown.lockstep import Lockstep, State
+from book.figures.seat.captions import caption
+from book.figures.seat.lockstep import Lockstep, State
 
 STEP = -1  # a move is this, or a fault
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from book.figures.group import CUSTOMERS, SIZE, Caption, Frame, Server
-from book.programs.crown.lockstep import MAJORITY
-from book.programs.crown.seller import SEAT
+from book.figures.seat.lockstep import MAJORITY
+from book.figures.seat.seller import SEAT
 
 QUESTION = f"Can you make Raft sell seat {SEAT} twice?"
 OPENING = (
