@@ -236,7 +236,6 @@ class Lockstep:
         reports = [self._reports[id] for id in running]
         progress = tuple(
             (
-                each.commit_index,
                 tuple(each.next_index.get(id) for id in running),
                 each.commit_index < len(each.log) and tuple(sorted(each.match_index.values())),
             )
@@ -245,7 +244,8 @@ class Lockstep:
         )
         has_asked = all(each.term <= self._asked_term for each in reports if each.role == "leader")
         commits = frozenset(_body(message).get("leader_commit") for message in self._in_flight())
-        return self._network, has_asked, progress, commits, tuple(each.log for each in reports)
+        logs = tuple((each.log, each.commit_index) for each in reports)
+        return self._network, has_asked, progress, commits, logs
 
     def _server(self, id: str) -> Server:
         report = self._reports[id]
