@@ -71,7 +71,7 @@ sphinx:
       - ["py:class", '(autograder\.(cluster|suites)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|FastPath|State|Exploration|Scenario']
     html_math_renderer: mathml
     html_static_path: [static]
-    html_css_files: [site.css]
+    html_css_files: [site.css] # only the front page links front.css
     html_show_copyright: false
     html_show_sourcelink: false
     html_last_updated_fmt: null

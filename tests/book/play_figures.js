@@ -56,17 +56,14 @@ async () => {
   }
 
   async function group(figure) {
-    const buttons = [...figure.querySelectorAll("button")], description = figure.querySelector(".group-said");
-    const next = buttons.find((button) => button.textContent === "Next");
-    if (!next) return report("the group is not interactive", figure);
-    for (const fault of figure.querySelectorAll(".group-kill, .group-gap")) {
+    for (let n = 0; n < 300 && figure.inert; n += 1) await drawn(); // it decompresses its recording
+    if (!figure.querySelector(".group-disc")) return report("the group is not interactive", figure);
+    const press = (label) => [...figure.querySelectorAll("button")].find((button) => button.textContent === label).click();
+    for (const fault of figure.querySelectorAll(".group-server, .group-partition")) {
+      press("Start over");
       fault.click();
-      while (!next.disabled) {
-        const before = description.textContent;
-        next.click();
-        if (description.textContent === before) report("a step did not change the description", figure);
-      }
-      if (!description.textContent.includes("All servers are running and connected")) report("the scenario did not finish", figure);
+      for (let n = 0; n < 30; n += 1) press("Step");
+      if (!figure.querySelector(".group-said.answer")) report("the scenario did not finish", figure);
     }
   }
 
