@@ -61,6 +61,7 @@ ICONS = "_static/scripts/fontawesome.js"
 SEARCH_SCRIPTS = re.compile(
     r'<script src="(?:_static/searchtools|_static/language_data|searchindex)\.js"></script>'
 )
+TABS_SCRIPT = re.compile(r'<script [^>]*src="_static/design-tabs\.js[^>]*></script>')
 SMALL = 500  # characters; shorter scripts and styles are not deduplicated
 # Pages that match `INTERACTIVE` get `LOADER`, which adds their buttons.
 INTERACTIVE = re.compile(r'class="(?:lab-file|cell )|id="lab-progress"')
@@ -228,6 +229,8 @@ def finish(app: Sphinx, error: Exception | None) -> None:
     for page, text in pages.items():
         if page.name != "search.html":
             text = SEARCH_SCRIPTS.sub("", text)
+        if "sd-tab-set" not in text:
+            text = TABS_SCRIPT.sub("", text)
         text = _deduplicate(_deduplicate(text, "style"), "script", last=True)
         if INTERACTIVE.search(text):
             text = OLD_HEAD.sub("", text).replace("</head>", f"{head}</head>", 1)

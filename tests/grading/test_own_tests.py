@@ -181,7 +181,8 @@ def test_own_tests_run_and_print_commands_that_repeat_them(work: Path) -> None:
 def test_examples_in_the_book_have_the_verdicts_that_it_describes() -> None:
     page = (REPOSITORY / "book" / "own_tests.md").read_text(encoding="utf-8")
     names: dict[str, Any] = {}
-    setup, *cells = re.findall(r"```{code-cell} ipython3\n(.*?)```", page, re.DOTALL)
+    code = r"```{code-cell} ipython3\n(?::tags:[^\n]*\n)?(.*?)```"
+    setup, *cells = re.findall(code, page, re.DOTALL)
     verdicts = []
     for cell in cells:
         exec(setup + cell, names)
