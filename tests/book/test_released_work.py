@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -33,7 +34,11 @@ def test_saved_code_results_and_progress_are_restored(browser, address, saved, t
         assert tab.text("#summary").strip() == "3 of 17 passed"  # and not "before your last edit"
         for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
             tab.page.get_by_role("button", name=f"{test['name']}, ").click()
-            assert test["observed"] in tab.page.locator("#details").text_content()
+            shown = tab.page.locator("#details").text_content()
+            assert test["guarantee"].replace("`", "") in shown
+            assert test["observed"] in shown
+            linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
+            assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", test["rule"])
             assert tab.page.locator("#details .observed").count() == (test["verdict"] == "FAIL")
 
 
