@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import dataclasses
 import marshal
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Runner
+from labs.node.hosts import load
 from tests.helpers import runner, write_root
 
 PROGRAM = """
@@ -69,6 +72,34 @@ def test_an_edited_file_is_compiled_again(tmp_path: Path) -> None:
         printed(active)
         write_root(tmp_path, {"it/helper.py": HELPER.replace("x:", "y:")})
         assert [lines[0] for lines in printed(active)] == ["Point(y=1)"] * 2
+
+
+# An inline node's audit hook would stay in pytest's process.
+INLINE_PROGRAM = PROGRAM.replace("sys.addaudithook", "")
+
+
+def test_inline_runs_compile_only_edited_files(tmp_path):
+    files = {"it/node.py": INLINE_PROGRAM, "it/helper.py": HELPER}
+    with runner(write_root(tmp_path, files), "inline") as active:
+        first, second = printed(active)
+        assert first[2] != second[2]
+        with patch.object(load, "compile_source", wraps=load.compile_source) as compiler:
+            assert printed(active) == [first, second]
+            assert compiler.call_count == 0
+            write_root(tmp_path, {"it/helper.py": HELPER.replace("x:", "y:")})
+            assert [lines[0] for lines in printed(active)] == ["Point(y=1)"] * 2
+        assert {Path(call.args[1]).name for call in compiler.mock_calls} - {"<string>"} == {
+            "helper.py"
+        }
+    assert not hasattr(dataclasses, "exec")
+    assert load.SourceOnlyLoader.compiler is load.compile_source
+
+
+def test_every_inline_run_prints_compiler_warnings(tmp_path):
+    files = {"it/node.py": INLINE_PROGRAM, "it/helper.py": f"{HELPER}\nSAME = Point is 1\n"}
+    with runner(write_root(tmp_path, files), "inline") as active:
+        for _ in range(2):
+            assert "SyntaxWarning" in printed(active, "err")[0][0]
 
 
 FORGER = """

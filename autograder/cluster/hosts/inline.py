@@ -32,7 +32,7 @@ from autograder.cluster.hosts.base import ExitStatus, RanAhead, ReportHandler
 from autograder.cluster.hosts.loop_guard import LoopGuard
 from autograder.shell import WINDOWS
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
-from labs.node.hosts import load, node_logging
+from labs.node.hosts import code_cache, load, node_logging
 from labs.node.hosts.control import (
     Ended,
     FileOperation,
@@ -81,6 +81,7 @@ class InlineHost:
         for module, name, replacement in posix_files.replacements() if WINDOWS else ():
             patches.replace_in_nodes(module, name, replacement)
         patches.replace(load.SourceOnlyLoader, "compiled", {})
+        patches.on_undo(code_cache.cache_in_process())
         modules = load.unload_lab_modules()
         patches.on_undo(lambda: random.setstate(state))
         patches.on_undo(lambda: os.chdir(outer_folder))

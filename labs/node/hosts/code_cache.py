@@ -8,13 +8,14 @@ itself.
 
 The cache therefore depends on the submission alone: even a forged one can do nothing that the submission's
 own source could not do, and it cannot carry data from one node to another. Every node still executes its
-modules itself.
+modules itself. Inline nodes share a process, so they use `cache_in_process` instead.
 """
 
 from __future__ import annotations
 
 import collections
 import dataclasses
+import functools
 import marshal
 import re
 import sys
@@ -45,10 +46,8 @@ def record(programs: Iterable[str]) -> bytes:
     queue = list(programs)
 
     def compile_and_record(source: str | bytes, filename: str, mode: str = "exec") -> CodeType:
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
-            code = load.compile_source(source, filename, mode)
-        if not caught:  # otherwise each node compiles it, so that the student sees the warning
+        code, warns = _compile_quietly(source, filename, mode)
+        if not warns:  # otherwise each node compiles it, so that the student sees the warning
             cache[_key(source, filename, mode)] = code
         if isinstance(source, bytes):
             named = (name.decode() for name in _LOAD_CALL.findall(source))
@@ -82,17 +81,49 @@ def install(recorded: bytes) -> None:
     _compile_with(look_up)
 
 
-def _compile_with(function: _Compile) -> None:
+def cache_in_process() -> Callable[[], None]:
+    """Reuse the code that earlier runs in this process compiled, until the returned function is called."""
+
+    def look_up(source: str | bytes, filename: str, mode: str = "exec") -> CodeType:
+        code, warns = _compile_once(source, filename, mode)
+        return load.compile_source(source, filename, mode) if warns else code
+
+    return _compile_with(look_up)
+
+
+def _compile_quietly(source: str | bytes, filename: str, mode: str) -> tuple[CodeType, bool]:
+    """Return the code, and whether a warning was suppressed."""
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        return load.compile_source(source, filename, mode), bool(caught)
+
+
+_compile_once = functools.lru_cache(maxsize=1024)(_compile_quietly)
+
+
+def _compile_with(function: _Compile) -> Callable[[], None]:
+    """Compile programs and generated methods with `function`, and return a function that undoes this."""
+
     def execute(source: str, *namespaces: Any) -> None:
         exec(function(source, "<string>"), *namespaces)
 
     def evaluate(source: str, *namespaces: Any) -> Any:
         return eval(function(source, "<string>", "eval"), *namespaces)
 
-    load.SourceOnlyLoader.compiler = function
-    vars(dataclasses)["exec"] = execute  # a global of the module hides the builtin
-    vars(collections)["eval"] = evaluate
-    vars(typing)["compile"] = function
+    def undo() -> None:
+        load.SourceOnlyLoader.compiler = previous
+        for module, name in hidden:
+            vars(module).pop(name, None)
+
+    previous, load.SourceOnlyLoader.compiler = load.SourceOnlyLoader.compiler, function
+    hidden = {
+        (dataclasses, "exec"): execute,
+        (collections, "eval"): evaluate,
+        (typing, "compile"): function,
+    }
+    for (module, name), replacement in hidden.items():
+        setattr(module, name, replacement)  # a global of the module hides the builtin
+    return undo
 
 
 def _key(source: str | bytes, filename: str, mode: str) -> tuple[str, bytes]:

@@ -69,6 +69,7 @@ class ProvidedFinder(FileFinder):
 
 
 _roots: dict[str, type[FileFinder]] = {}
+_created: set[str] = set()  # every top-level module name that `package` or `load_file` has used
 
 
 def _find_sources(path: str) -> FileFinder:
@@ -133,14 +134,17 @@ def package(name: str) -> ModuleType:
         module = ModuleType(name)
         module.__path__ = []
         sys.modules[name] = module
+        _created.add(name)
     return sys.modules[name]
 
 
 def lab_modules(names: Iterable[str]) -> dict[str, ModuleType]:
     """Return the named modules that belong to a lab or were loaded by path."""
-    top_levels = [(name, name.partition(".")[0]) for name in names]
-    roots = {top for top in {top for _, top in top_levels} if _is_lab_module(top)}
-    return {name: sys.modules[name] for name, top in top_levels if top in roots}
+    return {
+        name: sys.modules[name]
+        for name in names
+        if (top := name.partition(".")[0]) in _created and _is_lab_module(top)
+    }
 
 
 def _is_lab_module(name: str) -> bool:
@@ -274,6 +278,7 @@ def load_file(path: str) -> ModuleType:
         raise UsageError(f"{path} is not a Python file")
     module = importlib.util.module_from_spec(spec)
     sys.modules[name] = module
+    _created.add(name.partition(".")[0])
     spec.loader.exec_module(module)
     return module
 
