@@ -31,6 +31,7 @@ _MESSAGES_PER_NODE = 30
 _MESSAGES_PER_SIDE = 12
 _DOWNTIME = 0.4  # seconds
 _BROADCAST_INTERVAL = 0.25  # seconds between broadcasts under continuous load
+_BURST_INTERVAL = 0.01  # seconds between broadcasts that are meant to share a batch
 _ONE_WAY_TIME = 7.0  # seconds during which a node can receive but not send
 _PARTITION_TIME = 60.0  # seconds
 _SURVIVOR_DEADLINE = 60.0  # seconds to converge after a permanent crash
@@ -286,6 +287,24 @@ async def check_merge_after_split(cluster: Cluster) -> None:
             await asyncio.sleep(0.2)
         await asyncio.sleep(2.0)
     story = f"Each side of a partition was sent {_MESSAGES_PER_SIDE} messages."
+    await _check_all_know(cluster, acknowledged, story)
+
+
+async def check_loss_inside_burst(cluster: Cluster) -> None:
+    """Check that nodes recover a lost message whose predecessor and successor arrive together."""
+    acknowledged, numbers = [], itertools.count(UNUSED_MESSAGE // 2)
+
+    async def broadcast_next(node: str) -> None:
+        if await try_broadcast(cluster, node, message := next(numbers)):
+            acknowledged.append(message)
+        await asyncio.sleep(_BURST_INTERVAL)
+
+    for node in cluster.members:
+        await broadcast_next(node)
+        with cluster.network.cut([node], others(cluster, node)):
+            await broadcast_next(node)
+        await broadcast_next(node)
+    story = "Each node was sent three messages, and could not reach its peers during the second."
     await _check_all_know(cluster, acknowledged, story)
 
 

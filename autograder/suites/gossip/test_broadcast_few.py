@@ -13,6 +13,7 @@ from autograder.suites.gossip.broadcast_scenarios import (
     check_broadcast_after_crash,
     check_catch_up_under_load,
     check_crash_points,
+    check_loss_inside_burst,
     check_merge_after_split,
     check_performance,
     check_resends_after_restart,
@@ -63,6 +64,7 @@ async def test_few_messages_through_cuts(cluster: Cluster) -> None:
     await check_merge_after_split(cluster)
     await check_catch_up_under_load(cluster)
     await check_broadcast_as_sender_ends(cluster)
+    await check_loss_inside_burst(cluster)
 
 
 @points(2)
