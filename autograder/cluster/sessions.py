@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from autograder.cluster.member import Member
 
 ResultT = TypeVar("ResultT")
+RAISED_BY = "raised_by"  # the attribute of an `RPCError` that names the client and its method
 _MAX_TYPE_NAME = 200  # characters; the node supplies the name
 
 _decoder_for = lru_cache(msgspec.json.Decoder)  # analyzing a type costs more than decoding a result
@@ -64,8 +65,13 @@ class Session:
             SessionLost: If the client's process is down, or crashes before the method returns.
             NodeFault: If the result is not of the expected type.
         """
-        value, returned = await self._cluster.invocations.invoke(self, name, args)
-        result = decode_result(self.id, f"{self.program}.{name}", value, type, returned.type_name)
+        method = f"{self.program}.{name}"
+        try:
+            value, returned = await self._cluster.invocations.invoke(self, name, args)
+        except RPCError as error:
+            vars(error)[RAISED_BY] = f"{self.id}: {method}"
+            raise
+        result = decode_result(self.id, method, value, type, returned.type_name)
         self._cluster.history.end(returned.number, returned.now, result)
         return result
 

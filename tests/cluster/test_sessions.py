@@ -206,6 +206,33 @@ def test_an_error_reaches_the_test_with_its_code(nodes: Runner) -> None:
     passes(nodes, body)
 
 
+def test_unexpected_error_names_its_client_and_method(nodes):
+    async def body(cluster):
+        server = await cluster.start(COUNTER)
+        _, second = await cluster.clients(2, CLIENTS, server=server.id, limit=0)
+        await second.invoke("add")
+
+    assert nodes.run_once(body, 1).seen == "c2: Client.add raised PreconditionFailed: enough"
+
+
+@pytest.mark.parametrize("host", ["process", "inline"])
+@pytest.mark.parametrize("must_stay_up", [False, True])
+@pytest.mark.parametrize("returns", [False, True])
+def test_silent_server_is_explained_only_if_main_returned(tmp_path, host, must_stay_up, returns):
+    source = f"{SERVER}\nclass Brief(Counter):\n    async def main(self): await asyncio.sleep(1)\n"
+
+    async def body(cluster):
+        cluster.must_stay_up = must_stay_up
+        server = await cluster.start("count/server.py:Brief")
+        await (asyncio.sleep(2) if returns else cluster.crash(server))
+        await cluster.call(server, {"type": "add", "limit": 1})
+
+    outcome = run_on(write_root(tmp_path, {"count/server.py": source}), body, host=host)
+    assert outcome.verdict is Verdict.FAIL
+    note = "(n1 is no longer running: a node exits when its main() returns)"
+    assert (note in outcome.seen) == returns
+
+
 WRONG = {
     "broken": "count/client.py:29: KeyError: 'k'",
     "nothing": "Client has no method nothing. Write async def nothing",

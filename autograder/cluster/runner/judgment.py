@@ -13,8 +13,9 @@ from autograder.checkers.history import Operation
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import HarnessFault, NodeFault, Unfinished, Unsupported
 from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
-from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed
+from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.violation import Violation
+from autograder.cluster.sessions import RAISED_BY
 from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import Verdict
 from labs.node.errors import NodeError
@@ -73,7 +74,20 @@ def _explain(cluster: Cluster, error: Exception, message: str) -> str:
     if cluster.trace.first_mistake and not isinstance(error, NodeFault):
         message = cluster.trace.first_mistake
     tasks = describe_tasks(cluster.members.values(), error)
-    return with_output(cluster, "\n".join([message, *_glossary(cluster, message), *tasks]))
+    notes = [*_glossary(cluster, message), *_early_exit(cluster, error, message)]
+    return with_output(cluster, "\n".join([message, *notes, *tasks]))
+
+
+def _early_exit(cluster: Cluster, error: Exception, message: str) -> list[str]:
+    """Return a line about `main` if the failure is that a server has ended without an error."""
+    if cluster.host.name == "command" or not (isinstance(error, NodeFault) or is_timeout(error)):
+        return []
+    for word in re.findall(r"\w+", message.partition("\n")[0]):
+        member = cluster.members.get(word)
+        status = member.exit_status if member and member.program.sessions is None else None
+        if status is not None and status.code == 0:
+            return [f"({word} is no longer running: a node exits when its main() returns)"]
+    return []
 
 
 def _glossary(cluster: Cluster, message: str) -> list[str]:
@@ -100,7 +114,10 @@ def _failure_location(error: Exception) -> str:
 def failure_message(error: Exception) -> str:
     """Return the message of a failed check, without pytest's assertion introspection."""
     text = str(error).partition("\nassert ")[0] or "the check failed"
-    return f"{type(error).__name__}: {text}" if isinstance(error, NodeError) else text
+    if not isinstance(error, NodeError):
+        return text
+    summary, method = f"{type(error).__name__}: {text}", getattr(error, RAISED_BY, "")
+    return f"{method} raised {summary}" if method else summary
 
 
 def with_output(cluster: Cluster, seen: str, hint: str = PYTEST_HINT) -> str:

@@ -178,9 +178,8 @@ async def later_term_in_a_reply(
         harness.responder = n3_is_ahead
     if command:
         await harness.must_submit(command)
-    await harness.until(
-        lambda: bool(answered), MAX_ELECTION_TIMEOUT, f"n1 sent n3 no {kind.__name__}"
-    )
+    awaited = kind.__name__ + (f" with the submitted command {command!r}" if command else "")
+    await harness.until(lambda: bool(answered), MAX_ELECTION_TIMEOUT, f"n1 sent n3 no {awaited}")
     harness.stop_following()
     await asyncio.sleep(REACTION_TIME)
     event = f"n3 replied {answered[0]} to n1's {kind.__name__}"

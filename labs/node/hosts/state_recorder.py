@@ -22,7 +22,7 @@ from typing import Any, cast
 from labs.node.hosts.control import TASKS, TIMERS, Change, FieldKind, StepState
 from labs.node.hosts.error_reports import LIBRARY_DIR, STDLIB_DIR, Roots
 from labs.node.hosts.state_tree import StateTree
-from labs.node.hosts.state_values import CUT, JOURNAL, forget_forms, function_name, real_id
+from labs.node.hosts.state_values import CUT, JOURNALS, forget_forms, function_name, real_id
 from labs.node.hosts.virtual_loop import SECOND, VirtualLoop
 from labs.node.hosts.waiting_tasks import suspended_frames
 
@@ -139,7 +139,7 @@ class StateRecorder:
         return self._line_tracer(writes, frame.f_lineno) if is_own else self._on_helper_line
 
     def _classify(self, file: str) -> bool | None:
-        is_journal = file.replace(os.sep, ".").endswith(f".{JOURNAL}.py")
+        is_journal = any(file.replace(os.sep, ".").endswith(f".{name}.py") for name in JOURNALS)
         is_own = self._roots.own(file) and not is_journal
         is_library = is_journal or (not is_own and file.startswith((LIBRARY_DIR, STDLIB_DIR, "<")))
         if is_library:

@@ -42,7 +42,8 @@ _name_of, _bases_of, _members_of = (
 _OPTIONS: Any = vars(dataclasses)["_DataclassParams"]
 _PRINTABLE = {"builtins.range", "uuid.UUID", "decimal.Decimal", "fractions.Fraction"}
 
-JOURNAL = "raft.journal"  # a provided module whose only state is a copy of what the disk shows
+# Provided modules whose only state is a copy of what the disk shows.
+JOURNALS = ("raft.journal", "gossip.journal")
 
 Known = Mapping[int, str]  # by object ID, the text for an object that must not be described again
 
@@ -118,7 +119,7 @@ def _make_form(cls: type) -> Form:
     module = module if type(module) is str else ""
     base = next((known for known in _SHAPES if any(known is each for each in bases)), None)
     is_record = "__dataclass_fields__" in members or "__struct_fields__" in members
-    is_library = module.partition(".")[0] in sys.stdlib_module_names or module == JOURNAL
+    is_library = module.partition(".")[0] in sys.stdlib_module_names or module in JOURNALS
     shape = (
         _SHAPES[base] if base else Shape.OPAQUE if is_library and not is_record else Shape.OBJECT
     )
