@@ -6,7 +6,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Callable, Mapping
 from contextlib import suppress
-from functools import partial
+from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import short
@@ -149,10 +149,14 @@ class _Trial:
         counts = Counter(request.peer for request in self._harness.received[self._since :])
         return min(counts[peer] for peer in self._harness.peers)
 
+    @cached_property  # because the command may be large, and `_overdue` runs after every event
+    def _first_entry(self) -> str:
+        place, command, _ = self._submitted[0]
+        return f"{short(command)}, {describe_entry(place)},"
+
     def _overdue(self) -> str:
         """Describe what the leader has yet to do for the first command, or return ""."""
-        place, command, _ = self._submitted[0]
-        entry = f"{short(command)}, {describe_entry(place)},"
+        place, entry = self._submitted[0].place, self._first_entry
         if place[0] not in self._harness.applied_at:
             return f"n1 did not apply {entry}"
         for peer in self._followers.prompt:

@@ -238,7 +238,9 @@ class ScriptedPeers:
         matches: list[BodyT] = []
 
         def has_match() -> bool:
-            bodies = (request.body for request in self.received[first:])
+            nonlocal first
+            bodies = [request.body for request in self.received[first:]]
+            first += len(bodies)
             matches.extend(body for body in bodies if isinstance(body, type) and fits(body))
             return bool(matches)
 
