@@ -14,6 +14,7 @@ import pytest
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
+from autograder.cluster.shrinking.search import cost_of
 from autograder.cluster.states import States
 from autograder.report.states import text
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
@@ -57,7 +58,8 @@ class NodeStates:
         seconds = math.inf if self._is_requested else self._seconds_left
         if runner.settings.clock != "virtual":
             return outcome
-        if outcome.real_seconds * _SLOWDOWN > seconds:
+        # The run's real time would include its other variants, the zygotes' start and any stall.
+        if cost_of(replace(outcome, events=len(outcome.trace.events))) * _SLOWDOWN > seconds:
             return replace(outcome, states=States(notice="Not recorded, to save time."))
         started = time.monotonic()
         outcome = with_states(runner, test, outcome, plan, seconds)

@@ -5,12 +5,16 @@ import random
 import re
 import subprocess
 import sys
+from dataclasses import replace
 
 import pytest
 
 from autograder.catalog import REPOSITORY
+from autograder.grading import node_states
+from autograder.grading.tests import suite_of
 from autograder.report.states.moments import parse_moment
 from tests.grading.test_plugin import UNUSED, run
+from tests.helpers import runner
 
 RACE = ("book/programs/first/kv::test_clients_race_on_one_key", "--seed", "7")
 
@@ -33,6 +37,18 @@ def test_a_report_has_the_state_and_more_is_printed_on_request():
     assert "The run has no message #999." in output
     assert "n9 did not run your code" in output
     assert "The run ended at" in output
+
+
+@pytest.mark.parametrize(("budget", "notice"), [(600, ""), (0, "Not recorded, to save time.")])
+def test_the_budget_decides_about_a_replay_and_not_the_runs_real_time(
+    pytestconfig, monkeypatch, budget, notice
+):
+    monkeypatch.setattr(node_states, "REPLAY_SECONDS", budget)
+    test = suite_of("kv")["test_missing_key"]
+    with runner(REPOSITORY / "book/programs/first", "inline") as active:
+        stalled = replace(active.run_once(test, 7), real_seconds=3_600)
+        states = node_states.NodeStates(pytestconfig).record(active, test, stalled, None).states
+    assert (bool(states.steps), states.notice) == (not notice, notice)
 
 
 @pytest.mark.parametrize(
