@@ -37,6 +37,7 @@ def test_saved_code_results_and_progress_are_restored(browser, address, saved, t
             shown = tab.page.locator("#details").text_content()
             assert test["guarantee"].replace("`", "") in shown
             assert test["observed"] in shown
+            assert f"{test['points']} of {test['max_points']} point" in shown
             linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
             assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", test["rule"])
             assert tab.page.locator("#details .observed").count() == (test["verdict"] == "FAIL")

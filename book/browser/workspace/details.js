@@ -3,7 +3,7 @@ import { diagramFrame } from "../diagram.js";
 import { button, element, note } from "../dom.js";
 import { runButton } from "../python.js";
 import { goToLine, resolveFile } from "./files.js";
-import { byId, lab } from "./lab.js";
+import { byId, count, lab } from "./lab.js";
 import { revealHint, revealRule, ruleLabel } from "./steps.js";
 
 // Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
@@ -58,6 +58,7 @@ export function showDetails(name, result, step, run) {
   if (failed && step.hints) help.push(actionLink("Hint", revealHint));
   const buttons = element("div", "live-bar", runButton("Run only this test", () => run([name])));
   if (failed) buttons.append(runButton(`Repeat seed ${result.seed}`, () => run([name], result.seed)));
+  if (result && result.verdict !== "UNKNOWN" && !result.hasOneSeed) buttons.append(note(`${result.points} of ${count(result.max_points, "point")}`));
   const parts = [
     field("Expected", element("p", "", ...withCode(guarantee))),
     result?.observed && field("Observed", block(result.observed, "observed")),
