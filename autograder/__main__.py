@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import atexit
-import gc
 import os
 import sys
 from typing import Any
@@ -12,6 +10,7 @@ import click
 
 from autograder.catalog import MissingSuite
 from autograder.cli.lazy_group import SectionedGroup
+from autograder.garbage import collect_less_often
 from autograder.shell import WINDOWS, escape_unencodable_output
 from autograder.version import current_version
 
@@ -50,7 +49,6 @@ SECTIONS = {
     },
 }
 _WINDOWS_COMMANDS = (*SECTIONS["For students"], "check")
-_GC_THRESHOLD = 10_000  # new objects between collections; importing a command creates many
 COMMANDS = {name: target for section in SECTIONS.values() for name, target in section.items()}
 
 
@@ -98,8 +96,7 @@ def main() -> None:
     """Run the command line."""
     if sys.argv[1:2] == ["explore"]:  # its nodes run in this process, and its runs must replay
         _fix_hash_seed()
-    gc.set_threshold(_GC_THRESHOLD)
-    atexit.register(gc.freeze)  # so that Python does not collect the whole heap as it exits
+    collect_less_often()
     try:
         autograder(prog_name="autograder")
     except MissingSuite as error:

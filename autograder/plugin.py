@@ -9,7 +9,6 @@ Examples:
 from __future__ import annotations
 
 import argparse
-import atexit
 import functools
 import gc
 import inspect
@@ -42,6 +41,7 @@ from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import Shrinker, describe_reduction
+from autograder.garbage import collect_less_often
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
 from autograder.grading.no_processes import NoProcesses
@@ -69,7 +69,6 @@ from autograder.version import current_version
 from labs.node.hosts.shared_interpreter import DebuggerQuit
 
 _DEFAULT_HOST = "process" if CAN_FORK else "inline"
-_GC_THRESHOLD = 10_000  # new objects between collections; a run keeps most of its objects alive
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -133,8 +132,7 @@ def pytest_load_initial_conftests(
         make_labs_importable(root)  # for the student's own tests
     early_config.add_cleanup(gc.unfreeze)  # runs last; a notebook's process outlives pytest
     early_config.add_cleanup(functools.partial(gc.set_threshold, *gc.get_threshold()))
-    gc.set_threshold(_GC_THRESHOLD)
-    atexit.register(gc.freeze)  # so that Python does not collect the whole heap as it exits
+    collect_less_often()
 
 
 def pytest_configure(config: pytest.Config) -> None:

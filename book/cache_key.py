@@ -30,7 +30,13 @@ PROGRAMS = "book/programs"
 # Directories and suffixes of other files that cells mention: data files and mutants.
 FILE_LOCATIONS = (("book", ""), ("tests/mutants", ".toml"))
 # These files determine how cells run, and with which libraries.
-ALWAYS = ("book/sphinx.py", "book/browser/needs.py", "pyproject.toml", "requirements.txt")
+ALWAYS = (
+    "book/sphinx.py",
+    "autograder/garbage.py",
+    "book/browser/needs.py",
+    "pyproject.toml",
+    "requirements.txt",
+)
 
 
 @functools.cache

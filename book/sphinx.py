@@ -29,6 +29,7 @@ from sphinx.config import Config
 from sphinx.util import logging
 
 from autograder.course.stubs.notebook import pages_in
+from autograder.garbage import collect_less_often
 from autograder.sanitize import script_json
 from book.browser.marks import mark_cells, mark_files
 from book.browser.needs import OUTPUT_VARIABLE, read_needs
@@ -39,6 +40,8 @@ from book.styles import remove_unused_css
 
 KERNEL = f"""
 import os
+from autograder.garbage import collect_less_often
+collect_less_often()
 os.environ["GRPC_VERBOSITY"] = "ERROR"  # or it sometimes logs a server's GOAWAY
 c = get_config()
 c.IPKernelApp.log_level = "CRITICAL"  # or every kernel warns about its local sockets
@@ -78,6 +81,7 @@ LOGGER = logging.getLogger(__name__)
 
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension with Sphinx."""
+    collect_less_often()
     app.connect("config-inited", prepare_kernels)
     app.connect("env-get-outdated", find_stale_chapters)
     app.connect("source-read", select_output_cache)

@@ -97,7 +97,9 @@ class _Recorder:
             self._needs.add(MUTANT)
         elif event == "book.reference":
             self._needs.add(REFERENCE)
-        elif event == "exec" and isinstance(args[0], CodeType):
+        elif (
+            event == "exec" and isinstance(args[0], CodeType) and args[0].co_filename != "<string>"
+        ):
             file = Path(args[0].co_filename)
             name = "/".join(file.parts[-2:])
             if name in own_files() and file.parent.parent in self._roots:
