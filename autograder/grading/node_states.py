@@ -21,6 +21,7 @@ from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.verdict import Verdict
 
 REPLAY_SECONDS = 5.0  # real time per process for the replays that no option has asked for
+NOT_RECORDED = "Not recorded, to save time."
 STATE_AT_HELP = (
     "print the nodes' state at a time (1.6869), after a message ('#36') or at the end (end) of the run "
     "with --seed. For one node in full, write n1@MOMENT. May be repeated"
@@ -33,6 +34,9 @@ _PROPERTY = "node_states"
 class NodeStates:
     """A pytest plugin that replays runs to record the nodes' state.
 
+    Attributes:
+        seconds_left: The real time that replays of failed runs may still take.
+
     Raises:
         pytest.UsageError: If an option is invalid.
     """
@@ -44,8 +48,7 @@ class NodeStates:
         self._config = config
         self._printed = [_parse("--state-at", each) for each in option.state_at]
         self._stop = None if option.break_at is None else _parse("--break-at", option.break_at)
-        self._is_requested = bool(self._printed or self._stop or option.pictures or option.logs)
-        self._seconds_left = REPLAY_SECONDS
+        self.seconds_left = math.inf if option.pictures or option.logs else REPLAY_SECONDS
         if self._printed or self._stop:
             _select_one_run(option, "--break-at" if self._stop else "--state-at")
 
@@ -55,15 +58,15 @@ class NodeStates:
             return with_states(runner, test, outcome, plan)
         if outcome.verdict is not Verdict.FAIL or not outcome.trace.events or outcome.infinite_loop:
             return outcome
-        seconds = math.inf if self._is_requested else self._seconds_left
         if runner.settings.clock != "virtual":
             return outcome
         # The run's real time would include its other variants, the zygotes' start and any stall.
-        if cost_of(replace(outcome, events=len(outcome.trace.events))) * _SLOWDOWN > seconds:
-            return replace(outcome, states=States(notice="Not recorded, to save time."))
+        cost = cost_of(replace(outcome, events=len(outcome.trace.events)))
+        if cost * _SLOWDOWN > self.seconds_left:
+            return replace(outcome, states=States(notice=NOT_RECORDED))
         started = time.monotonic()
-        outcome = with_states(runner, test, outcome, plan, seconds)
-        self._seconds_left -= time.monotonic() - started
+        outcome = with_states(runner, test, outcome, plan, self.seconds_left)
+        self.seconds_left -= time.monotonic() - started
         return outcome
 
     def inspect(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import tempfile
 from collections.abc import Callable
 from pathlib import Path
@@ -11,8 +12,10 @@ import msgspec
 import pytest
 
 from autograder.cluster.cluster import Cluster
+from autograder.cluster.runner.recording import DIFFERS, TOO_SLOW
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
+from autograder.grading.node_states import NOT_RECORDED, node_states
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.report.diagram_files import figures_in
@@ -26,6 +29,8 @@ OUTPUT_LINES = 100  # only the last lines that the nodes printed are shown
 LINE_LENGTH = 200
 # The page shows the failure's text itself, without the command that needs a terminal.
 _DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</style>"
+_RUN_ALONE = "To see the nodes' state in the diagram, run only this test."
+_STATE_NOTICES = {NOT_RECORDED: _RUN_ALONE, TOO_SLOW: _RUN_ALONE, DIFFERS: DIFFERS}
 
 
 class Request(msgspec.Struct):
@@ -73,6 +78,8 @@ class _Reporter:
 
         judge = suite_session(session.config)
         session.config.add_cleanup(judge.runner.close)  # which the minimizer keeps using
+        if len(session.items) == 1:  # the reader has no `--pictures` with which to ask for state
+            node_states(session.config).seconds_left = math.inf
 
         def stop() -> None:
             judge.shrinker = Shrinker(judge.runner, tests=0)
@@ -114,6 +121,7 @@ class _Reporter:
             "observed": block(verdict.evidence, MAX_EVIDENCE),
             "rule": verdict.rule,
             "state": block(verdict.state, MAX_EVIDENCE),
+            "notice": _STATE_NOTICES.get(verdict.state, ""),
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
             "output": self._outputs.get(verdict.seed, ""),

@@ -13,6 +13,7 @@ from autograder.cluster.runner.runs import Outcome, Runner, Test
 from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
 
+TOO_SLOW = "Recording the state took too long."
 DIFFERS = (
     "The replay that records state ran differently. The program may depend on object addresses "
     "or garbage collection, or be close to a limit."
@@ -51,7 +52,7 @@ def with_states(
         sys.breakpointhook = hook
     if _course(again) == _course(outcome):
         return replace(outcome, states=log.states)
-    notice = "Recording the state took too long." if log.is_overdue else DIFFERS
+    notice = TOO_SLOW if log.is_overdue else DIFFERS
     return replace(outcome, states=States(notice=notice))
 
 

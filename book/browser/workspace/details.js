@@ -65,8 +65,9 @@ export function showDetails(name, result, step, run) {
     !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
     help.length && element("p", "help", ...help),
     result?.output && field(`Printed output (seed ${result.seed})`, block(result.output)),
+    result?.notice && note(result.notice),
     result?.diagram && diagram(result),
-    !result?.diagram && result?.state && field("State", block(result.state)),
+    !result?.diagram && !result?.notice && result?.state && field("State", block(result.state)),
     failed && !result.diagram && result.drawn && note("Repeat the seed to see the diagram again."),
     buttons,
   ];
