@@ -137,7 +137,9 @@ def _entry_cells(
         end = last if applied is None else applied
         yield Cell(lane, copy.index, first, end, f"entry {color}", text, short)
     if applied is not None and (last < 0 or applied < last):
-        yield Cell(lane, copy.index, applied, last, f"entry applied {color}", f"{text}✓", short)
+        yield Cell(
+            lane, copy.index, applied, last, f"entry applied {color}", f"{text}✓", f"{short}✓"
+        )
 
 
 def _violation_frames(
