@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import math
+import re
 import time
 from collections.abc import Iterator
 from dataclasses import replace
@@ -28,6 +29,7 @@ STATE_AT_HELP = (
 )
 BREAK_AT_HELP = "open pdb in your code, in the step at a moment; see --state-at"
 _SLOWDOWN = 3  # the usual cost of a replay, relative to the run
+_STUB = re.compile(r".*NotImplementedError: [\w.]+ is not implemented")
 _PROPERTY = "node_states"
 
 
@@ -60,6 +62,8 @@ class NodeStates:
             return outcome
         if runner.settings.clock != "virtual":
             return outcome
+        if self.seconds_left < math.inf and _STUB.match(outcome.seen):
+            return outcome  # the message is enough, so the budget is kept for real failures
         # The run's real time would include its other variants, the zygotes' start and any stall.
         cost = cost_of(replace(outcome, events=len(outcome.trace.events)))
         if cost * _SLOWDOWN > self.seconds_left:

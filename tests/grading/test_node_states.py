@@ -39,6 +39,14 @@ def test_a_report_has_the_state_and_more_is_printed_on_request():
     assert "The run ended at" in output
 
 
+def test_a_stub_is_replayed_only_on_request(tmp_path):
+    stub = ("labs/kv::test_missing_key", "--seed", "7")
+    plain, requested = run(*stub).stdout, run(*stub, f"--pictures={tmp_path}").stdout
+    assert "is not implemented" in plain
+    assert "\nstate " not in plain
+    assert "\nstate " in requested
+
+
 @pytest.mark.parametrize(("budget", "notice"), [(600, ""), (0, "Not recorded, to save time.")])
 def test_the_budget_decides_about_a_replay_and_not_the_runs_real_time(
     pytestconfig, monkeypatch, budget, notice

@@ -310,7 +310,7 @@ class Runner:
         """Create the cluster for one run."""
         settings = self.settings
         root = (root or settings.root).resolve()
-        if (submission := _fingerprint(root)) != self._submission:
+        if settings.host == "process" and (submission := _fingerprint(root)) != self._submission:
             self._submission, self._code = submission, {}  # never share a cache between submissions
         engine = self._engine(seed)
         host = self._host(engine, seed, folder)
