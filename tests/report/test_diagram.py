@@ -13,6 +13,7 @@ import msgspec
 import pytest
 
 from autograder.catalog import REPOSITORY
+from autograder.cluster.runner.task_report import WAITING_HEADING
 from autograder.report.diagram import MAX_SVG_BYTES, Scene, draw
 from autograder.report.render.diagram_data import Drawing
 from autograder.report.render.html import render_failure
@@ -112,3 +113,11 @@ def test_backticks_in_the_expected_line_become_code() -> None:
     html = render_failure("The clerk raises `Maybe`, not `<b>`, or ` alone.", "`seen`", "")
     assert "raises <code>Maybe</code>, not <code>&lt;b&gt;</code>, or ` alone." in html
     assert "`seen`" in html
+
+
+@pytest.mark.parametrize("seen", ["wrong value", f"timed out\n{WAITING_HEADING}\n  n1: ..."])
+def test_a_failure_shows_its_state_as_text_and_only_if_it_has_one(seen):
+    assert "<dt>state</dt>" not in render_failure("", seen, "")
+    html = render_failure("", seen, "", state="n1 at the end:\n  role = <b>\x1b")
+    assert "<dt>state</dt><dd><pre>n1 at the end:\n  role = &lt;b&gt;" in html
+    assert "\x1b" not in html

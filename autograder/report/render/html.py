@@ -82,8 +82,8 @@ def render_failure(
 ) -> str:
     """Render the fields of a failure, omitting empty ones. `TestVerdict` describes the arguments."""
     first, _, rest = block(seen, MAX_EVIDENCE).partition("\n")
-    state = " open" if without_tasks(seen) != seen else ""  # the tasks often show the cause
-    more = f"<details{state}><summary>full message</summary><pre>{escaped(rest)}</pre></details>"
+    opened = " open" if without_tasks(seen) != seen else ""  # the tasks often show the cause
+    more = f"<details{opened}><summary>full message</summary><pre>{escaped(rest)}</pre></details>"
     parts = [
         ("expected", _CODE.sub(r"<code>\1</code>", escaped(block(promise, MAX_SENTENCE))), ""),
         ("observed", escaped(first) + (more if rest.strip() else ""), "reason"),
