@@ -29,21 +29,13 @@ from autograder.cluster.crash_points import DIE, GO, CrashDecision, FileAccess, 
 from autograder.cluster.disk import SimulatedDisk
 from autograder.cluster.errors import HarnessFault, NodeFault, SessionLost, Unsupported
 from autograder.cluster.hosts.base import ExitStatus
-from autograder.cluster.maelstrom.driver import Run, drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import FAULTS
-from autograder.cluster.maelstrom.services import Services
-from autograder.cluster.maelstrom.workloads.broadcast import Broadcast
-from autograder.cluster.maelstrom.workloads.counters import GCounter, PNCounter
-from autograder.cluster.maelstrom.workloads.echo import Echo
-from autograder.cluster.maelstrom.workloads.kafka import Kafka
-from autograder.cluster.maelstrom.workloads.txn_list_append import TxnListAppend
-from autograder.cluster.maelstrom.workloads.txn_rw_register import TxnRwRegister
-from autograder.cluster.maelstrom.workloads.unique_ids import UniqueIds
 from autograder.cluster.member import Member
+from autograder.cluster.message_faults import First, is_reply, is_request
 from autograder.cluster.network import Hold, InstalledRule, Network
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.cluster.runner.deadlines import within
 from autograder.cluster.runner.decorators import enforces, fallback, optional, points, points_of
+from autograder.cluster.runner.discovery import suite_of
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
 from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
@@ -52,9 +44,17 @@ from autograder.cluster.sessions import Session
 from autograder.cluster.trace import Event, Message, Trace
 from autograder.explorer.injector import no_faults
 from autograder.explorer.scenario import Scenario, scenario
-from autograder.grading.tests import suite_of
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First, is_reply, is_request
+from autograder.maelstrom.driver import Run, drive
+from autograder.maelstrom.load_config import Load
+from autograder.maelstrom.nemesis import FAULTS
+from autograder.maelstrom.services import Services
+from autograder.maelstrom.workloads.broadcast import Broadcast
+from autograder.maelstrom.workloads.counters import GCounter, PNCounter
+from autograder.maelstrom.workloads.echo import Echo
+from autograder.maelstrom.workloads.kafka import Kafka
+from autograder.maelstrom.workloads.txn_list_append import TxnListAppend
+from autograder.maelstrom.workloads.txn_rw_register import TxnRwRegister
+from autograder.maelstrom.workloads.unique_ids import UniqueIds
 from autograder.verdict import Verdict
 
 # The harnesses are not listed, so that `import *` works in a handout that lacks some suites.

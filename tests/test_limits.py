@@ -10,11 +10,11 @@ import pytest
 from autograder.catalog import GIVEN, LABS
 from autograder.cluster import cluster, disk, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
-from autograder.cluster.maelstrom import services, validation
 from autograder.cluster.runner import runs, task_report
 from autograder.course.distribution import export
 from autograder.course.settings import grading_config
 from autograder.grading import node_states
+from autograder.maelstrom import services, validation
 from autograder.report.logs import page, rows
 from labs.node.hosts import (
     control,

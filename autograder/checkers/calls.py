@@ -10,25 +10,8 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import Operation
 from autograder.checkers.model import ANY, REFUSED, Model, Refused
-from autograder.checkers.timeline import FOREVER, Timeline
+from autograder.checkers.timeline import FOREVER, Subhistory, Timeline
 from labs.node.errors import RPCError
-
-
-class Subhistory(NamedTuple):
-    """A part of a history to check, such as one key's operations, as ascending timeline indexes.
-
-    Attributes:
-        timeline: The timeline of the whole history.
-        fixed: The operations that keep their recorded times.
-        free: The relaxed operations. Each may take effect at any time or never, but only with its
-            recorded response.
-        again: Whether a relaxed operation may also take effect more than once.
-    """
-
-    timeline: Timeline
-    fixed: list[int]
-    free: list[int]
-    again: bool = False
 
 
 class Call(NamedTuple):

@@ -10,9 +10,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import combinations
 
-from autograder.checkers.calls import Subhistory
+from autograder.checkers.conflict import DoesNotApply
 from autograder.checkers.explanations import explain_counterexample
-from autograder.checkers.fast_paths.conflict import DoesNotApply
 from autograder.checkers.finding import Finding, InvalidHistory
 from autograder.checkers.history import Operation
 from autograder.checkers.minimize import (
@@ -23,7 +22,7 @@ from autograder.checkers.minimize import (
 )
 from autograder.checkers.model import VARIADIC, Model
 from autograder.checkers.search import Search
-from autograder.checkers.timeline import Timeline, timeline
+from autograder.checkers.timeline import Subhistory, Timeline, timeline
 from autograder.verdict import Verdict
 
 DEFAULT_BUDGET = 500_000  # the default budget of search states, shared by all subhistories

@@ -7,11 +7,12 @@ from collections.abc import Callable
 from dataclasses import dataclass, replace
 from typing import Any, NamedTuple
 
-from autograder.checkers.calls import Subhistory, is_open, succeeded
-from autograder.checkers.fast_paths.conflict import Conflict
+from autograder.checkers.calls import is_open, succeeded
+from autograder.checkers.conflict import Conflict
 from autograder.checkers.history import Operation
 from autograder.checkers.model import Model, Outcome, membership_test
 from autograder.checkers.search import Result, search
+from autograder.checkers.timeline import Subhistory
 from autograder.verdict import Verdict
 
 DEFAULT_EFFORT = 100_000  # the total number of operations that minimization may try

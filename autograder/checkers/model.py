@@ -4,15 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import Any, NamedTuple
 
 import msgspec
 
+from autograder.checkers.conflict import FastPath
 from autograder.checkers.history import Operation
 from labs.node.errors import Aborted, KeyDoesNotExist, PreconditionFailed
-
-if TYPE_CHECKING:
-    from autograder.checkers.fast_paths.conflict import FastPath
 
 
 class Refused(msgspec.Struct, frozen=True):

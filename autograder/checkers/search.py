@@ -12,10 +12,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from autograder.checkers.calls import Subhistory, calls_of
+from autograder.checkers.calls import calls_of
 from autograder.checkers.history import Operation
 from autograder.checkers.model import Model, State
 from autograder.checkers.search_space import Node, SearchSpace
+from autograder.checkers.timeline import Subhistory
 from autograder.verdict import Verdict
 
 Trail = tuple[Node, "Trail"] | None  # the path to a node as a linked list, last node first

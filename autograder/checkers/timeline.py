@@ -75,3 +75,20 @@ def timeline(history: Iterable[Operation]) -> Timeline:
                 last[before] = i - 1
         latest[operation.client] = i
     return Timeline(operations, last, touching)
+
+
+class Subhistory(NamedTuple):
+    """A part of a history to check, such as one key's operations, as ascending timeline indexes.
+
+    Attributes:
+        timeline: The timeline of the whole history.
+        fixed: The operations that keep their recorded times.
+        free: The relaxed operations. Each may take effect at any time or never, but only with its
+            recorded response.
+        again: Whether a relaxed operation may also take effect more than once.
+    """
+
+    timeline: Timeline
+    fixed: list[int]
+    free: list[int]
+    again: bool = False

@@ -13,8 +13,8 @@ from typing import Any
 
 from autograder.checkers.histories import edn
 from autograder.checkers.history import Operation
-from autograder.cluster.maelstrom.results import completion_type
-from autograder.cluster.maelstrom.standalone import Trial
+from autograder.maelstrom.results import completion_type
+from autograder.maelstrom.standalone import Trial
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.verdict import Verdict

@@ -12,7 +12,7 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.checkers import labels
-from autograder.cluster.maelstrom.standalone import Trial
+from autograder.maelstrom.standalone import Trial
 from autograder.report.failure_text import wrap
 from autograder.report.summary import confinement
 from autograder.sanitize import MAX_EVIDENCE, block, line

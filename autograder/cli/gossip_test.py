@@ -24,14 +24,14 @@ from autograder.cli.options import Folder, Number, Output
 from autograder.cli.runtime import InputError
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault, Unsupported
-from autograder.cluster.maelstrom import options
-from autograder.cluster.maelstrom.latency import DISTRIBUTIONS
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import FAULTS, describe_fault
-from autograder.cluster.maelstrom.options import BadOption, RunConfig
-from autograder.cluster.maelstrom.results import build_results, exit_code
-from autograder.cluster.maelstrom.standalone import run_workload
-from autograder.cluster.maelstrom.topology import TOPOLOGIES
+from autograder.maelstrom import options
+from autograder.maelstrom.latency import DISTRIBUTIONS
+from autograder.maelstrom.load_config import Load
+from autograder.maelstrom.nemesis import FAULTS, describe_fault
+from autograder.maelstrom.options import BadOption, RunConfig
+from autograder.maelstrom.results import build_results, exit_code
+from autograder.maelstrom.standalone import run_workload
+from autograder.maelstrom.topology import TOPOLOGIES
 from autograder.text_files import NotText, decode_text
 
 _CALM = 10.0  # seconds

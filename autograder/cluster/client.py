@@ -3,19 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import msgspec
 
 from autograder.cluster import protocol_errors
+from autograder.cluster.context import Context
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.trace import Message
 from labs.node.errors import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS, decode_envelope, decode_error
-
-if TYPE_CHECKING:
-    from autograder.cluster.cluster import Cluster
-
 
 _decode_body = msgspec.json.Decoder(dict[str, Any]).decode
 
@@ -23,7 +20,7 @@ _decode_body = msgspec.json.Decoder(dict[str, Any]).decode
 class Client:
     """A client that sends request bodies in wire format and awaits the replies."""
 
-    def __init__(self, cluster: Cluster, id: str = "test") -> None:
+    def __init__(self, cluster: Context, id: str = "test") -> None:
         self.id = id
         self._cluster = cluster
         self._calls: dict[int, asyncio.Future[dict[str, Any]]] = {}

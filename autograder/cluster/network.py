@@ -6,20 +6,17 @@ import math
 from collections.abc import Callable, Collection
 from random import Random
 from types import TracebackType
-from typing import TYPE_CHECKING
 
 import msgspec
 
 from autograder.cluster import protocol_errors, rules
+from autograder.cluster.context import Context
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.rules import Rule
 from autograder.cluster.trace import Message
 from labs.node.messages import DECODE_ERRORS, Header
-
-if TYPE_CHECKING:
-    from autograder.cluster.cluster import Cluster
 
 _MIN_DELAY, _MAX_DELAY = 50, 500  # the latency of a healthy link, in microseconds
 
@@ -77,7 +74,7 @@ class Hold:
         messages: The messages currently held, in the order in which they were sent.
     """
 
-    def __init__(self, cluster: Cluster, fits: Callable[[Message], bool], limit: float) -> None:
+    def __init__(self, cluster: Context, fits: Callable[[Message], bool], limit: float) -> None:
         self.messages: list[Message] = []
         self._cluster = cluster
         self._fits = fits
@@ -146,7 +143,7 @@ class Network:
     may_forward: Callable[[str], bool] | None = None
     is_usual = True
 
-    def __init__(self, cluster: Cluster, random: Random, chance: FaultReplay | None = None) -> None:
+    def __init__(self, cluster: Context, random: Random, chance: FaultReplay | None = None) -> None:
         self._cluster = cluster
         self._trace = cluster.trace
         self._random = random if chance is None else chance.random

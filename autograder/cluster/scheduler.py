@@ -11,8 +11,8 @@ import signal
 from collections.abc import Sequence
 from functools import partial
 from random import Random
-from typing import TYPE_CHECKING
 
+from autograder.cluster.context import Context
 from autograder.cluster.crash_points import GO, FileAccess, FileRule
 from autograder.cluster.errors import NodeFault, Unsupported
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle
@@ -33,9 +33,6 @@ from labs.node.hosts.control import (
 )
 from labs.node.hosts.failed_tasks import MAX_FAILED
 
-if TYPE_CHECKING:
-    from autograder.cluster.cluster import Cluster
-
 MAX_GAP = 5  # turns of a node's event loop; `gather` and `wait_for` start a task within that many
 _STEP_COST = 20  # the maximum duration of a step, in microseconds
 _LAST_LINES = 20  # lines of standard error to show when a program exits unexpectedly
@@ -47,7 +44,7 @@ _IDLE, _BLOCKED, _DOWN = State.IDLE, State.BLOCKED, State.DOWN
 class Scheduler:
     """The component that delivers input to nodes and handles their reports."""
 
-    def __init__(self, cluster: Cluster, random: Random, gaps: Random | None = None) -> None:
+    def __init__(self, cluster: Context, random: Random, gaps: Random | None = None) -> None:
         self._cluster = cluster
         self._engine = cluster.engine
         self._trace = cluster.trace

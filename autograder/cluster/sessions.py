@@ -4,27 +4,30 @@ from __future__ import annotations
 
 import asyncio
 from functools import lru_cache, partial
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 import msgspec
 
 from autograder.checkers.history import Operation, short
+from autograder.cluster.context import Context
 from autograder.cluster.errors import NodeFault, SessionLost
+from autograder.cluster.member import Member
 from autograder.sanitize import line
 from labs.node.errors import RPCError
 from labs.node.hosts.control import Invocation, Response
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain_json, format_annotation, with_article
 
-if TYPE_CHECKING:
-    from autograder.cluster.cluster import Cluster
-    from autograder.cluster.member import Member
-
 ResultT = TypeVar("ResultT")
 RAISED_BY = "raised_by"  # the attribute of an `RPCError` that names the client and its method
 _MAX_TYPE_NAME = 200  # characters; the node supplies the name
 
 _decoder_for = lru_cache(msgspec.json.Decoder)  # analyzing a type costs more than decoding a result
+
+
+class _SessionContext(Context, Protocol):
+    @property
+    def invocations(self) -> Invocations: ...
 
 
 class Session:
@@ -39,7 +42,7 @@ class Session:
     """
 
     def __init__(
-        self, cluster: Cluster, id: str, member: Member, number: int, program: str
+        self, cluster: _SessionContext, id: str, member: Member, number: int, program: str
     ) -> None:
         self.id = id
         self.member = member
@@ -124,7 +127,7 @@ class Returned(NamedTuple):
 class Invocations:
     """The pending method calls from the test to node processes, which bypass the network."""
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Context) -> None:
         self._cluster = cluster
         self._pending: dict[int, Pending] = {}
         self._ask_count = 0

@@ -86,6 +86,8 @@ class Injector(Scheduler):
     `delayed` names the dropped messages that will arrive later, so the trace must not call them lost.
     """
 
+    _cluster: Cluster
+
     def __init__(
         self, cluster: Cluster, scenario: Scenario, choose: Chooser, delayed: Container[str] = ()
     ) -> None:

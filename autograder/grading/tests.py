@@ -2,28 +2,27 @@
 
 from __future__ import annotations
 
-import importlib
 import inspect
-from collections.abc import Callable, Coroutine, Iterator, Mapping
+from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 import pytest
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import Lab
 from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
     is_optional,
     original_name,
     points_of,
 )
+from autograder.cluster.runner.discovery import Test, functions_in, module_of
 from autograder.grading import instructor_tests
 from autograder.verdict import NOT_RUN, LabVerdict, TestVerdict, Verdict
 
-Test = Callable[..., Coroutine[Any, Any, None]]
 OWN_LAYERS = "own_layers"  # the part for `check` that runs the tests on the student's own layers
 
 
@@ -39,11 +38,6 @@ class ListedTest(NamedTuple):
     def counts(self) -> bool:
         """Whether the test affects the grade: it is not optional, or a course has given it points."""
         return self.points > 0 or not is_optional(self.function)
-
-
-def module_of(lab: Lab, name: str) -> ModuleType:
-    """Import a module of a lab's suite, such as `test_losses`."""
-    return importlib.import_module(f"autograder.suites.{lab.name}.{name}")
 
 
 def list_tests(lab: Lab, optional: bool = False) -> list[ListedTest]:
@@ -131,16 +125,9 @@ def tests_of(lab: Lab, module: str) -> list[ListedTest]:
 
 def tests_in(module: ModuleType, optional: bool = False) -> Iterator[ListedTest]:  # noqa: PT028
     """Yield a module's tests in the order of their definitions, the optional ones only on request."""
-    for name, function in vars(module).items():
-        is_test = name.startswith("test_") and inspect.iscoroutinefunction(function)
-        if is_test and (optional or not is_optional(function)):
-            promise = " ".join((inspect.getdoc(function) or name).split())
-            yield ListedTest(name, points_of(function), promise, function)
-
-
-def suite_of(lab: str, optional: bool = False) -> dict[str, Test]:
-    """Return a lab's test functions by name, the optional ones only on request."""
-    return {test.name: test.function for test in (all_tests if optional else list_tests)(LABS[lab])}
+    for name, function in functions_in(module, optional):
+        promise = " ".join((inspect.getdoc(function) or name).split())
+        yield ListedTest(name, points_of(function), promise, function)
 
 
 def lab_verdict(

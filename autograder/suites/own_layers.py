@@ -12,11 +12,10 @@ from collections.abc import Callable, Coroutine
 from typing import Any
 from weakref import WeakSet
 
-from autograder.cluster import Cluster
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of, optional
+from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of
 from autograder.cluster.runner.task_report import is_timeout
 from autograder.suites.marks import needs_virtual_time
+from autograder.testing import Cluster, NodeFault, optional
 from autograder.verdict import NOT_ATTEMPTED
 
 Test = Callable[[Cluster], Coroutine[Any, Any, None]]

@@ -11,9 +11,9 @@ from __future__ import annotations
 
 import math
 
-from autograder.catalog import LABS
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, original_name
+from autograder.testing import LABS
 
 SEEDS = 3  # the default number of runs for each test
 

@@ -13,8 +13,8 @@ from itertools import combinations
 from typing import Any, NamedTuple
 
 from autograder.checkers import Finding, Model, Operation, check
-from autograder.checkers.calls import Call, Subhistory, calls_of
-from autograder.checkers.timeline import timeline
+from autograder.checkers.calls import Call, calls_of
+from autograder.checkers.timeline import Subhistory, timeline
 from autograder.verdict import Verdict
 
 POINTS = 8  # limit per figure; more would be too large for the page and too hard to solve

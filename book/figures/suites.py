@@ -5,7 +5,9 @@ from __future__ import annotations
 from types import ModuleType
 
 from autograder.catalog import LABS
-from autograder.grading.tests import ListedTest, module_of, suite_of, tests_by_module
+from autograder.cluster.runner.discovery import module_of
+from autograder.grading.tests import ListedTest, tests_by_module
+from autograder.testing import suite_of
 from book.figures.page import Figure, assets, prose, text
 
 __all__ = ["suite_of", "suite_table"]  # released chapters import `suite_of` from here

@@ -12,7 +12,7 @@ import pytest
 
 from autograder.cluster.hosts import watchdog
 from autograder.cluster.runner.runs import Outcome, Runner, Test
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.attacks.__main__ import table
 from tests.attacks.attacks import (

@@ -15,7 +15,7 @@ import pytest
 from autograder.catalog import GIVEN
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS, levels
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from labs.node.hosts.confinement import landlock_version
 from tests.attacks.attacks import HERE, read, write, write_honest

@@ -7,9 +7,9 @@ from statistics import median
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workloads.broadcast import Broadcast
+from autograder.maelstrom.driver import drive
+from autograder.maelstrom.load_config import Load
+from autograder.maelstrom.workloads.broadcast import Broadcast
 from tests.bench.harness import Harness, MeteredHost, Test, cpu_seconds
 from tests.bench.results import Row, at_most
 

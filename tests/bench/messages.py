@@ -13,12 +13,12 @@ from pathlib import Path
 from typing import NamedTuple
 
 from autograder.catalog import REPOSITORY
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.options import Program, RunConfig
-from autograder.cluster.maelstrom.standalone import run_workload
+from autograder.maelstrom.load_config import Load
+from autograder.maelstrom.options import Program, RunConfig
+from autograder.maelstrom.standalone import run_workload
 from tests.bench.results import Row, at_least
 
-ECHO = REPOSITORY / "tests/cluster/maelstrom/foreign/c/echo.c"
+ECHO = REPOSITORY / "tests/maelstrom/foreign/c/echo.c"
 OFFERED_RATE = 10_000  # messages per second, counting requests and replies
 LOAD = Load(nodes=2, concurrency=200, rate=OFFERED_RATE / 2, time_limit=5, calm=0)
 

@@ -12,7 +12,7 @@ from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.runs import Runner, Settings
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from tests.bench.harness import ROOT, MeteredHost, cores, first_core, pin
 from tests.bench.results import Row, at_most
 

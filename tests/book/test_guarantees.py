@@ -12,7 +12,7 @@ from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.runner.runs import Runner, Settings, Test
 from autograder.cluster.trace import Event
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from book.figures.guarantees import FAULTS, Claim, cells_of, claims, guarantees
 from book.figures.matrix import NONE

@@ -8,7 +8,7 @@ import pytest
 
 from autograder.catalog import LABS, REPOSITORY
 from autograder.course.settings.course_toml import included_tests, read_settings, warn_once
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 
 BOOK = REPOSITORY / "book"
 FIRST_MONDAY = date(2027, 1, 11)

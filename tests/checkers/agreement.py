@@ -13,12 +13,11 @@ from dataclasses import dataclass, field
 from random import Random
 
 from autograder.checkers import Model, Operation
-from autograder.checkers.calls import Subhistory
 from autograder.checkers.check import ordered_without_ties, split_by_key
-from autograder.checkers.fast_paths.conflict import Conflict, DoesNotApply
+from autograder.checkers.conflict import Conflict, DoesNotApply
 from autograder.checkers.minimize import minimize_conflict, search_relaxed
 from autograder.checkers.search import search
-from autograder.checkers.timeline import timeline
+from autograder.checkers.timeline import Subhistory, timeline
 from autograder.verdict import Verdict
 from tests.checkers.generate import REQUESTS, Shape, history
 

@@ -11,8 +11,8 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.grading import node_states
-from autograder.grading.tests import suite_of
 from autograder.report.states.moments import parse_moment
+from autograder.testing import suite_of
 from tests.grading.test_plugin import UNUSED, run
 from tests.helpers import runner
 

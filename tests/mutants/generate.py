@@ -25,7 +25,7 @@ import msgspec
 
 from autograder.catalog import LABS
 from autograder.course.checkoff.mutations import Kind, Mutation, Source
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.mutants.mutants import HERE, SOLUTIONS, Edit
 from tests.mutants.runner import HybridRunner

@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from autograder.cluster.maelstrom.stores import Sequential
+from autograder.maelstrom.stores import Sequential
 from book.figures import run
 from tests.protocols.search import every_run
 

@@ -12,7 +12,7 @@ from autograder.catalog import SUITES
 from autograder.cluster import rules
 from autograder.cluster.rules import Rule, describe
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.message_faults import First, is_reply, is_request
+from autograder.testing import First, is_reply, is_request
 
 # Factories of rules with descriptions, by the name that suites call. A test below checks each.
 MADE: dict[str, list[Rule]] = {

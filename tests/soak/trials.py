@@ -19,7 +19,7 @@ from typing import NamedTuple
 
 from autograder.catalog import LABS
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.checkers.agreement import DECIDED, compare
 from tests.mutants.mutants import HERE as MUTANTS

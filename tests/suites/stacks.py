@@ -12,7 +12,7 @@ from pathlib import Path
 
 from autograder.catalog import LABS
 from autograder.cluster.runner.decorators import original_name
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from tests.mutants.mutants import SOLUTIONS, Edit
 from tests.suites.alternatives import DESIGNS
 

@@ -13,7 +13,7 @@ from autograder.cluster import Cluster, rules
 from autograder.cluster.trace import Message
 from autograder.suites.exactly_once.harness import Clerk, start
 from autograder.suites.exactly_once.memory import batches, limit_growth
-from autograder.suites.message_faults import First, is_request
+from autograder.testing import First, is_request
 from autograder.verdict import Verdict
 from tests.helpers import run_on
 

@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from autograder.cluster.runner.runs import Test
-from autograder.grading.tests import suite_of
 from autograder.suites.mapreduce.output import WrongOutput, check_values
 from autograder.suites.storage import test_file
+from autograder.testing import suite_of
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, mutants_of, read
 

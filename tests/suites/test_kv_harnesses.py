@@ -11,10 +11,9 @@ from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Test
 from autograder.suites.kv import harness as kv
 from autograder.suites.lease import harness as lease
-from autograder.suites.limits import within
 from autograder.suites.lock import critical_sections
 from autograder.suites.lock.fake_store import FakeStore
-from autograder.suites.message_faults import First, is_reply, is_request
+from autograder.testing import First, is_reply, is_request, within
 from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
 

@@ -11,7 +11,7 @@ import pytest
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.runner.decorators import points_of
 from autograder.cluster.runner.runs import Runner, Settings
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 
 SOLUTIONS = REPOSITORY / "solutions"

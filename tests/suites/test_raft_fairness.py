@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, Edit, Mutant, MutantError, Recipe, apply, read

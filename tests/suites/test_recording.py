@@ -13,8 +13,8 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.cluster.runner.recording import with_states
-from autograder.grading.tests import suite_of
 from autograder.suites.marks import needs_processes
+from autograder.testing import suite_of
 from tests.helpers import USUAL_SEED, first_difference, recording, runner
 from tests.mutants.mutants import SOLUTIONS
 from tests.suites.alternatives import TRIALS

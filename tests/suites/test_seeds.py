@@ -12,8 +12,8 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
-from autograder.grading.tests import suite_of
 from autograder.suites.seeds import LONG, SEEDS, runs_of
+from autograder.testing import suite_of
 from tests.mutants.runner import HybridRunner
 
 SOLUTIONS = REPOSITORY / "solutions"

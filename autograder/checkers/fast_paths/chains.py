@@ -28,11 +28,11 @@ from collections import defaultdict
 from collections.abc import Callable, Hashable, Iterator
 from typing import NamedTuple
 
-from autograder.checkers.calls import Subhistory, is_open
-from autograder.checkers.fast_paths.conflict import Conflict, DoesNotApply
+from autograder.checkers.calls import is_open
+from autograder.checkers.conflict import Conflict, DoesNotApply
 from autograder.checkers.fast_paths.zones import Zone, are_unorderable, find_unorderable
 from autograder.checkers.history import Operation
-from autograder.checkers.timeline import FOREVER
+from autograder.checkers.timeline import FOREVER, Subhistory
 
 
 class Nothing:

@@ -12,11 +12,11 @@ from bisect import bisect_right
 from heapq import heappop, heappush
 from typing import NamedTuple
 
-from autograder.checkers.calls import Subhistory, is_open
-from autograder.checkers.fast_paths.conflict import Conflict, DoesNotApply, require_initial_state
+from autograder.checkers.calls import is_open
+from autograder.checkers.conflict import Conflict, DoesNotApply, require_initial_state
 from autograder.checkers.history import Operation
 from autograder.checkers.model import State
-from autograder.checkers.timeline import FOREVER
+from autograder.checkers.timeline import FOREVER, Subhistory
 
 
 class _Demand(NamedTuple):

@@ -6,11 +6,11 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from itertools import chain
 
-from autograder.checkers.calls import Subhistory, is_open
-from autograder.checkers.fast_paths.conflict import Conflict, DoesNotApply, require_initial_state
+from autograder.checkers.calls import is_open
+from autograder.checkers.conflict import Conflict, DoesNotApply, require_initial_state
 from autograder.checkers.fast_paths.zones import Zone, are_unorderable, find_unorderable
 from autograder.checkers.model import State
-from autograder.checkers.timeline import FOREVER
+from autograder.checkers.timeline import FOREVER, Subhistory
 
 
 @dataclass

@@ -8,13 +8,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from autograder.checkers.calls import Subhistory, is_open
+from autograder.checkers.calls import is_open
+from autograder.checkers.conflict import Conflict, DoesNotApply, require_initial_state
 from autograder.checkers.fast_paths import numbered_states
-from autograder.checkers.fast_paths.conflict import Conflict, DoesNotApply, require_initial_state
 from autograder.checkers.fast_paths.numbered_states import StateConstraints
 from autograder.checkers.fast_paths.transition_times import TransitionTimes
 from autograder.checkers.history import Operation
 from autograder.checkers.model import State
+from autograder.checkers.timeline import Subhistory
 
 
 def decide(part: Subhistory, initial: State) -> Conflict | None:

@@ -21,10 +21,9 @@ from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
-from autograder.checkers.calls import Subhistory
-from autograder.checkers.fast_paths.conflict import Conflict
+from autograder.checkers.conflict import Conflict
 from autograder.checkers.fast_paths.transition_times import TransitionTimes
-from autograder.checkers.timeline import FOREVER
+from autograder.checkers.timeline import FOREVER, Subhistory
 
 
 class Contradiction(NamedTuple):

@@ -9,13 +9,14 @@ from __future__ import annotations
 
 from typing import Any
 
-from autograder.checkers.calls import Subhistory, is_definite
+from autograder.checkers.calls import is_definite
+from autograder.checkers.conflict import Conflict, require_initial_state
 from autograder.checkers.fast_paths import numbered_states
-from autograder.checkers.fast_paths.conflict import Conflict, require_initial_state
 from autograder.checkers.fast_paths.numbered_states import StateConstraints
 from autograder.checkers.fast_paths.transition_times import TransitionTimes
 from autograder.checkers.history import Operation
 from autograder.checkers.model import MISMATCH, MISSING, State
+from autograder.checkers.timeline import Subhistory
 
 NO_KEY, WRONG_VERSION = MISSING.code, MISMATCH.code
 MAYBE = 1001

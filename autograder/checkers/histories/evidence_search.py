@@ -10,13 +10,13 @@ from typing import Any
 import msgspec
 
 from autograder.checkers import Model, Operation, check
-from autograder.checkers.calls import Subhistory, is_open
+from autograder.checkers.calls import is_open
 from autograder.checkers.check import split_by_key
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.checkers.models import cas_store, registers
 from autograder.checkers.search import Search
-from autograder.checkers.timeline import timeline
+from autograder.checkers.timeline import Subhistory, timeline
 from autograder.checkers.transactions import LEVELS
 from autograder.checkers.transactions.execution_search import find_witness
 from autograder.verdict import Verdict

@@ -2,40 +2,36 @@
 
 from __future__ import annotations
 
-import asyncio
 import os
 import signal
-import socket
-import struct
-import time
 from collections.abc import Callable
 from contextlib import suppress
 from functools import partial
-from multiprocessing.connection import wait
-from pathlib import Path
 from typing import TypeVar
 
 from msgspec.structs import replace
 
 from autograder.cluster.engine import WallEngine
-from autograder.cluster.errors import ClusterError, HarnessFault, NodeFault
+from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.base import ExitStatus, ReportHandler
+from autograder.cluster.hosts.forked import (
+    POLL_INTERVAL,
+    ForkedProcess,
+    blocks_signal,
+    require_confined,
+)
 from autograder.cluster.hosts.quotas import RunQuota
+from autograder.cluster.hosts.real_time import RealTimeHandle
 from autograder.cluster.hosts.watchdog import Watchdog
-from autograder.cluster.hosts.zygote import Zygote, Zygotes
+from autograder.cluster.hosts.zygote import Zygotes
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import code_cache, control, determinism, limits, load
-from labs.node.hosts.control import DIED, Channel, ChannelClosed, Ended, Report, Resume, Start
+from labs.node.hosts.control import DIED, ChannelClosed, Ended, Report, Resume, Start
 from labs.node.hosts.error_reports import Roots, describe_stuck
 from labs.node.messages import DECODE_ERRORS
 
-POLL_INTERVAL = 0.25  # seconds between checks on a node that has not reported
 _CLOCK_SLACK = 2 * determinism.READS_PER_PAUSE  # microseconds by which a step may advance its clock
-_DUMP_PAUSE = 0.5  # seconds of silence after which a stack dump is considered complete
 _FETCH_POLLS = 8  # how long a stuck node may take to send its output, in `POLL_INTERVAL`s
-_MAX_OUTPUT_BYTES = 1 << 16
-_MAX_ANSWER_BYTES = 1 << 20  # for a node's description of its tasks
-_MAX_REASON_BYTES = 300  # for the explanation of a sandbox failure
 _MAX_RUN_AHEAD = 1_000  # disk operations of one step that are performed before time advances
 _DID_NOT_WAIT = "broke the control protocol: it did not wait for its disk"
 _CODE_LIMIT = 1 << 22  # bytes of a code cache; nodes compile a larger program themselves
@@ -124,99 +120,6 @@ def _precompile_frame(start: Start, programs: tuple[str, ...]) -> Start:
     )
 
 
-class ForkedProcess:
-    """A forked process with its control channel and the pipe for its raw output."""
-
-    def __init__(self, zygote: Zygote, processor: int) -> None:
-        self.channel, theirs = Channel.pair()
-        self._output, write_end = os.pipe()
-        os.set_blocking(write_end, False)  # a full pipe must not block the node
-        os.set_blocking(self._output, False)
-        try:
-            self.pid = zygote.spawn(theirs, write_end, processor)
-        finally:
-            theirs.close()
-            os.close(write_end)
-        self._zygote = zygote
-
-    def end(self) -> ExitStatus:
-        """Kill and reap the process, and close its channel and pipe."""
-        status = self._zygote.end(self.pid)
-        output = self.read_output()
-        os.close(self._output)
-        self.channel.close()
-        if os.WIFSIGNALED(status):
-            return ExitStatus(None, os.WTERMSIG(status), output)
-        return ExitStatus(os.WEXITSTATUS(status), None, output)
-
-    def read_output(self) -> str:
-        """Return the output that the process wrote directly to its file descriptors."""
-        try:
-            return os.read(self._output, _MAX_OUTPUT_BYTES).decode(errors="replace")
-        except BlockingIOError:
-            return ""
-
-    def dump_stack(self) -> str:
-        """Make the process print its stack, and return the text."""
-        os.kill(self.pid, signal.SIGUSR1)
-        text = ""
-        while wait([self._output], _DUMP_PAUSE) and (more := self.read_output()):
-            text += more
-        return text
-
-    def limit_file_size(self, size: int) -> None:
-        """Make the kernel kill the process when it writes a file past `size`."""
-        self._zygote.limit_file_size(self.pid, size)
-
-    def query(self, request: bytes, deadline: float) -> bytes:
-        """Send a small frame and return the answer, or nothing if it is late or too large.
-
-        `Channel.receive` has no overall deadline, so a node could prolong it one byte at a time.
-        """
-        sock, data = self.channel.incoming, b""
-        with suppress(OSError):
-            self.channel.socket.send(control.frame(request), socket.MSG_DONTWAIT)
-            while len(data) < _MAX_ANSWER_BYTES and (left := deadline - time.monotonic()) > 0:
-                if not (wait([sock], left) and (more := sock.recv(_MAX_OUTPUT_BYTES))):
-                    break
-                data += more
-                if control.frame(data[4:]) == data:
-                    return data[4:]
-        return b""
-
-    def set_timeout(self, seconds: float) -> None:
-        """Set a kernel timeout on the channel's reads and writes, which adds no cost per call."""
-        timeval = struct.pack("ll", int(seconds), int(seconds % 1 * 1e6))
-        self.channel.incoming.setsockopt(socket.SOL_SOCKET, socket.SO_RCVTIMEO, timeval)
-        self.channel.socket.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, timeval)
-
-
-def _blocks_signal(pid: int, number: int) -> bool:
-    """Return whether a process blocks or ignores a signal, or False if that is unknown."""
-    try:
-        lines = Path(f"/proc/{pid}/status").read_text().splitlines()
-    except OSError:
-        return False
-    masks = [line.partition(":") for line in lines if line.startswith(("SigBlk", "SigIgn"))]
-    return any(int(mask, 16) >> (number - 1) & 1 for _, _, mask in masks)
-
-
-def _require_confined(node: str, receive: Callable[[], bytes]) -> None:
-    """Raise `HarnessFault` unless a node's first frame confirms that it is sandboxed.
-
-    No student code runs before that frame, so any earlier failure is an internal error.
-    """
-    try:
-        frame = receive()
-    except ChannelClosed:
-        frame = b"its process died"
-    except NodeFault as fault:
-        frame = str(fault).encode()
-    if frame != control.CONFINED:
-        reason = frame[:_MAX_REASON_BYTES].decode(errors="replace")
-        raise HarnessFault(f"{node} could not be sandboxed: {reason}")
-
-
 class SteppedHandle:
     """The handle of a process in virtual time, which answers each `resume` with one report."""
 
@@ -260,7 +163,7 @@ class SteppedHandle:
 
     def _confine(self) -> None:
         self._send(control.encode(self._start))
-        _require_confined(self._start.id, self._receive)
+        require_confined(self._start.id, self._receive)
 
     def resume(self, resume: Resume) -> None:
         if self._answer is not None:
@@ -298,7 +201,7 @@ class SteppedHandle:
             report = self._quota.decode(self._start.id, self._receive())
         except ChannelClosed:
             report = Report(now, Ended(DIED), [], [])
-        if self._size_limited and _blocks_signal(self.pid, signal.SIGXFSZ):
+        if self._size_limited and blocks_signal(self.pid, signal.SIGXFSZ):
             raise NodeFault(
                 self._start.id, "blocks SIGXFSZ, which the test needs to simulate a torn write"
             )
@@ -399,93 +302,4 @@ class SteppedHandle:
 
     def limit_file_size(self, size: int) -> None:
         self._size_limited = True
-        self._forked.limit_file_size(size)
-
-
-class RealTimeHandle:
-    """The handle of a process that runs freely and reports asynchronously."""
-
-    ready = True
-
-    def __init__(
-        self,
-        start: Start,
-        forked: ForkedProcess,
-        absorb: ReportHandler,
-        intake: RunQuota,
-        engine: WallEngine,
-    ) -> None:
-        self._start = start
-        self._forked = forked
-        self.pid = forked.pid
-        self._channel = forked.channel
-        self._absorb = absorb
-        self._quota = intake
-        self._confined = False  # whether the process has confirmed its sandbox
-        self._engine = engine
-        self._loop: asyncio.AbstractEventLoop = engine.loop
-        self._unsent = bytearray()
-        forked.set_timeout(POLL_INTERVAL)
-
-    def begin(self) -> None:
-        self._loop.add_reader(self._channel.incoming, self._read)
-        self._send(control.encode(self._start))
-
-    def resume(self, resume: Resume) -> None:
-        self._send(control.encode(resume))
-
-    def _send(self, frame: bytes) -> None:
-        """Send without blocking, because the node may be sending at the same time."""
-        self._unsent += control.frame(frame)
-        self._write()
-
-    def _write(self) -> None:
-        try:
-            sent = self._channel.socket.send(self._unsent, socket.MSG_DONTWAIT)
-            del self._unsent[:sent]
-        except BlockingIOError:
-            pass
-        except OSError:
-            self._unsent.clear()
-        if self._unsent:
-            self._loop.add_writer(self._channel.socket, self._write)
-        else:
-            self._loop.remove_writer(self._channel.socket)
-
-    def _read(self) -> None:
-        try:
-            self._take_frame()
-            while self._channel.has_frame():
-                self._take_frame()
-        except TimeoutError:
-            pass  # a partial frame; this runs again when the rest arrives
-        except ChannelClosed:
-            self._loop.remove_reader(self._channel.incoming)
-            self._absorb(Report(self._engine.now, Ended(DIED), [], []))
-        except (ValueError, ClusterError) as error:
-            self._loop.remove_reader(self._channel.incoming)
-            self._engine.fail(
-                error if isinstance(error, ClusterError) else NodeFault(self._start.id, str(error))
-            )
-
-    def _take_frame(self) -> None:
-        if self._confined:
-            self._absorb(self._quota.decode(self._start.id, self._channel.receive()))
-        else:
-            _require_confined(self._start.id, self._channel.receive)
-            self._confined = True
-
-    def end(self) -> ExitStatus:
-        if not self._loop.is_closed():
-            self._loop.remove_reader(self._channel.incoming)
-            self._loop.remove_writer(self._channel.socket)
-        return self._forked.end()
-
-    def pause(self) -> None:
-        os.kill(self._forked.pid, signal.SIGSTOP)
-
-    def go_on(self) -> None:
-        os.kill(self._forked.pid, signal.SIGCONT)
-
-    def limit_file_size(self, size: int) -> None:
         self._forked.limit_file_size(size)

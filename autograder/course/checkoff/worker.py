@@ -15,6 +15,7 @@ import msgspec
 
 from autograder.catalog import LABS, Lab
 from autograder.cluster.errors import HarnessFault
+from autograder.cluster.runner.discovery import module_of
 from autograder.course.checkoff.mutations import Source
 from autograder.course.checkoff.search import Search, Unsuitable
 from autograder.course.checkoff.sheet import QUESTIONS, Sheet, fill_from_bank, shuffled
@@ -22,7 +23,7 @@ from autograder.course.checkoff.topics import Topic, read_topics
 from autograder.course.checkoff.trials import Trials
 from autograder.course.runner.grader_main import exit_with_parent
 from autograder.course.runner.grader_process import REQUEST_FILE
-from autograder.grading.tests import module_of, tests_in
+from autograder.grading.tests import tests_in
 
 ROOT, SHEET_FILE = "root", "sheet.json"  # in the work directory
 

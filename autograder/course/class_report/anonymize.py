@@ -45,7 +45,8 @@ def vocabulary(lab: Lab, students: Iterable[str]) -> frozenset[str]:
     """
     labs = {lab.name, *lab_dependencies(lab)}
     provided = [path for name in (*labs, "node") for path in (GIVEN / name).glob("*.py")]
-    packages = [REPOSITORY / "autograder" / name for name in ("checkers", "cluster", "report")]
+    printing = ("checkers", "cluster", "maelstrom", "report")
+    packages = [REPOSITORY / "autograder" / name for name in printing]
     packages += [SUITES / name for name in labs]
     sources = [*SUITES.glob("*.py"), *(path for each in packages for path in each.rglob("*.py"))]
     words = {name for name in vars(builtins) if name.endswith("Error")} | {"True", "False", "None"}

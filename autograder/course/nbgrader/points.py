@@ -17,12 +17,13 @@ from nbgrader.api import Grade as GradeEntry
 from nbgrader.api import Gradebook, GradeCell, SourceCell
 
 from autograder.catalog import Lab
+from autograder.cluster.runner.discovery import module_of
 from autograder.course.runner.grade_one import build_partial_grade
 from autograder.course.settings.course_toml import CourseSettings, apply_weights, read_settings
 from autograder.grading import instructor_tests
 from autograder.grading.notebook.cells import check_id
 from autograder.grading.tests import is_undecided as is_undecided
-from autograder.grading.tests import module_of, tests_by_module, tests_in
+from autograder.grading.tests import tests_by_module, tests_in
 from autograder.verdict import Grade, TestVerdict
 
 INSTRUCTOR_CELL = check_id(instructor_tests.PART)  # the graded cell for the instructor's own tests

@@ -164,7 +164,8 @@ def _fill_in_points(text: str, lab: str) -> str:
     """Fill in the empty points column of each row in a handout's table of test modules."""
     if lab not in LABS or not _ROW_WITHOUT_POINTS.search(text):
         return text
-    from autograder.grading.tests import module_of, tests_in  # slow to import
+    from autograder.cluster.runner.discovery import module_of
+    from autograder.grading.tests import tests_in
 
     def filled(row: re.Match[str]) -> str:
         points = sum(test.points for test in tests_in(module_of(LABS[lab], row[2])))

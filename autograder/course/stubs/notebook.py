@@ -23,10 +23,11 @@ import jupytext
 import yaml
 
 from autograder.catalog import LABS, Lab
+from autograder.cluster.runner.discovery import module_of
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.notebook.cells import check_id, expected_ids, file_id
-from autograder.grading.tests import OWN_LAYERS, module_of, tests_in
+from autograder.grading.tests import OWN_LAYERS, tests_in
 
 _NBGRADER_SCHEMA = 3
 _BOOK_ONLY_TAG = "book"

@@ -25,6 +25,7 @@ import pytest
 from autograder.catalog import LABS, Lab
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
+from autograder.cluster.runner.discovery import suite_of
 from autograder.grading import instructor_tests
 from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
@@ -33,7 +34,6 @@ from autograder.grading.tests import (
     OWN_LAYERS,
     ListedTest,
     list_tests,
-    suite_of,
     tests_by_module,
     undecided,
     weighted,

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from autograder.checkers.history import Operation, short
-from autograder.cluster.runner.violation import Violation
+from autograder.checkers import Operation
+from autograder.checkers.history import short
+from autograder.testing import Violation
 
 _TERMINATOR = ";"  # ends each appended string, and appears nowhere else in it
 

@@ -6,14 +6,11 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import Operation
-from autograder.cluster import Cluster
+from autograder.checkers import Operation
 from autograder.cluster.client import Client
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.member import Member
-from autograder.cluster.trace import Message
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST
 from autograder.suites.lock.fake_store import error_body, send_reply
+from autograder.testing import Cluster, Member, Message, NodeFault
 from labs.node import CallTimeout, MalformedRequest
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 

@@ -11,16 +11,21 @@ from typing import Any
 
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
-from autograder.cluster import Cluster, rules
-from autograder.cluster.member import Member
-from autograder.cluster.network import InstalledRule
-from autograder.cluster.runner.violation import Violation, assert_linearizable
-from autograder.cluster.sessions import Session
+from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once.appends import check_appends
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeClerk, FakeServer
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First, describe_losses
+from autograder.testing import (
+    Cluster,
+    First,
+    InstalledRule,
+    Member,
+    Session,
+    Violation,
+    assert_linearizable,
+    rules,
+    within,
+)
 from labs.node import CallTimeout, RPCError
 
 SERVER = "exactly_once/server.py:Server"

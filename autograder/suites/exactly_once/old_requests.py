@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import msgspec
 
-from autograder.checkers.history import Operation
-from autograder.cluster.trace import Event, Message, Trace
+from autograder.checkers import Operation
+from autograder.testing import Event, Message, Trace
 
 OLD_REQUEST = 1002  # see `exactly_once/messages.py`
 

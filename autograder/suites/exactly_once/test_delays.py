@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.exactly_once.appends import unique
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, enforces, points, rules
 
 OPERATIONS = 300
 FAR_DELAY = 0.5  # seconds, one way

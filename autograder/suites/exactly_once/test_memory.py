@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.exactly_once.harness import TIDY, start_server
 from autograder.suites.exactly_once.memory import batches, limit_growth
 from autograder.suites.marks import needs_processes
+from autograder.testing import Cluster, enforces, points
 
 # this test takes most of the suite's time, so it starts first and others run in parallel
 CLERKS = 20_000

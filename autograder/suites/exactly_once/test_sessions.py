@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.errors import SessionLost
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.exactly_once.appends import check_appends, unique
 from autograder.suites.exactly_once.harness import (
     CALLER,
@@ -15,6 +12,7 @@ from autograder.suites.exactly_once.harness import (
     start,
     start_clerks,
 )
+from autograder.testing import Cluster, SessionLost, enforces, points, rules
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,
 # which is one reason why `LONG` gives that test only a third of the seeds.

@@ -7,8 +7,6 @@ from collections.abc import Awaitable
 from itertools import product
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.exactly_once.appends import unique
 from autograder.suites.exactly_once.harness import (
     FORGIVING,
@@ -18,6 +16,7 @@ from autograder.suites.exactly_once.harness import (
     start_clerks,
     start_server,
 )
+from autograder.testing import Cluster, enforces, points
 from labs.node import MalformedRequest, NotSupported, RPCError
 
 # Distinct keys that a program might confuse with each other or with a missing key.

@@ -1,6 +1,6 @@
 """The gossip lab's tests: six challenges that use Maelstrom's protocol, from echo to transactions.
 
-Most tests run a workload from `autograder.cluster.maelstrom`, followed by scripted scenarios from
+Most tests run a workload from `autograder.maelstrom`, followed by scripted scenarios from
 the `*_scenarios.py` modules.
 """
 

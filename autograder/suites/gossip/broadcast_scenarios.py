@@ -7,21 +7,28 @@ import itertools
 from collections import Counter
 from collections.abc import Awaitable, Callable, Collection
 
-from autograder.checkers.history import Operation
-from autograder.cluster import Cluster, rules
-from autograder.cluster.crash_points import GO, CrashDecision, FileAccess
-from autograder.cluster.maelstrom.driver import Run, drive, new_client
-from autograder.cluster.maelstrom.latency import between_servers
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.maelstrom.workloads.broadcast import Broadcast
-from autograder.cluster.member import Member
+from autograder.checkers import Operation
 from autograder.cluster.rules import Rule
-from autograder.cluster.runner.violation import Violation
-from autograder.cluster.trace import Message
+from autograder.maelstrom.driver import new_client
+from autograder.maelstrom.latency import between_servers
+from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point
-from autograder.suites.message_faults import First
+from autograder.testing import (
+    GO,
+    Broadcast,
+    Cluster,
+    CrashDecision,
+    FileAccess,
+    First,
+    Load,
+    Member,
+    Message,
+    Run,
+    Violation,
+    drive,
+    rules,
+)
 from labs.node import RPCError
 
 _EVENT_TIMEOUT = 1.0  # seconds to wait for an optional event, such as a disk write

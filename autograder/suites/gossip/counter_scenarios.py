@@ -9,18 +9,15 @@ from contextlib import nullcontext, suppress
 from dataclasses import replace
 from random import Random
 
-from autograder.cluster import Cluster, rules, seeds
-from autograder.cluster.maelstrom.driver import Run, new_client, run_load
-from autograder.cluster.maelstrom.partitions import drop_links, links_between, links_from
-from autograder.cluster.maelstrom.services import SERVICES
-from autograder.cluster.maelstrom.stores import Sequential
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.member import Member
-from autograder.cluster.trace import Message
+from autograder.cluster import seeds
+from autograder.maelstrom.driver import new_client, run_load
+from autograder.maelstrom.partitions import drop_links, links_between, links_from
+from autograder.maelstrom.services import SERVICES
+from autograder.maelstrom.stores import Sequential
+from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit, long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, Member, Message, Run, rules, within
 from labs.node import RPCError
 
 CALM = 10.0  # recovery time in seconds, as in Maelstrom

@@ -7,12 +7,10 @@ from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from random import Random
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.maelstrom.latency import between_servers
-from autograder.cluster.maelstrom.services import SERVICES
-from autograder.cluster.trace import Message
+from autograder.maelstrom.latency import between_servers
+from autograder.maelstrom.services import SERVICES
 from autograder.suites.gossip.broadcast_scenarios import wait_for_write
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, Message, rules
 
 _DOWNTIME = 0.4  # seconds
 _UNRELIABLE_TIME = 4.0  # seconds

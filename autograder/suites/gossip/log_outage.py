@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster.maelstrom.driver import Run
 from autograder.suites.gossip.log_scenarios import RECOVERY_TIME, check_accepts_sends, poll_all
 from autograder.suites.gossip.outages import long_outage
+from autograder.testing import Run
 
 _KEYS = [f"{number} outage" for number in range(6)]  # so that each node owns some
 _POLL_LAG = 10.0  # seconds after a fault until polls must return every message

@@ -8,22 +8,26 @@ from itertools import zip_longest
 from random import Random
 from typing import Any
 
-from autograder.checkers.history import Operation, no_answer
-from autograder.cluster import Cluster, rules
-from autograder.cluster.maelstrom import driver
-from autograder.cluster.maelstrom.client import Client
-from autograder.cluster.maelstrom.driver import Run
-from autograder.cluster.maelstrom.latency import between_servers
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.maelstrom.workloads.kafka import SEND_RPC, Kafka
-from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import Violation
-from autograder.cluster.trace import Message
+from autograder.checkers import Operation
+from autograder.checkers.history import no_answer
+from autograder.maelstrom import driver
+from autograder.maelstrom.latency import between_servers
+from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workloads.kafka import SEND_RPC
 from autograder.suites.gossip.log_faults import FaultScript, other_servers, wait_briefly
 from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First
+from autograder.testing import (
+    Cluster,
+    First,
+    Kafka,
+    Load,
+    Member,
+    Message,
+    Run,
+    Violation,
+    rules,
+    within,
+)
 from labs.node import RPCError
 
 _REPLY_TIMEOUT = 5.0  # seconds, without faults

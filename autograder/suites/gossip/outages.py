@@ -6,13 +6,10 @@ import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import Run
-from autograder.cluster.maelstrom.latency import between_servers
-from autograder.cluster.maelstrom.services import SERVICES
-from autograder.cluster.maelstrom.validation import MAX_MESSAGES
-from autograder.cluster.member import Member
-from autograder.cluster.trace import Event
+from autograder.maelstrom.latency import between_servers
+from autograder.maelstrom.services import SERVICES
+from autograder.maelstrom.validation import MAX_MESSAGES
+from autograder.testing import Cluster, Event, Member, Run
 
 OUTAGE = 30.0  # seconds
 _SAME_ATTEMPT = 0.05  # seconds within which a node sends one attempt to all its peers

@@ -6,12 +6,9 @@ import asyncio
 from collections.abc import AsyncIterator
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.disk import SimulatedDisk
-from autograder.cluster.maelstrom.services import Services
-from autograder.cluster.maelstrom.stores import Sequential
-from autograder.cluster.member import Member
+from autograder.maelstrom.stores import Sequential
 from autograder.suites.storage.crash_simulation import files_of, power_failures, record_steps
+from autograder.testing import Cluster, Member, Services, SimulatedDisk
 
 _DRAIN = 1.0  # seconds after which no message of the old group is in flight
 

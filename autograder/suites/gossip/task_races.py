@@ -6,11 +6,8 @@ import asyncio
 from collections.abc import Awaitable
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import Run, new_client
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.member import Member
-from autograder.cluster.runner.variants import GAPS, cases
+from autograder.maelstrom.driver import new_client
+from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.broadcast_scenarios import (
     UNUSED_MESSAGE,
     read,
@@ -21,6 +18,7 @@ from autograder.suites.gossip.log_scenarios import Script
 from autograder.suites.gossip.outages import next_message
 from autograder.suites.gossip.transaction_scenarios import run_txn, wait_for_value
 from autograder.suites.races import closing_unstarted, race
+from autograder.testing import GAPS, Cluster, Member, Run, cases
 
 _ROUND_TRIP = 0.005  # seconds for a peer to receive a message, sync its disk and reply
 _DEADLINE = 10.0  # seconds for an update to reach every node

@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import only_between_servers
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.nemesis import only_between_servers
 from autograder.suites.gossip.broadcast_scenarios import (
     UNUSED_MESSAGE,
     busiest_since,
@@ -26,6 +23,7 @@ from autograder.suites.gossip.broadcast_scenarios import (
     with_rule,
 )
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
+from autograder.testing import Cluster, Load, enforces, points, rules
 
 NODE = "gossip/broadcast.py:BroadcastNode"
 MAX_RATE = 20  # messages per second from one node while there are no broadcasts

@@ -2,10 +2,7 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import only_between_servers
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.nemesis import only_between_servers
 from autograder.suites.gossip.broadcast_scenarios import (
     check_broadcast_after_crash,
     check_catch_up_under_load,
@@ -22,6 +19,7 @@ from autograder.suites.gossip.broadcast_scenarios import (
 )
 from autograder.suites.gossip.outages import OUTAGE
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
+from autograder.testing import Cluster, Load, enforces, points, rules
 
 NODE = "gossip/broadcast_fast.py:FastBroadcast"
 FAULT_LOAD = Load(nodes=5, rate=30, time_limit=9, timeout=0.5, latency=0.1)

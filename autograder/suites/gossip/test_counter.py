@@ -4,14 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive, set_up
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import FAULTS
-from autograder.cluster.maelstrom.partitions import drop_links, links_between
-from autograder.cluster.maelstrom.services import SERVICES
-from autograder.cluster.maelstrom.workloads.counters import GCounter
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.driver import set_up
+from autograder.maelstrom.partitions import drop_links, links_between
+from autograder.maelstrom.services import SERVICES
 from autograder.suites.gossip.counter_scenarios import (
     add_at,
     add_while_isolated,
@@ -22,6 +17,7 @@ from autograder.suites.gossip.counter_scenarios import (
     run_final_reads,
 )
 from autograder.suites.gossip.outages import extend_message_limit, long_outage
+from autograder.testing import FAULTS, Cluster, GCounter, Load, drive, enforces, points
 
 PROGRAM = "gossip/counter.py:Counter"
 ROUNDS = 8

@@ -4,13 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import FAULTS
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.maelstrom.workloads.counters import GCounter
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.counter_scenarios import (
     add_while_isolated,
     check_additions_during_gossip,
@@ -19,6 +13,7 @@ from autograder.suites.gossip.counter_scenarios import (
     run_final_reads,
 )
 from autograder.suites.gossip.task_races import race_requests
+from autograder.testing import FAULTS, Cluster, GCounter, Load, drive, enforces, points
 
 PROGRAM = "gossip/counter_crdt.py:GrowOnlyCounter"
 FAULT_LOAD = Load(

@@ -5,13 +5,8 @@ from __future__ import annotations
 from random import Random
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.client import Client
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.maelstrom.workloads.echo import Echo
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.workload import Client, Request
+from autograder.testing import Cluster, Echo, Load, drive, enforces, points
 
 NODE = "gossip/echo.py:EchoNode"
 PAYLOADS: tuple[Any, ...] = (

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.gossip.log_faults import crash_each, lose_power_at
 from autograder.suites.gossip.log_scenarios import (
     check_availability,
@@ -19,6 +16,7 @@ from autograder.suites.gossip.log_scenarios import (
     start_script,
 )
 from autograder.suites.gossip.task_races import race_log_updates
+from autograder.testing import Cluster, Load, enforces, points
 
 NODE = "gossip/log.py:LogNode"
 

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.gossip.log_faults import (
     crash_each,
     isolate_each,
@@ -29,6 +26,7 @@ from autograder.suites.gossip.log_scenarios import (
     start_script,
 )
 from autograder.suites.gossip.task_races import race_log_updates
+from autograder.testing import Cluster, Load, enforces, points
 
 NODE = "gossip/log_efficient.py:EfficientLog"
 MESSAGES = 4.0  # maximum per operation

@@ -5,13 +5,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import replace
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import FAULTS
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.maelstrom.workloads.counters import PNCounter
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.counter_scenarios import (
     CALM,
     add_while_gossip_is_late,
@@ -23,6 +17,7 @@ from autograder.suites.gossip.counter_scenarios import (
 )
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
+from autograder.testing import FAULTS, Cluster, Load, PNCounter, drive, enforces, points
 
 PROGRAM = "gossip/pn_counter.py:PNCounter"
 FAULT_LOAD = Load(

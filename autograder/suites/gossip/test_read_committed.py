@@ -2,11 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workloads.txn_rw_register import TxnRwRegister
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.gossip.task_races import (
     check_racing_transactions,
     check_write_as_sender_ends,
@@ -24,6 +19,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     run_txn,
     wait_for_value,
 )
+from autograder.testing import Cluster, Load, TxnRwRegister, drive, enforces, points
 
 STORE = "gossip/read_committed.py:CommittedStore"
 MODEL = "read-committed"

@@ -5,11 +5,6 @@ from __future__ import annotations
 import asyncio
 from contextlib import nullcontext
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workloads.txn_rw_register import TxnRwRegister
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.gossip.task_races import check_write_as_sender_ends
 from autograder.suites.gossip.transaction_scenarios import (
     DUPLICATION,
@@ -28,6 +23,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     run_txn,
     wait_for_value,
 )
+from autograder.testing import Cluster, Load, TxnRwRegister, drive, enforces, points
 
 STORE = "gossip/read_uncommitted.py:UncommittedStore"
 MODEL = "read-uncommitted"

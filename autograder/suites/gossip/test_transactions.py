@@ -2,12 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.workloads.txn_list_append import TxnListAppend
-from autograder.cluster.maelstrom.workloads.txn_rw_register import TxnRwRegister
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.gossip.task_races import check_racing_transactions
 from autograder.suites.gossip.transaction_scenarios import (
     KILL,
@@ -20,6 +14,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     check_rejected,
     run_txn,
 )
+from autograder.testing import Cluster, Load, TxnListAppend, TxnRwRegister, drive, enforces, points
 
 STORE = "gossip/transactions.py:TransactionStore"
 

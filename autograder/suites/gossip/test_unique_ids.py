@@ -9,16 +9,10 @@ from collections.abc import Collection
 from itertools import zip_longest
 from pathlib import Path
 
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.nemesis import FAULTS
-from autograder.cluster.maelstrom.workload import Request
-from autograder.cluster.maelstrom.workloads.unique_ids import UniqueIds
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
+from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
+from autograder.testing import FAULTS, Cluster, Load, Member, UniqueIds, drive, enforces, points
 
 LARGE_GROUP = 50  # nodes
 INCARNATIONS = 24

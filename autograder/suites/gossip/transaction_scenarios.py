@@ -7,16 +7,11 @@ from collections.abc import Sequence
 from itertools import combinations
 from typing import Any
 
+from autograder.checkers import judge_transactions
 from autograder.checkers.history import no_answer
-from autograder.checkers.transactions import judge_transactions
-from autograder.cluster import Cluster
-from autograder.cluster.maelstrom.driver import Run
-from autograder.cluster.maelstrom.nemesis import FAULTS
-from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import Violation
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.verdict import Verdict
+from autograder.testing import FAULTS, Cluster, Member, Run, Verdict, Violation
 from labs.node import CallTimeout
 from labs.node.errors import RPCError
 

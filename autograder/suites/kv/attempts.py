@@ -7,10 +7,9 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.cluster import rules
-from autograder.cluster.trace import Message
+from autograder.checkers import MAYBE
 from autograder.suites.lock.fake_store import FakeStore
+from autograder.testing import Message, rules
 from labs.node import CallTimeout, KeyDoesNotExist, PreconditionFailed, RPCError
 
 # Errors that a clerk must not use to pass on an `Unavailable` reply.

@@ -4,10 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.explorer.injector import no_faults
-from autograder.explorer.scenario import scenario
 from autograder.suites.kv.harness import Clerk, start
+from autograder.testing import Cluster, no_faults, scenario
 
 
 @scenario("drop", "delay", "duplicate", never_duplicate=["put"])

@@ -10,12 +10,10 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import Operation, short
-from autograder.cluster import Cluster
+from autograder.checkers import Operation
+from autograder.checkers.history import short
 from autograder.cluster.client import Client
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import Violation
+from autograder.testing import Cluster, Member, NodeFault, Violation
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain

@@ -8,15 +8,11 @@ from itertools import pairwise
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from autograder.checkers import VersionedStore
-from autograder.checkers.fast_paths.versioned_store import MAYBE
+from autograder.checkers import MAYBE, VersionedStore
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import Violation, assert_linearizable
-from autograder.cluster.sessions import Session
 from autograder.suites.kv.fakes import FakeClerk
 from autograder.suites.lock.fake_store import FakeStore, peak_per_second
+from autograder.testing import Cluster, Member, Session, Violation, assert_linearizable
 from labs.node import CallTimeout, KeyDoesNotExist, PreconditionFailed, RPCError
 
 MAX_RETRY_INTERVAL = 5.0  # seconds between two attempts

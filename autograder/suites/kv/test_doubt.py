@@ -8,10 +8,7 @@ from itertools import product
 from random import Random
 from typing import Any
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Message
+from autograder.checkers import MAYBE
 from autograder.suites.kv.attempts import Attempt, ScriptedAttempts, expected_outcome
 from autograder.suites.kv.harness import (
     CALLER,
@@ -21,9 +18,18 @@ from autograder.suites.kv.harness import (
     Result,
     start_clerks,
 )
-from autograder.suites.limits import within
 from autograder.suites.lock.fake_store import FakeStore
-from autograder.suites.message_faults import First, is_reply, is_request
+from autograder.testing import (
+    Cluster,
+    First,
+    Message,
+    enforces,
+    is_reply,
+    is_request,
+    points,
+    rules,
+    within,
+)
 from labs.node import RPCError
 
 SMALL_DELAY = 0.002  # seconds added to each message, so that some put is always in flight

@@ -7,9 +7,6 @@ from typing import Any
 
 from msgspec import Raw
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Message
 from autograder.suites.kv.harness import (
     RECOVERY_LIMIT,
     Clerk,
@@ -19,8 +16,7 @@ from autograder.suites.kv.harness import (
     start,
     start_server,
 )
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, Message, enforces, points, rules, within
 from labs.node import MalformedRequest, NotSupported, PreconditionFailed, RPCError
 
 MALFORMED: tuple[dict[str, Any], ...] = (

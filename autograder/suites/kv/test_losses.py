@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.kv.harness import (
     MAX_RETRY_INTERVAL,
     OUTAGE,
@@ -13,9 +11,8 @@ from autograder.suites.kv.harness import (
     Result,
     start_clerks,
 )
-from autograder.suites.limits import within
 from autograder.suites.marks import needs_virtual_time
-from autograder.suites.message_faults import First, is_reply, is_request
+from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
 
 MANY = 200
 VERY_MANY = 1_100  # enough retries to exceed the recursion limit or overflow a doubling timeout

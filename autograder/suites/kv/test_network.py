@@ -6,9 +6,6 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Message
 from autograder.suites.kv.harness import (
     RECOVERY_LIMIT,
     Result,
@@ -17,8 +14,17 @@ from autograder.suites.kv.harness import (
     start_clerks,
     start_server,
 )
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First, is_reply, is_request
+from autograder.testing import (
+    Cluster,
+    First,
+    Message,
+    enforces,
+    is_reply,
+    is_request,
+    points,
+    rules,
+    within,
+)
 
 ROUNDS = 100
 LATENCIES = (0.0, 0.5, 0.2, 0.04)  # one-way delays in seconds

@@ -6,10 +6,8 @@ import asyncio
 import itertools
 from collections.abc import Awaitable, Callable
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Result, start
-from autograder.suites.limits import within
+from autograder.testing import Cluster, enforces, points, rules, within
 
 OPERATIONS = 100
 MIN_RATE = 200  # operations per second for one clerk without losses; each takes about 0.7 ms

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Clerk, Result, start_clerks, start_server
 from autograder.suites.marks import needs_processes, needs_virtual_time
-from autograder.suites.message_faults import First, is_request
+from autograder.testing import Cluster, First, enforces, is_request, points
 
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),

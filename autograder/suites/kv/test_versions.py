@@ -4,13 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import GAPS, cases
 from autograder.suites import races
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Clerk, Result, start, start_server
-from autograder.suites.limits import within
-from autograder.suites.message_faults import First, is_reply
+from autograder.testing import GAPS, Cluster, First, cases, enforces, is_reply, points, within
 
 LATE = 0.008  # seconds; less than the 10 ms that a clerk must wait for a reply
 

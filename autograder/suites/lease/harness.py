@@ -6,11 +6,8 @@ import asyncio
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.checkers.history import Operation
-from autograder.cluster import Cluster
-from autograder.cluster.runner.violation import Violation
+from autograder.checkers import Operation
 from autograder.suites.lease.resource import Resource
-from autograder.suites.limits import within
 from autograder.suites.lock.critical_sections import (
     CLERK,
     HOLD_TIME,
@@ -20,6 +17,7 @@ from autograder.suites.lock.critical_sections import (
     last_acquire,
 )
 from autograder.suites.lock.fake_store import FakeStore, all_late
+from autograder.testing import Cluster, Violation, within
 
 LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
 SECONDS = 10.0  # the default duration of a lease

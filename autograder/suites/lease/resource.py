@@ -6,9 +6,8 @@ from typing import Any
 
 import msgspec
 
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Message
 from autograder.suites.lock.fake_store import error_body, send_reply
+from autograder.testing import Cluster, Message
 from labs.node import MalformedRequest, PreconditionFailed
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
 from autograder.suites.lock.fake_store import FakeStore
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, enforces, points
 
 DAY = 86_400.0  # seconds
 SHORT_LEASE = 2.0  # seconds

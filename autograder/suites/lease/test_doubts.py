@@ -4,10 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, Holders, start
-from autograder.suites.limits import within
 from autograder.suites.lock.critical_sections import Client
 from autograder.suites.lock.fake_store import (
     FakeStore,
@@ -18,6 +15,7 @@ from autograder.suites.lock.fake_store import (
     no_faults,
     unreliable,
 )
+from autograder.testing import Cluster, enforces, points, rules, within
 
 MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
 

@@ -5,10 +5,6 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
-from autograder.cluster.trace import Message
 from autograder.suites.lease.harness import (
     EXPIRY_LIMIT,
     REPLIES,
@@ -17,10 +13,9 @@ from autograder.suites.lease.harness import (
     Holders,
     start,
 )
-from autograder.suites.limits import within
 from autograder.suites.lock.critical_sections import HOLD_TIME, PROGRESS_LIMIT
 from autograder.suites.lock.fake_store import FakeStore, ReplyMode, all_late, no_faults
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, Message, cases, enforces, points, rules, within
 
 FAR_DELAY = 10.0  # seconds, one way
 RENEWAL_DELAYS = {

@@ -4,13 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Message
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
 from autograder.suites.lock.fake_store import FakeStore, Policy, ReplyMode
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, Message, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store
 SLOWER = 1.5

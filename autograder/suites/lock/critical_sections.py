@@ -9,15 +9,10 @@ import asyncio
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from autograder.checkers import Lock
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.checkers.history import Operation, short
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import Violation, assert_linearizable
-from autograder.cluster.sessions import Session
-from autograder.suites.limits import within
+from autograder.checkers import MAYBE, Lock, Operation
+from autograder.checkers.history import short
 from autograder.suites.lock.fake_store import FakeStore
+from autograder.testing import Cluster, Member, Session, Violation, assert_linearizable, within
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"

@@ -18,9 +18,8 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Message
+from autograder.checkers import MAYBE
+from autograder.testing import Cluster, Message
 from labs.node import KeyDoesNotExist, MalformedRequest, PreconditionFailed, Unavailable
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 

@@ -7,13 +7,9 @@ from collections.abc import Coroutine, Sequence
 from random import Random
 from typing import Any
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Message
-from autograder.suites.limits import within
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
 from autograder.suites.lock.fake_store import FakeStore, ReplyMode, all_late, always_maybe
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, Message, enforces, points, rules, within
 
 LONG_HOLD = 30.0  # seconds
 POLLING_TIME = 22.0  # seconds; long enough for many programs to poll a thousand times

@@ -5,11 +5,9 @@ from __future__ import annotations
 import asyncio
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.suites.limits import within
 from autograder.suites.lock.critical_sections import Client, CriticalSections, start
 from autograder.suites.lock.fake_store import FakeStore
+from autograder.testing import Cluster, enforces, points, within
 
 HOLDERS = 350
 NAMES = (

@@ -4,9 +4,6 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.suites.limits import within
 from autograder.suites.lock.critical_sections import FINISH_LIMIT, PROGRESS_LIMIT, start
 from autograder.suites.lock.fake_store import (
     FakeStore,
@@ -16,6 +13,7 @@ from autograder.suites.lock.fake_store import (
     no_faults,
     unreliable,
 )
+from autograder.testing import Cluster, enforces, points, rules, within
 
 MANY_HOLDS = 270  # each hold adds at least two versions to the lock's key
 

@@ -9,8 +9,6 @@ from __future__ import annotations
 
 from random import Random
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, fallback, optional, points
 from autograder.suites.lock.critical_sections import (
     FINISH_LIMIT,
     PROGRESS_LIMIT,
@@ -20,6 +18,7 @@ from autograder.suites.lock.critical_sections import (
 )
 from autograder.suites.lock.fake_store import FakeStore, Policy, ReplyMode
 from autograder.suites.own_layers import use_labs
+from autograder.testing import Cluster, enforces, fallback, optional, points, rules
 
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"

@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.lock.critical_sections import (
     HOLD_TIME,
     PROGRESS_LIMIT,
@@ -15,7 +13,7 @@ from autograder.suites.lock.critical_sections import (
     start,
 )
 from autograder.suites.lock.fake_store import OK, FakeStore, ReplyMode, all_late, no_faults
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, enforces, points
 
 SECONDS = 2.0
 MIN_RATE = 5  # acquisitions per second by ten clients together; each holds the lock for 10 ms

@@ -7,7 +7,7 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
-from autograder.cluster.member import Member
+from autograder.testing import Member
 
 
 class Call(NamedTuple):

@@ -7,10 +7,9 @@ from collections.abc import Collection
 from pathlib import Path
 from random import Random
 
-from autograder.cluster import Cluster
-from autograder.cluster.crash_points import DIE, GO, CrashDecision, FileAccess, FileRule, tear
-from autograder.cluster.member import Member
+from autograder.cluster.crash_points import FileRule
 from autograder.suites.mapreduce.output import WrongOutput, read_file
+from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member, tear
 
 WRITING = frozenset({"open"})
 RENAMING = frozenset({"os.rename", "os.link", "os.symlink"})

@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from random import Random
 
-from autograder.cluster import Cluster
+from autograder.testing import Cluster
 
 Pair = tuple[str, str]
 

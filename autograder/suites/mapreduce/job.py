@@ -10,14 +10,12 @@ from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.member import Member
 from autograder.cluster.rules import Rule
-from autograder.cluster.trace import Message
 from autograder.suites.mapreduce.faults import OutputWatcher
 from autograder.suites.mapreduce.inputs import count_words
 from autograder.suites.mapreduce.output import check_output, missing_outputs
 from autograder.suites.mapreduce.workers import Workers
+from autograder.testing import Cluster, Member, Message, rules
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import END_LIMIT, Job
 from autograder.suites.marks import needs_processes
+from autograder.testing import Cluster, enforces, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
 

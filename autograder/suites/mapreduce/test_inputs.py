@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.inputs import (
     expected_pairs_output,
     expected_records_output,
@@ -14,6 +12,7 @@ from autograder.suites.mapreduce.inputs import (
 )
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.workers import make_app
+from autograder.testing import Cluster, enforces, points
 
 MANY_INPUTS = 300
 PER_TASK = 10.0  # seconds allowed for each input: the handout sets no minimum speed

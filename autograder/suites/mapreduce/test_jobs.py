@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.inputs import WORDS, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.marks import needs_processes
+from autograder.testing import Cluster, enforces, points
 
 
 @points(4)

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.crash_points import tear
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.faults import RENAMING, WRITING, tear_outputs
 from autograder.suites.mapreduce.inputs import texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.marks import needs_processes
+from autograder.testing import Cluster, enforces, points, tear
 
 
 @points(2)

@@ -6,12 +6,10 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Message
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.marks import needs_processes
+from autograder.testing import Cluster, Message, enforces, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
 MANY_INPUTS = 250  # about one message is lost per input

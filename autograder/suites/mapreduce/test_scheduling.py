@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.call_log import check_no_repeats, first_end, max_concurrency
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
+from autograder.testing import Cluster, enforces, points
 
 
 @points(4)

@@ -5,15 +5,13 @@ from __future__ import annotations
 import asyncio
 from itertools import count
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
 from autograder.suites.marks import needs_processes
-from autograder.suites.message_faults import First
+from autograder.testing import Cluster, First, enforces, points
 
 SLOW_MAP = 127.0  # seconds
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen

@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.mapreduce.faults import RandomCrashes
 from autograder.suites.mapreduce.inputs import few_words
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.marks import needs_processes
+from autograder.testing import Cluster, enforces, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
 

@@ -10,13 +10,10 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.crash_points import DIE, GO, CrashDecision
-from autograder.cluster.member import Member
 from autograder.suites.mapreduce import call_log
 from autograder.suites.mapreduce.call_log import Call
 from autograder.suites.mapreduce.faults import AtFileOperation
-from autograder.suites.message_faults import First
+from autograder.testing import DIE, GO, Cluster, CrashDecision, First, Member
 
 APPS = Path(__file__).parent / "apps"
 WORKER = "mapreduce/worker.py:Worker"

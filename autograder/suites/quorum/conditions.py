@@ -12,8 +12,6 @@ from functools import partial
 from itertools import cycle, product
 from typing import NamedTuple
 
-from autograder.cluster import rules
-from autograder.cluster.runner.variants import cases, pairwise
 from autograder.suites.quorum.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness import (
     FAST,
@@ -24,6 +22,7 @@ from autograder.suites.quorum.harness import (
     Sizes,
     Store,
 )
+from autograder.testing import cases, pairwise, rules
 
 OWN = "own"  # the value of the clerk's earlier and concurrent puts
 DAY = 86_400  # seconds

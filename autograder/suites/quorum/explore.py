@@ -6,12 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.trace import Message
-from autograder.explorer.injector import no_faults
-from autograder.explorer.scenario import scenario
 from autograder.suites.quorum.harness import RECOVERY_LIMIT, Clerk, Store, start
 from autograder.suites.quorum.monitor import TIMESTAMPS, WRITE_BACK
+from autograder.testing import Cluster, Message, no_faults, rules, scenario
 
 _MAX_FAULTS = 8
 _SLOW = 0.008  # seconds; long enough for a get to see the put and for the next get to miss it

@@ -7,9 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.trace import Message
+from autograder.testing import Cluster, Message, NodeFault
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
 Timestamp = tuple[int, str]

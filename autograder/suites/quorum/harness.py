@@ -11,15 +11,19 @@ from typing import Any, NamedTuple
 
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
-from autograder.cluster import Cluster, rules
-from autograder.cluster.member import Member
-from autograder.cluster.network import InstalledRule
-from autograder.cluster.runner.violation import Violation, assert_linearizable
-from autograder.cluster.sessions import Session
-from autograder.cluster.trace import Message
-from autograder.suites.limits import within
 from autograder.suites.quorum.fakes import Entry, FakeReplica, Timestamp
 from autograder.suites.quorum.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
+from autograder.testing import (
+    Cluster,
+    InstalledRule,
+    Member,
+    Message,
+    Session,
+    Violation,
+    assert_linearizable,
+    rules,
+    within,
+)
 from labs.node import CallTimeout, RPCError
 
 REPLICA = "quorum/replica.py:Replica"

@@ -13,11 +13,8 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.violation import Violation
-from autograder.cluster.sessions import Session
-from autograder.cluster.trace import Message
 from autograder.suites.quorum.fakes import ZERO, Entry, Store, Timestamp, reply_in, request_in
+from autograder.testing import Cluster, Message, Session, Violation, rules
 
 QUORUMS, WRITE_BACK, TIMESTAMPS = 3, 4, 5  # the handout's rules
 

@@ -9,11 +9,9 @@ from typing import Any
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.member import Member
 from autograder.suites.quorum.fakes import Entry, QueryOk
 from autograder.suites.quorum.harness import REPLICA
+from autograder.testing import Cluster, Member, NodeFault
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain

@@ -6,9 +6,6 @@ import asyncio
 import itertools
 from bisect import bisect_left
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
 from autograder.suites.quorum.conditions import (
     HISTORIES,
     Case,
@@ -33,6 +30,7 @@ from autograder.suites.quorum.harness import (
     start,
     start_clerks,
 )
+from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 
 OUTAGE = 20.0  # seconds
 PAUSE = 300.0  # further seconds of an outage, which pass while the client is paused

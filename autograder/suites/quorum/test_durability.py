@@ -10,12 +10,6 @@ from itertools import pairwise
 from random import Random
 from typing import NamedTuple
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.disk import SimulatedDisk
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
-from autograder.cluster.trace import Message
 from autograder.suites.quorum.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness import (
     LONG_VALUE,
@@ -25,6 +19,16 @@ from autograder.suites.quorum.harness import (
     start,
 )
 from autograder.suites.quorum.scripted import PAIRS, Replica, start_replica
+from autograder.testing import (
+    Cluster,
+    Member,
+    Message,
+    SimulatedDisk,
+    cases,
+    enforces,
+    points,
+    rules,
+)
 
 OLD, NEW, NEWER = Entry((9, "p"), "old"), Entry((10, "p"), "new"), Entry((10, "q"), "newer")
 DISK_LIMIT = 0.1  # seconds for a reply, since rewriting many entries takes many disk operations

@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 from itertools import combinations
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.quorum.harness import (
     FAST,
     LONG_VALUE,
@@ -19,6 +16,7 @@ from autograder.suites.quorum.harness import (
     start_clerks,
 )
 from autograder.suites.quorum.monitor import only
+from autograder.testing import Cluster, cases, enforces, points, rules, variants
 
 PUT, GET = ("put", "x", "b"), ("get", "x")
 

@@ -4,12 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import GAPS, cases
 from autograder.suites.quorum.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness import LONG_VALUE, UNUSUAL_STRINGS
 from autograder.suites.quorum.scripted import PAIRS, start_replica
+from autograder.testing import GAPS, Cluster, cases, enforces, points
 
 
 @points(3)

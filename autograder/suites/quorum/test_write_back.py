@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.quorum.conditions import Spread, add_shared_clerk, run_cases
 from autograder.suites.quorum.harness import (
     FAST,
@@ -19,6 +16,7 @@ from autograder.suites.quorum.harness import (
     start_clerks,
 )
 from autograder.suites.quorum.monitor import WRITE_BACK
+from autograder.testing import Cluster, cases, enforces, points, rules, variants
 
 RESTORED = "w"  # the key whose new value has been put before
 

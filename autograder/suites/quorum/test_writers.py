@@ -6,9 +6,6 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from itertools import combinations
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.quorum.conditions import DAY, OWN, Spread, add_shared_clerk, run_cases
 from autograder.suites.quorum.fakes import Entry
 from autograder.suites.quorum.harness import (
@@ -22,6 +19,7 @@ from autograder.suites.quorum.harness import (
     start_clerks,
 )
 from autograder.suites.quorum.monitor import TIMESTAMPS
+from autograder.testing import Cluster, cases, enforces, points, rules, variants
 
 SIZES = sizes((3, 2, 2), (4, 3, 2), (4, 2, 3))
 SPREADS: dict[str, Callable[[Sizes], Spread]] = {

@@ -5,13 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from copy import deepcopy
 
-from autograder.cluster import Cluster
-from autograder.cluster.crash_points import DIE, GO, CrashDecision, FileAccess
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import accepted, agreed
 from autograder.suites.raft.term_scenarios import RequestBuilder
 from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, Vote, describe_entry
+from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess
 from labs.node import RPCError
 
 _MAX_DISK_OPERATIONS = 12  # disk operations per request; later ones are not tried as crash points

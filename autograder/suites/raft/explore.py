@@ -5,13 +5,9 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from autograder.cluster import Cluster
-from autograder.cluster.errors import SessionLost
-from autograder.cluster.trace import Event
-from autograder.explorer.scenario import scenario
-from autograder.suites.limits import within
 from autograder.suites.raft.group import Group, start
 from autograder.suites.raft.timing import APPLY_LIMIT, LOSSY_ELECTION_LIMIT
+from autograder.testing import Cluster, Event, SessionLost, scenario, within
 
 _SETTLING_TIME = 0.005  # seconds before each command, for the messages in flight to arrive
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Any
 
-from autograder.cluster.runner.variants import cases
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
@@ -18,6 +17,7 @@ from autograder.suites.raft.wire import (
     describe_entry,
     describe_previous,
 )
+from autograder.testing import cases
 from labs.node import RPCError
 
 # Commands that a careless server confuses with each other or with a no-op, or does not store faithfully.

@@ -10,7 +10,6 @@ from copy import deepcopy
 
 from msgspec.structs import replace
 
-from autograder.cluster.runner.variants import cases
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
@@ -34,6 +33,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     describe_entry,
 )
+from autograder.testing import cases
 from labs.node import RPCError, Unavailable
 
 _ROOM_FOR_A_TERM = 60  # bytes; too few for a second record or for the entries

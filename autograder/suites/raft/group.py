@@ -9,13 +9,10 @@ from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.errors import SessionLost
-from autograder.cluster.member import Member
-from autograder.cluster.trace import Message
 from autograder.suites.raft import wire
 from autograder.suites.raft.invariants import Figure3
 from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
+from autograder.testing import Cluster, Member, Message, SessionLost
 
 ResultT = TypeVar("ResultT")
 MEMBER = f"{Path(__file__).parent}/apps/member.py:Member"

@@ -13,8 +13,6 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Event
 from autograder.suites.raft import wire
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import MEMBER, RAFT, ServerStatus
@@ -35,6 +33,7 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
+from autograder.testing import Cluster, Event
 
 
 class Leader(NamedTuple):

@@ -13,9 +13,6 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.trace import Event, Message
 from autograder.suites.raft import wire
 from autograder.suites.raft.wire import (
     Appended,
@@ -27,6 +24,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
+from autograder.testing import Cluster, Event, Message, NodeFault
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)

@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Iterable
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.variants import cases
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import ReceivedRequest, Responder
@@ -31,6 +30,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     describe_entry,
 )
+from autograder.testing import cases
 from labs.node import RPCError, Unavailable
 
 

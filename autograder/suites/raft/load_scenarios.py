@@ -10,7 +10,6 @@ from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.variants import cases, pairwise
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.follower_scenarios import ODD_COMMANDS
 from autograder.suites.raft.harness import Harness
@@ -27,6 +26,7 @@ from autograder.suites.raft.timing import (
     REACTION_TIME,
 )
 from autograder.suites.raft.wire import Reply, describe_entry
+from autograder.testing import cases, pairwise
 from labs.node import RPCError, Unavailable
 
 # Seconds between the commands of a stream. It begins faster than a leader's batches, and slows down to

@@ -12,7 +12,6 @@ from copy import deepcopy
 from functools import partial
 from typing import Any, NamedTuple
 
-from autograder.cluster.runner.variants import GAPS, cases
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import ReceivedRequest, accepted, agree, agreed
@@ -38,6 +37,7 @@ from autograder.suites.raft.wire import (
     Request,
     RequestVote,
 )
+from autograder.testing import GAPS, cases
 from labs.node import RPCError, Unavailable
 from labs.node.hosts.control import NO_GAP
 

@@ -10,10 +10,7 @@ from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
-from autograder.cluster import Cluster
 from autograder.cluster.client import Client
-from autograder.cluster.member import Member
-from autograder.cluster.trace import Message
 from autograder.suites.raft import wire
 from autograder.suites.raft.invariants import ScriptedFigure3
 from autograder.suites.raft.timing import (
@@ -35,6 +32,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
+from autograder.testing import Cluster, Member, Message
 from labs.node import NotSupported, RPCError
 
 BodyT = TypeVar("BodyT", bound=Body)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster.runner.variants import cases
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
@@ -14,6 +13,7 @@ from autograder.suites.raft.term_scenarios import ROLES, become_leader
 from autograder.suites.raft.timing import ELECTION_LIMIT, REACTION_TIME
 from autograder.suites.raft.vote_scenarios import must_grant
 from autograder.suites.raft.wire import Reply, Request, RequestVote
+from autograder.testing import cases
 
 
 async def _become_voter(harness: Harness) -> int:

@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 
-from autograder.cluster.runner.variants import cases
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import ReceivedRequest, accepted, agreed, refuse
@@ -25,6 +24,7 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
+from autograder.testing import cases
 from labs.node import RPCError
 
 RequestBuilder = Callable[

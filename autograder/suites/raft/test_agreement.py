@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
 from autograder.cluster.rules import duplicate, unreliable
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.raft.group import INVARIANTS, REQUEST_TYPES, start
 from autograder.suites.raft.timing import LOSSY_ELECTION_LIMIT
+from autograder.testing import Cluster, enforces, points
 
 _MAX_REQUESTS = 42  # requests that eleven commands would take one by one in a group of three
 _LARGE_COMMAND = 5_000  # bytes

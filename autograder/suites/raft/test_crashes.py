@@ -5,10 +5,6 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.raft import (
     crash_scenarios,
     follower_scenarios,
@@ -24,6 +20,7 @@ from autograder.suites.raft.scripted_peers import agree, attempt, silence
 from autograder.suites.raft.starting_states import RESTARTED, Scenario, State, scenarios
 from autograder.suites.raft.timing import REACTION_TIME
 from autograder.suites.raft.wire import AppendEntries, Entry, RequestVote, Vote, describe_entry
+from autograder.testing import Cluster, Member, cases, enforces, points, variants
 
 A, _B, _X, _Y = (Entry(100, letter) for letter in "abxy")
 Crash = Callable[[Member], Awaitable[None]]

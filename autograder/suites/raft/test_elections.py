@@ -6,9 +6,6 @@ import asyncio
 from collections.abc import Callable
 from itertools import pairwise
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.raft import race_scenarios, term_scenarios, vote_scenarios
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
@@ -26,6 +23,7 @@ from autograder.suites.raft.timing import (
     REACTION_TIME,
 )
 from autograder.suites.raft.wire import AppendEntries, Reply, Request, RequestVote, Vote
+from autograder.testing import Cluster, cases, enforces, points, rules, variants
 from labs.node import RPCError, Unavailable
 
 _MIN_TIMEOUT_SPREAD = 0.02  # seconds by which the shortest and the longest timeout must differ

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
 from autograder.cluster.rules import unreliable
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.raft.group import start
+from autograder.testing import Cluster, enforces, points
 
 _SNAPSHOT_INTERVAL = 10  # commands between two snapshots
 _MAX_LOG_SIZE = 2_000  # limit in bytes on the log between two snapshots

@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.raft.group import REQUEST_TYPES, start
+from autograder.testing import Cluster, enforces, points
 
 _MAX_ELECTION_REQUESTS = 30  # limit on the requests before a group of three has its first leader
 _MAX_GROUP_IDLE_RATE = 60  # limit on the requests per second in an idle group of three

@@ -7,9 +7,6 @@ from copy import deepcopy
 from functools import partial
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.raft import (
     follower_scenarios,
     leader_scenarios,
@@ -44,6 +41,7 @@ from autograder.suites.raft.timing import (
     REPLY_LIMIT,
 )
 from autograder.suites.raft.wire import Appended, AppendEntries, Entry, Reply, RequestVote
+from autograder.testing import Cluster, cases, enforces, points, rules, variants
 from labs.node import RPCError, Unavailable
 
 _AT_ONCE = 0.0001  # seconds; shorter than any round trip

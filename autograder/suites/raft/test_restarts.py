@@ -5,12 +5,9 @@ from __future__ import annotations
 import asyncio
 from contextlib import ExitStack
 
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.raft.group import INVARIANTS, Group, ids, start
 from autograder.suites.raft.timing import COMMIT_LIMIT, LOSSY_ELECTION_LIMIT
+from autograder.testing import Cluster, Member, cases, enforces, points, variants
 
 
 @points(2)

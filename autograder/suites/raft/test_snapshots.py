@@ -7,9 +7,6 @@ import json
 from functools import partial
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.raft import (
     crash_scenarios,
     follower_scenarios,
@@ -29,6 +26,7 @@ from autograder.suites.raft.starting_states import COMPACTED, Check, Scenario
 from autograder.suites.raft.term_scenarios import SNAPSHOT_REQUESTS
 from autograder.suites.raft.timing import APPLY_LIMIT, REPLY_LIMIT
 from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, describe_entry
+from autograder.testing import Cluster, cases, enforces, points, variants
 from labs.node import RPCError
 
 _EVERY = 10  # commands between two snapshots

@@ -6,8 +6,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.trace import Message
+from autograder.testing import Message, NodeFault
 from labs.node.messages import DECODE_ERRORS
 
 

@@ -6,12 +6,11 @@ import asyncio
 from pathlib import Path
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.variants import cases, pairwise
 from autograder.suites.replicated.harness import Server, apply_after
 from autograder.suites.replicated.requests import MISMATCH, OK, Outcome, Request
 from autograder.suites.replicated.scripted import restart
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, ServiceGroup
+from autograder.testing import Cluster, cases, pairwise
 
 _COUNTER = f"{Path(__file__).parent / 'apps' / 'counter.py'}:CounterServer"
 

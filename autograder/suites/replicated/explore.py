@@ -5,16 +5,12 @@ from __future__ import annotations
 import asyncio
 
 from autograder.checkers import KeyValue, VersionedStore
-from autograder.cluster import Cluster
-from autograder.cluster.runner.violation import assert_linearizable
-from autograder.explorer.injector import no_faults
-from autograder.explorer.scenario import scenario
 from autograder.explorer.schedule import KINDS
 from autograder.suites.kv.explore import race
 from autograder.suites.kv.harness import OPERATION_TIMEOUT, Clerk
-from autograder.suites.limits import within
 from autograder.suites.replicated.group import CLERK, Group, start_group, start_own
 from autograder.suites.replicated.services import ONCE_SERVER
+from autograder.testing import Cluster, assert_linearizable, no_faults, scenario, within
 
 
 @scenario("drop", "delay", "duplicate", "crash", faults=1, never_duplicate=["put"])

@@ -12,13 +12,12 @@ from contextlib import contextmanager, suppress
 from functools import partial
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.errors import HarnessFault, SessionLost
 from autograder.suites.kv.harness import Clerk, random_updates
 from autograder.suites.own_layers import uses_own_layers
 from autograder.suites.replicated.harness import SERVER, Entry, Server, Step, apply_after, start
 from autograder.suites.replicated.own_group import Group as Group
 from autograder.suites.replicated.own_group import start_own_group
+from autograder.testing import Cluster, HarnessFault, SessionLost
 
 CLERK = "replicated/clerk.py:Clerk"
 _OWN_RAFT = {"$class": "raft/raft.py:Raft"}

@@ -16,11 +16,9 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import error_name, short
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.trace import Event
 from autograder.suites.kv.fakes import FakeClerk
 from autograder.suites.replicated.requests import REPLY_LIMIT, Request, call_text
+from autograder.testing import Cluster, Event, Member
 from labs.node import RPCError
 from labs.node.disk import DiskOperation
 

@@ -9,12 +9,8 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
-from autograder.cluster import Cluster
-from autograder.cluster.errors import SessionLost, Unfinished
-from autograder.cluster.sessions import Session
-from autograder.cluster.trace import Event
+from autograder.cluster.errors import Unfinished
 from autograder.suites.kv.harness import Clerk
-from autograder.suites.limits import within
 from autograder.suites.own_layers import BrokenContract, use_labs
 from autograder.suites.raft.timing import (
     COMMIT_LIMIT,
@@ -24,6 +20,7 @@ from autograder.suites.raft.timing import (
 )
 from autograder.suites.replicated.contracts import RaftContract, RsmContract
 from autograder.suites.replicated.harness import Server, start_server
+from autograder.testing import Cluster, Event, Session, SessionLost, within
 
 _SUITES = Path(__file__).parents[1]
 OWN_LOG = {"$class": f"{_SUITES}/replicated/apps/watched_rsm.py:Log"}

@@ -11,7 +11,6 @@ from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar
 
-from autograder.cluster.runner.variants import GAPS, cases
 from autograder.suites.races import closing_unstarted
 from autograder.suites.replicated.harness import Server, Step
 from autograder.suites.replicated.requests import (
@@ -23,6 +22,7 @@ from autograder.suites.replicated.requests import (
     describe,
 )
 from autograder.suites.replicated.services import KVGroup
+from autograder.testing import GAPS, cases
 from labs.node import RPCError
 
 ResultT = TypeVar("ResultT")

@@ -6,11 +6,10 @@ import asyncio
 from collections.abc import Callable, Coroutine
 from typing import Any
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.checkers.history import Operation, error_name, short
+from autograder.checkers import MAYBE, Operation
+from autograder.checkers.history import error_name, short
 from autograder.cluster.client import Client
-from autograder.cluster.runner.violation import Violation
-from autograder.cluster.sessions import Session
+from autograder.testing import Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
 REPLY_LIMIT = 1.0  # seconds within which a server replies once it has no reason to wait

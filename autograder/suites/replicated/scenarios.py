@@ -9,7 +9,6 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any, NamedTuple
 
-from autograder.cluster.runner.variants import cases
 from autograder.suites.replicated.requests import (
     MISMATCH,
     MISSING,
@@ -22,6 +21,7 @@ from autograder.suites.replicated.requests import (
 )
 from autograder.suites.replicated.scripted import fail_over, pause
 from autograder.suites.replicated.services import KVGroup
+from autograder.testing import cases
 
 _UNCOMMITTED = "its entry is not committed"
 _IN_LOG_ORDER = "that is its result at its position in the log"

@@ -5,11 +5,11 @@ from __future__ import annotations
 from abc import abstractmethod
 from typing import Any, NamedTuple
 
-from autograder.cluster import Cluster
 from autograder.cluster.client import Client
 from autograder.suites.replicated.harness import FAKE_RAFT, SERVER, Server, clerk_request
 from autograder.suites.replicated.requests import OK, Request, call, call_text
 from autograder.suites.replicated.scripted import ScriptedGroup
+from autograder.testing import Cluster
 
 ONCE_SERVER = "replicated/once.py:OnceServer"
 MAX_LOG = 1_000  # bytes

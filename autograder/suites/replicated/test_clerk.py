@@ -6,11 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import Any, NamedTuple
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
-from autograder.cluster.sessions import Session
+from autograder.checkers import MAYBE
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
 from autograder.suites.replicated.requests import (
     MISMATCH,
@@ -21,6 +17,7 @@ from autograder.suites.replicated.requests import (
     invoke,
 )
 from autograder.suites.replicated.scripted import skip_time
+from autograder.testing import Cluster, Session, cases, enforces, points, rules
 
 CLERK = "replicated/clerk.py:Clerk"
 _FIND_LIMIT = 1.0  # seconds to find the leader if all servers reply

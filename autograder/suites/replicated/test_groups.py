@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 
 from autograder.checkers import VersionedStore
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, fallback, optional, points
-from autograder.cluster.runner.violation import assert_linearizable
 from autograder.suites.kv.harness import Clerk
 from autograder.suites.own_layers import on_own_layers
 from autograder.suites.replicated.group import (
@@ -19,6 +16,7 @@ from autograder.suites.replicated.group import (
     start_workload,
 )
 from autograder.suites.replicated.services import MAX_LOG
+from autograder.testing import Cluster, assert_linearizable, enforces, fallback, optional, points
 
 INVARIANTS = "What must always hold"
 _MIN_THROUGHPUT = 100  # sequential puts per second that one clerk must achieve

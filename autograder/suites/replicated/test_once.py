@@ -8,12 +8,6 @@ from itertools import count
 from pathlib import Path
 
 from autograder.checkers import KeyValue
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
-from autograder.cluster.runner.violation import assert_linearizable
-from autograder.cluster.sessions import Session
-from autograder.cluster.trace import Message
 from autograder.suites.exactly_once.appends import check_appends, unique
 from autograder.suites.lock.fake_store import error_body, send_reply
 from autograder.suites.own_layers import on_own_layers
@@ -42,6 +36,15 @@ from autograder.suites.replicated.services import (
     start_once,
 )
 from autograder.suites.replicated.test_groups import all_faults
+from autograder.testing import (
+    Cluster,
+    Message,
+    Session,
+    assert_linearizable,
+    cases,
+    enforces,
+    points,
+)
 
 CLERK = "replicated/once.py:OnceClerk"
 _CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"

@@ -6,9 +6,6 @@ import asyncio
 import math
 from collections.abc import Awaitable, Callable, Sequence
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, optional, points
-from autograder.cluster.runner.variants import cases, variants
 from autograder.suites.replicated.counting import check_counter
 from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
 from autograder.suites.replicated.requests import MISMATCH, MISSING, OK, REPLY_LIMIT, Request
@@ -22,6 +19,7 @@ from autograder.suites.replicated.scripted import (
     stay,
 )
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
+from autograder.testing import Cluster, cases, enforces, optional, points, variants
 
 _UNUSUAL_STRINGS = (
     "",

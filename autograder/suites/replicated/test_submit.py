@@ -5,15 +5,13 @@ The test controls the log. Most tests run the `scenarios` in every state that ne
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
 from autograder.suites.replicated import scenarios
 from autograder.suites.replicated.races import LOG_RACES, run_races
 from autograder.suites.replicated.requests import MISMATCH, MISSING, OK, UNAVAILABLE
 from autograder.suites.replicated.scenarios import Scenario
 from autograder.suites.replicated.scripted import LOG_STATES
 from autograder.suites.replicated.services import KVGroup, start_kv
+from autograder.testing import Cluster, cases, enforces, points
 
 
 async def _in_every_state(group: KVGroup, *scripts: Scenario) -> None:

@@ -9,11 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.checkers import VersionedStore
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import assert_linearizable
 from autograder.suites.kv.harness import Clerk, Result
-from autograder.suites.limits import within
 from autograder.suites.lock.fake_store import Policy, no_faults
 from autograder.suites.own_layers import uses_own_layers
 from autograder.suites.replicated.group import Group, Workload
@@ -21,6 +17,7 @@ from autograder.suites.replicated.own_group import OWN_LOG, start_own_group
 from autograder.suites.shards.configs import SHARDS, key_in
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.harness import LOG, PATIENT_ASK, SERVER, start_group
+from autograder.testing import Cluster, Member, assert_linearizable, within
 
 _USERS = Path(__file__).parent / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"

@@ -7,7 +7,6 @@ from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 
 from autograder.checkers.labels import describe_error, key_of
-from autograder.cluster.trace import Event
 from autograder.report.diagram_input import Scene
 from autograder.report.events.blame import split_failure
 from autograder.report.events.folding import select_events
@@ -15,6 +14,7 @@ from autograder.report.events.model import WORD, DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
 from autograder.suites.shards.configs import KEY, shard_of
+from autograder.testing import Event
 
 _SHARD = re.compile(r"\bshard \d+")
 _CLIENT_REQUESTS = "get", "put"

@@ -9,8 +9,6 @@ from typing import Any
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Message
 from autograder.suites.lock.fake_store import (
     FakeStore,
     Get,
@@ -23,6 +21,7 @@ from autograder.suites.lock.fake_store import (
 )
 from autograder.suites.replicated.requests import WRONG_GROUP, call_text
 from autograder.suites.shards.configs import KEY, SHARDS, Config, shard_of
+from autograder.testing import Cluster, Message
 from labs.node.messages import decode_envelope
 
 decode = msgspec.json.Decoder(dict[str, Any]).decode

@@ -7,11 +7,11 @@ from pathlib import Path
 from typing import Any
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
 from autograder.cluster.client import Client
 from autograder.suites.replicated.group import Group, SimulatedGroup
 from autograder.suites.replicated.harness import start_server
 from autograder.suites.replicated.requests import OK, Outcome, describe
+from autograder.testing import Cluster
 from labs.node import CallTimeout, RPCError
 
 SERVER = "shards/server.py:ShardServer"

@@ -7,11 +7,10 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Message
 from autograder.suites.lock.fake_store import HandledRequest, ReplyMode, send_reply
 from autograder.suites.shards.configs import SHARDS
 from autograder.suites.shards.fakes import ConfigStore, FakeGroupsBase
+from autograder.testing import Cluster, Message
 from labs.node.messages import decode_envelope
 
 _decode = msgspec.json.Decoder(dict[str, Any]).decode

@@ -7,9 +7,7 @@ from dataclasses import asdict, dataclass
 from itertools import count
 from typing import Any, NamedTuple
 
-from autograder.cluster import Cluster
 from autograder.cluster.client import Client
-from autograder.cluster.runner.variants import cases
 from autograder.suites.replicated import scripted
 from autograder.suites.replicated.harness import Server
 from autograder.suites.replicated.requests import (
@@ -24,6 +22,7 @@ from autograder.suites.replicated.requests import (
 )
 from autograder.suites.replicated.scripted import ScriptedGroup, Transition
 from autograder.suites.shards.harness import LOG, SERVER
+from autograder.testing import Cluster, cases
 
 RETRYABLE = UNAVAILABLE, DEPOSED  # errors after which a client tries another server
 

@@ -8,10 +8,6 @@ from itertools import count
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import GAPS, cases, pairwise
-from autograder.cluster.sessions import Session
 from autograder.suites.lock.fake_store import BURST_FACTOR
 from autograder.suites.replicated.requests import (
     MISMATCH,
@@ -25,6 +21,7 @@ from autograder.suites.replicated.requests import (
 from autograder.suites.replicated.scripted import skip_time
 from autograder.suites.shards.configs import SHARDS, Config, key_in
 from autograder.suites.shards.fakes import ConfigStore, FakeGroups
+from autograder.testing import GAPS, Cluster, Session, cases, enforces, pairwise, points, rules
 
 _CLIENT = f"{Path(__file__).parent / 'apps' / 'users.py'}:Client"
 _FIND_LIMIT = 1.0  # seconds for an operation if the shard can be found

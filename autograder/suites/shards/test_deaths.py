@@ -4,14 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster import Cluster
-from autograder.cluster.errors import SessionLost
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.trace import Event
 from autograder.suites.own_layers import on_own_layers
 from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.shards.test_moves import join_initial_groups
+from autograder.testing import Cluster, Event, Member, SessionLost, enforces, points
 
 _WRITE_TIME = (
     0.3  # seconds for clients to write to the moved shards before the next controller starts

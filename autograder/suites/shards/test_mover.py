@@ -10,12 +10,7 @@ from pathlib import Path
 from string import ascii_uppercase
 from typing import Any
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, pairwise, variants
-from autograder.cluster.trace import Event, Message
+from autograder.checkers import MAYBE
 from autograder.suites.lock.fake_store import (
     HandledRequest,
     Policy,
@@ -32,6 +27,17 @@ from autograder.suites.replicated.scripted import skip_time
 from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
+from autograder.testing import (
+    Cluster,
+    Event,
+    Member,
+    Message,
+    cases,
+    enforces,
+    pairwise,
+    points,
+    variants,
+)
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
 _ADMINISTRATOR = f"{Path(__file__).parent / 'apps' / 'users.py'}:Administrator"

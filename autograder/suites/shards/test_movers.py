@@ -6,11 +6,6 @@ import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
-from autograder.cluster import Cluster
-from autograder.cluster.member import Member
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, variants
-from autograder.cluster.trace import Message
 from autograder.suites.lock.fake_store import unreliable
 from autograder.suites.own_layers import on_own_layers
 from autograder.suites.replicated.requests import OK
@@ -23,6 +18,7 @@ from autograder.suites.shards.test_mover import (
     maybe_at_first,
 )
 from autograder.suites.shards.test_moves import join_initial_groups
+from autograder.testing import Cluster, Member, Message, cases, enforces, points, variants
 
 _IN_FLIGHT = 0.002  # seconds after which all messages of a paused controller have arrived
 _OPPOSITE = {"join": "leave", "leave": "join"}

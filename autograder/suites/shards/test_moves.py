@@ -8,15 +8,13 @@ from itertools import count
 from pathlib import Path
 from random import Random
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, fallback, optional, points
-from autograder.cluster.trace import Message
 from autograder.suites.lock.fake_store import unreliable
 from autograder.suites.own_layers import on_own_layers, uses_own_layers
 from autograder.suites.replicated.group import Group, Workload
 from autograder.suites.replicated.own_group import watch_rsm
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.deployment import Deployment, deploy
+from autograder.testing import Cluster, Message, enforces, fallback, optional, points, rules
 
 _OWN = Path(__file__).parent / "apps" / "own.py"
 _STEPS = "freeze", "install", "delete"

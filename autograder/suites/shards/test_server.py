@@ -5,9 +5,6 @@ Most tests run under every condition of `scripted.CONDITIONS`, such as a restart
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
 from autograder.suites.marks import needs_processes
 from autograder.suites.replicated import scripted
 from autograder.suites.replicated.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
@@ -24,6 +21,7 @@ from autograder.suites.shards.scripted import (
     start_groups,
     state_of,
 )
+from autograder.testing import Cluster, cases, enforces, points
 
 _LONG_STRING = 20_000  # characters of a key or a value
 _MAX_SNAPSHOT = 5_000  # limit on a snapshot's characters once the long keys and values are deleted

@@ -6,9 +6,8 @@ from collections import Counter
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.shards.configs import SHARDS, fewest_moves
+from autograder.testing import Cluster, enforces, points
 
 _SPREADER = f"{Path(__file__).parent / 'apps' / 'users.py'}:Spreader"
 _MAX_GROUPS = SHARDS + 3  # the most groups at once; more than there are shards

@@ -2,11 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.crash_points import DIE, GO, CrashDecision, FileAccess
-from autograder.cluster.errors import SessionLost
 from autograder.suites.storage.conformance import Entry, describe_difference
 from autograder.suites.storage.in_node import NodeStorage
+from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, SessionLost
 from labs.node import Disk
 
 KEY = "k"

@@ -13,10 +13,9 @@ from contextlib import contextmanager
 from random import Random
 from typing import NamedTuple, Protocol
 
-from autograder.checkers.history import Operation
-from autograder.cluster.disk import SimulatedDisk
-from autograder.cluster.runner.violation import Violation
+from autograder.checkers import Operation
 from autograder.suites.storage.conformance import Entry, Store, describe_difference, put, short
+from autograder.testing import SimulatedDisk, Violation
 from labs.node import Disk, RPCError
 from labs.node.disk import DiskOperation
 

@@ -6,10 +6,9 @@ from itertools import takewhile
 from pathlib import Path
 from typing import Any
 
-from autograder.checkers.history import Operation
-from autograder.cluster import Cluster
-from autograder.cluster.sessions import Session
+from autograder.checkers import Operation
 from autograder.suites.storage.conformance import Entries, Entry
+from autograder.testing import Cluster, Session
 
 APPS = Path(__file__).parent / "apps"
 FAILED, DAMAGED = 1002, 1003  # the codes of `StorageFailed` and `StorageDamaged`

@@ -6,9 +6,9 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from autograder.checkers.history import Operation
-from autograder.cluster.disk import SimulatedDisk
+from autograder.checkers import Operation
 from autograder.suites.storage.conformance import Entries, Entry
+from autograder.testing import SimulatedDisk
 from labs.node import Disk
 from labs.node.disk import FolderDisk
 

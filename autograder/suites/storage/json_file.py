@@ -5,9 +5,9 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping
 
-from autograder.cluster.disk import SimulatedDisk
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.suites.storage.conformance import Entry, describe_difference, short
+from autograder.testing import SimulatedDisk
 from labs.node import Disk
 
 FILE = "store.json"

@@ -5,11 +5,8 @@ from __future__ import annotations
 import asyncio
 from random import Random
 
-from autograder.cluster import Cluster
-from autograder.cluster.crash_points import DIE, GO, CrashDecision, FileAccess
-from autograder.cluster.member import Member
-from autograder.cluster.sessions import Session
 from autograder.suites.storage.in_node import APPS, STORAGE
+from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member, Session
 from labs.node import KeyDoesNotExist, RPCError
 
 _KEYS = ("a", "b")

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.storage import crash_checks
 from autograder.suites.storage.crash_loop import CrashLoop
 from autograder.suites.storage.in_node import start_storage
+from autograder.testing import Cluster, enforces, points
 
 
 @points(8)

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.disk import SimulatedDisk
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.storage.conformance import (
     Entry,
     describe_outcome,
@@ -22,6 +19,7 @@ from autograder.suites.storage.crash_simulation import (
 )
 from autograder.suites.storage.in_node import FAILED, NodeStorage, start_storage
 from autograder.suites.storage.json_file import FILE, content_of, disk_with, problem_with, text_of
+from autograder.testing import Cluster, SimulatedDisk, enforces, points
 from labs.node import RPCError, Unavailable
 
 OLD, NEW = {"k": Entry("one", 1)}, {"k": Entry("two", 2)}

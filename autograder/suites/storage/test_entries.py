@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.storage import conformance
 from autograder.suites.storage.conformance import Entry
 from autograder.suites.storage.in_node import start_storage
 from autograder.suites.storage.json_file import disk_with, text_of
+from autograder.testing import Cluster, enforces, points
 from labs.node import Unavailable
 from labs.node.disk import DiskOperation
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
 from autograder.suites.storage.conformance import (
     TEXTS,
     Entry,
@@ -29,6 +27,7 @@ from autograder.suites.storage.json_file import (
     text_of,
 )
 from autograder.suites.storage.service import start_server
+from autograder.testing import Cluster, enforces, points
 from labs.node import Disk
 
 

@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from autograder.checkers import VersionedStore
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.violation import assert_linearizable
 from autograder.suites.storage.service import start_service
+from autograder.testing import Cluster, assert_linearizable, enforces, points
 
 
 @points(3)

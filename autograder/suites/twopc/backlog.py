@@ -7,8 +7,6 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, ExitStack, asynccontextmanager
 from enum import Enum
 
-from autograder.cluster.network import InstalledRule
-from autograder.cluster.runner.variants import cases, pairwise
 from autograder.suites.twopc.crash_points import strand_by_reelection
 from autograder.suites.twopc.group import CATCH_UP
 from autograder.suites.twopc.harness import HOUR, lose
@@ -23,6 +21,7 @@ from autograder.suites.twopc.scripted_peers import (
     ScriptedPeers,
     Shape,
 )
+from autograder.testing import InstalledRule, cases, pairwise
 
 # A context manager at the end of whose block another process or server takes over.
 Takeover = Callable[[ScriptedPeers], AbstractAsyncContextManager[None]]

@@ -7,8 +7,6 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from typing import NamedTuple
 
-from autograder.cluster.runner.variants import cases, pairwise
-from autograder.cluster.trace import Event, Message
 from autograder.suites.replicated.harness import Server
 from autograder.suites.twopc.harness import lose
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
@@ -20,6 +18,7 @@ from autograder.suites.twopc.scripted_peers import (
     ScriptedPeers,
     Shape,
 )
+from autograder.testing import Event, Message, cases, pairwise
 
 _REPLICATION = 0.003  # seconds in which the fake log commits an entry
 _OLDER = 10  # transactions that a sweep handles first; a commit can finish in that time

@@ -7,12 +7,8 @@ import itertools
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Any
 
+from autograder.checkers import judge_transactions
 from autograder.checkers.history import error_name
-from autograder.checkers.transactions import judge_transactions
-from autograder.cluster import Cluster
-from autograder.cluster.runner.violation import Violation
-from autograder.cluster.sessions import Session
-from autograder.suites.limits import within
 from autograder.suites.own_layers import uses_own_layers
 from autograder.suites.replicated.group import Group
 from autograder.suites.replicated.own_group import OwnGroup
@@ -21,7 +17,7 @@ from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, list_keys
 from autograder.suites.twopc.monitor import Monitor
 from autograder.suites.twopc.participant_monitor import ParticipantMonitor
-from autograder.verdict import Verdict
+from autograder.testing import Cluster, Session, Verdict, Violation, within
 from labs.node import RPCError, TransactionConflict
 
 KEYS = "alice", "amy", "bob", "carol", "zoe"

@@ -6,7 +6,6 @@ from bisect import bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import dropwhile
 
-from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
 from autograder.report.events.blame import unquoted_words
 from autograder.report.events.causes import direct_causes
@@ -24,6 +23,7 @@ from autograder.suites.twopc.ledger import (
     body_of,
     group_of_server,
 )
+from autograder.testing import Message
 
 _MAX_OPEN = 16  # rows; one transaction at two groups already takes ten messages
 _MAX_FOCUS = 3  # transactions

@@ -4,12 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Mapping
 
-from autograder.cluster import Cluster
-from autograder.cluster.sessions import Session
-from autograder.explorer.injector import no_faults
-from autograder.explorer.scenario import scenario
-from autograder.suites.message_faults import First
 from autograder.suites.twopc.deployment import END_LIMIT, Deployment, deploy, read
+from autograder.testing import Cluster, First, Session, no_faults, scenario
 
 
 @scenario("drop", "delay", "duplicate", "crash", faults=1)

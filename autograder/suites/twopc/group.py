@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import ExitStack
 
-from autograder.cluster import Cluster
 from autograder.suites.replicated.group import SimulatedGroup
 from autograder.suites.replicated.harness import Server
+from autograder.testing import Cluster
 
 CATCH_UP = 0.2  # seconds in which a follower receives the committed entries or a snapshot
 

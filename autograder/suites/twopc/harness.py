@@ -11,16 +11,13 @@ from typing import Any, TypeVar
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster, rules
 from autograder.cluster.client import Client
-from autograder.cluster.member import Member
-from autograder.cluster.network import InstalledRule
-from autograder.cluster.sessions import Session
 from autograder.suites.replicated.harness import Server, start_server
 from autograder.suites.replicated.own_group import OWN_LOG, OwnGroup, start_own_group
 from autograder.suites.replicated.requests import DEPOSED
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_server
+from autograder.testing import Cluster, InstalledRule, Member, Session, rules
 from labs.node import CallTimeout, Unavailable
 
 _SUITES = Path(__file__).parents[1]

@@ -11,8 +11,6 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Event, Message
 from autograder.suites.twopc.ledger import (
     COORDINATOR,
     DECISIONS,
@@ -25,6 +23,7 @@ from autograder.suites.twopc.ledger import (
     list_accesses,
     list_keys,
 )
+from autograder.testing import Cluster, Event, Message
 
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log

@@ -7,8 +7,6 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from autograder.checkers.history import short
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Event, Message
 from autograder.suites.replicated.group import Group, SimulatedGroup
 from autograder.suites.twopc.ledger import (
     DECISIONS,
@@ -18,6 +16,7 @@ from autograder.suites.twopc.ledger import (
     body_of,
     list_accesses,
 )
+from autograder.testing import Cluster, Event, Message
 
 _REQUESTS = "get", "prepare", *DECISIONS
 

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster.trace import Event
 from autograder.suites.replicated.harness import Server
 from autograder.suites.twopc.deployment import Deployment, read
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.monitor import RELEASE_LIMIT
+from autograder.testing import Event
 
 # seconds for the release, the clerk's next attempt and an election
 READ_LIMIT = RELEASE_LIMIT + 4.0

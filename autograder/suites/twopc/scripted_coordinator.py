@@ -9,13 +9,12 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import error_name, short
-from autograder.cluster import Cluster
-from autograder.cluster.trace import Event
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import Body, Ledger, Transaction, list_accesses
 from autograder.suites.twopc.monitor import SLACK
 from autograder.suites.twopc.participant_monitor import ParticipantMonitor
+from autograder.testing import Cluster, Event
 from labs.node import CallTimeout, RPCError, TransactionConflict
 
 _REPLY_LIMIT = 0.1  # seconds (rule 1); well within the time that `Ask` waits for a reply

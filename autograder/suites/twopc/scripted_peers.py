@@ -9,16 +9,13 @@ from random import Random
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import error_name, short
-from autograder.cluster import Cluster, rules
-from autograder.cluster.network import InstalledRule
-from autograder.cluster.trace import Message
-from autograder.suites.limits import within
 from autograder.suites.lock.fake_store import error_body, send_reply
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction
 from autograder.suites.twopc.monitor import SLACK, Monitor
 from autograder.suites.twopc.scripted_coordinator import request
+from autograder.testing import Cluster, InstalledRule, Message, rules, within
 from labs.node import RPCError, Unavailable
 
 PROMPT = 1.0  # seconds from the last vote to the decision and the reply (rule 8)

@@ -7,19 +7,25 @@ from contextlib import nullcontext
 from typing import Any
 
 from autograder.checkers.history import error_name, short
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases, pairwise
-from autograder.cluster.sessions import Session
-from autograder.cluster.trace import Event, Message
 from autograder.report.diagram_input import decode_body
-from autograder.suites.limits import within
 from autograder.suites.lock.fake_store import error_body, send_reply
 from autograder.suites.marks import needs_virtual_time
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.harness import lose, start_clerks
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
 from autograder.suites.twopc.monitor import SLACK, Monitor
+from autograder.testing import (
+    Cluster,
+    Event,
+    Message,
+    Session,
+    cases,
+    enforces,
+    pairwise,
+    points,
+    rules,
+    within,
+)
 from labs.node import RPCError, TransactionConflict, Unavailable
 
 _RETURN_LIMIT = 3.0  # seconds (rule 9)

@@ -7,12 +7,7 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from functools import partial
 
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import GAPS, cases, pairwise
-from autograder.cluster.trace import Message
 from autograder.suites.marks import needs_virtual_time
-from autograder.suites.message_faults import First
 from autograder.suites.replicated.requests import DEPOSED
 from autograder.suites.twopc.harness import in_time, keeps_sending, lose, wait_an_hour
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
@@ -25,6 +20,17 @@ from autograder.suites.twopc.scripted_peers import (
     ScriptedPeers,
     Shape,
     start,
+)
+from autograder.testing import (
+    GAPS,
+    Cluster,
+    First,
+    Message,
+    cases,
+    enforces,
+    pairwise,
+    points,
+    rules,
 )
 
 _ACKNOWLEDGMENTS = "commit_ok", "abort_ok"

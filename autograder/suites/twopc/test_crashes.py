@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
 from autograder.suites.own_layers import on_own_layers
 from autograder.suites.twopc import scripted_coordinator, scripted_peers
 from autograder.suites.twopc.backlog import recover_backlog, restart_from_snapshot, restart_twice
@@ -25,6 +22,7 @@ from autograder.suites.twopc.scenarios import (
 )
 from autograder.suites.twopc.scripted_coordinator import ScriptedCoordinator
 from autograder.suites.twopc.scripted_peers import PROMPT, ScriptedPeers
+from autograder.testing import Cluster, cases, enforces, points
 
 _OUTAGE = 20.0  # seconds
 _WARM_UP, _TRANSACTIONS, _MAX_GROWTH = 10, 100, 200  # the last two are in rule 11

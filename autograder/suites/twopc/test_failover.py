@@ -5,9 +5,6 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, fallback, optional, points
-from autograder.cluster.runner.variants import cases
 from autograder.suites.marks import needs_virtual_time
 from autograder.suites.own_layers import on_own_layers
 from autograder.suites.twopc import scripted_peers
@@ -29,6 +26,7 @@ from autograder.suites.twopc.scenarios import (
     strand_transaction,
 )
 from autograder.suites.twopc.scripted_peers import REPLY_LIMIT
+from autograder.testing import Cluster, cases, enforces, fallback, optional, points
 
 _SERVERS = 3
 _WARM_UP = 5.0  # seconds, so that a recovery that runs only at startup is over

@@ -9,9 +9,6 @@ from functools import partial
 from typing import Any
 
 from autograder.checkers.history import error_name
-from autograder.cluster import Cluster
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import GAPS, cases, variants
 from autograder.suites.marks import needs_virtual_time
 from autograder.suites.replicated.harness import Server
 from autograder.suites.twopc.group import CATCH_UP
@@ -26,6 +23,7 @@ from autograder.suites.twopc.scripted_coordinator import (
     request,
     start,
 )
+from autograder.testing import GAPS, Cluster, cases, enforces, points, variants
 from labs.node import RPCError
 
 _DECISIONS = {"Commit": True, "Abort": False}

@@ -8,15 +8,11 @@ from random import Random
 from typing import TypeVar
 
 from autograder.checkers.history import error_name
-from autograder.cluster import Cluster, rules
-from autograder.cluster.runner.decorators import enforces, points
-from autograder.cluster.runner.variants import cases
-from autograder.cluster.sessions import Session
-from autograder.cluster.trace import Message
 from autograder.suites.own_layers import on_own_layers
 from autograder.suites.twopc.deployment import Deployment, deploy, read
 from autograder.suites.twopc.harness import INVARIANTS, lose
 from autograder.suites.twopc.ledger import COORDINATOR, DECISIONS
+from autograder.testing import Cluster, Message, Session, cases, enforces, points, rules
 from labs.node import RPCError
 
 ResultT = TypeVar("ResultT")

@@ -6,11 +6,11 @@ import asyncio
 from typing import Any
 
 from autograder.cluster import Cluster, rules
-from autograder.cluster.maelstrom.driver import drive
-from autograder.cluster.maelstrom.latency import between_servers
-from autograder.cluster.maelstrom.load_config import Load
-from autograder.cluster.maelstrom.topology import TOPOLOGIES
-from autograder.cluster.maelstrom.workloads.broadcast import Broadcast
+from autograder.maelstrom.driver import drive
+from autograder.maelstrom.latency import between_servers
+from autograder.maelstrom.load_config import Load
+from autograder.maelstrom.topology import TOPOLOGIES
+from autograder.maelstrom.workloads.broadcast import Broadcast
 from book.figures.bars import bars
 from book.figures.curve import curve
 from book.figures.drawing import captioned, panels

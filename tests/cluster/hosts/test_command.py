@@ -15,7 +15,7 @@ from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts import command
 from autograder.cluster.hosts.base import ExitStatus
 from autograder.cluster.runner.runs import Outcome
-from autograder.suites.message_faults import First
+from autograder.testing import First
 from autograder.verdict import Verdict
 from labs.node import CallTimeout
 from tests.helpers import run_on, runner, write_root

@@ -13,7 +13,8 @@ from msgspec import Raw
 
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.hosts import process
-from autograder.cluster.hosts.process import ForkedProcess, SteppedHandle
+from autograder.cluster.hosts.forked import ForkedProcess
+from autograder.cluster.hosts.process import SteppedHandle
 from autograder.cluster.hosts.quotas import RunQuota
 from autograder.cluster.hosts.watchdog import Watchdog
 from labs.node.hosts.control import (

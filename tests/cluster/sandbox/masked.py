@@ -15,7 +15,7 @@ import sys
 
 from autograder.catalog import GIVEN
 from autograder.cluster.runner.runs import Runner, Settings
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from tests.attacks.attacks import HERE, read, write, write_honest
 from tests.attacks.covert_channels import between_nodes
 from tests.attacks.readable_python import can_be_another_user, use_readable_python

@@ -17,7 +17,7 @@ from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS, levels
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from labs.node.hosts import confinement
 from tests.attacks.attacks import clear_directory, write_honest

@@ -8,7 +8,7 @@ from autograder.catalog import LABS
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import SOLUTIONS

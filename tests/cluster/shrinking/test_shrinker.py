@@ -10,7 +10,7 @@ from autograder.cluster.replay import FaultReplay
 from autograder.cluster.runner.runs import seeds_for, shortest_failure
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.shrinker import Shrinker
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import SOLUTIONS, all_mutants, apply

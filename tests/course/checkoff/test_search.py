@@ -15,8 +15,8 @@ from autograder.course.checkoff.sheet import QUESTIONS
 from autograder.course.checkoff.topics import question_inputs, read_topics
 from autograder.course.checkoff.worker import Request, generate
 from autograder.course.settings.grading_config import GradingConfig
-from autograder.grading.tests import suite_of
 from autograder.sanitize import MAX_SENTENCE
+from autograder.testing import suite_of
 from tests.mutants import mutants
 
 

@@ -15,7 +15,7 @@ from jupyter_client.manager import start_new_kernel
 from nbclient import NotebookClient
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY
-from autograder.grading.tests import suite_of
+from autograder.testing import suite_of
 
 KV = LABS["kv"].files
 # A script that runs nbgrader's validation on each notebook in its arguments.

@@ -6,13 +6,13 @@ import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from autograder.cluster.trace import Message
 from autograder.report.diagram_input import Scene
 from autograder.report.events.blame import split_failure
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
 from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
 from autograder.suites.raft.wire import has_old_term
+from autograder.testing import Message
 
 _OLD_TERM = "§5.1: at "  # the start of the failure that `Figure3` records as the first mistake
 _INDEX = re.compile(r"(?:entry |index |prevLogIndex=)(\d{1,9})\b")

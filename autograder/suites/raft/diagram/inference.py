@@ -11,8 +11,6 @@ from collections.abc import Sequence
 from typing import Any
 
 from autograder.checkers.history import short
-from autograder.cluster.errors import NodeFault
-from autograder.cluster.trace import Event, Message
 from autograder.report.events.nodes import decode_notification
 from autograder.suites.raft import wire
 from autograder.suites.raft.diagram.history import (
@@ -34,6 +32,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
+from autograder.testing import Event, Message, NodeFault
 
 
 class LogTracker:

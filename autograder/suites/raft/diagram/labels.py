@@ -8,7 +8,6 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from autograder.checkers import labels
-from autograder.cluster.trace import Event, Message
 from autograder.report.events.lanes import natural_key
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.events.nodes import decode_notification
@@ -24,6 +23,7 @@ from autograder.suites.raft.wire import (
     Vote,
     has_old_term,
 )
+from autograder.testing import Event, Message
 
 _MAX_NAME = 24  # characters in a server's name
 _TEST_OVER = "the test is over"  # the reason in the trace when the harness stops a node

@@ -1,0 +1,35 @@
+"""Discovery of the test functions in a lab's suite."""
+
+from __future__ import annotations
+
+import importlib
+import inspect
+from collections.abc import Callable, Coroutine, Iterator
+from types import ModuleType
+from typing import Any
+
+from autograder.catalog import LABS, Lab
+from autograder.cluster.runner.decorators import (
+    is_optional,
+)
+
+Test = Callable[..., Coroutine[Any, Any, None]]
+
+
+def module_of(lab: Lab, name: str) -> ModuleType:
+    """Import a module of a lab's suite, such as `test_losses`."""
+    return importlib.import_module(f"autograder.suites.{lab.name}.{name}")
+
+
+def functions_in(module: ModuleType, optional: bool) -> Iterator[tuple[str, Test]]:
+    """Yield a module's test functions with their names, the optional ones only on request."""
+    for name, function in vars(module).items():
+        is_test = name.startswith("test_") and inspect.iscoroutinefunction(function)
+        if is_test and (optional or not is_optional(function)):
+            yield name, function
+
+
+def suite_of(lab: str, optional: bool = False) -> dict[str, Test]:
+    """Return a lab's test functions by name, the optional ones only on request."""
+    modules = (module_of(LABS[lab], path.stem) for path in LABS[lab].suite)
+    return {name: test for module in modules for name, test in functions_in(module, optional)}
