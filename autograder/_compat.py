@@ -341,6 +341,7 @@ MODULES: dict[str, str] = {
     "stubs.source": "course.stubs.source",
     "stubs.tree": "course.stubs.generate",
     "submission": "grading.validation",
+    "suites.exactly_once.appends": "suites.support.appends",
     "suites.exactly_once.played": "suites.exactly_once.fakes",
     "suites.exactly_once.refusals": "suites.exactly_once.old_requests",
     "suites.exactly_once.store": "suites.exactly_once.harness",
@@ -349,19 +350,24 @@ MODULES: dict[str, str] = {
     "suites.gossip.logs": "suites.gossip.log_scenarios",
     "suites.gossip.moments": "suites.gossip.restarts",
     "suites.gossip.transactions": "suites.gossip.transaction_scenarios",
+    "suites.kv.fakes": "suites.support.fake_clerk",
     "suites.kv.fates": "suites.kv.attempts",
-    "suites.kv.played": "suites.kv.fakes",
+    "suites.kv.played": "suites.support.fake_clerk",
     "suites.kv.store": "suites.kv.harness",
     "suites.lease.holders": "suites.lease.harness",
     "suites.limits": "cluster.runner.deadlines",
+    "suites.lock.fake_store": "suites.support.fake_store",
     "suites.lock.rooms": "suites.lock.critical_sections",
-    "suites.lock.store": "suites.lock.fake_store",
+    "suites.lock.store": "suites.support.fake_store",
     "suites.mapreduce.witness": "suites.mapreduce.call_log",
+    "suites.marks": "suites.support.marks",
     "suites.message_faults": "cluster.message_faults",
     "suites.messages": "cluster.message_faults",
     "suites.raft.figure3": "suites.raft.invariants",
     "suites.raft.stage": "suites.raft.harness",
     "suites.replicated.played": "suites.replicated.fakes",
+    "suites.replicated.requests": "suites.support.requests",
+    "suites.replicated.scripted": "suites.support.scripted_group",
     "suites.replicated.stage": "suites.replicated.harness",
     "suites.shards.played": "suites.shards.fakes",
     "suites.shards.played_moves": "suites.shards.move_checking_groups",
@@ -1298,8 +1304,8 @@ NAMES: dict[str, str] = {
     "suites.raft.wire": "_TYPES",
     "suites.replicated.group": """
         AGREEMENT=_REPLICATION_DELAY ELECTION=_ELECTION_DELAY
-        ANSWERS=autograder.suites.replicated.own_group:_REPLY_TYPES
-        LOOK=autograder.suites.replicated.own_group:_POLL_INTERVAL
+        ANSWERS=autograder.suites.support.group:_REPLY_TYPES
+        LOOK=autograder.suites.support.group:_POLL_INTERVAL
         OWN=_OWN_RAFT PAUSE=_THINK_TIME PlayedGroup=SimulatedGroup
         Shop=Workload open_shop=start_workload read=_random_get""",
     "suites.replicated.played": "Fate=Attempt PlayedGroup=FakeGroup",
@@ -1465,16 +1471,16 @@ MEMBERS: dict[str, str] = {
     "suites.kv.attempts:Attempt": """
         ANSWERED=REPLIED BUSY=UNAVAILABLE UNANSWERED=REPLY_LOST UNHEARD=REQUEST_LOST""",
     "suites.kv.attempts:ScriptedAttempts": "met=so_far",
-    "suites.kv.harness:Clerk": "end_of=outcome_of patience=timeout wrong=violation",
-    "suites.kv.harness:Result": "DONE=APPLIED REFUSED=REJECTED",
+    "suites.support.versioned_clerk:Clerk": "end_of=outcome_of patience=timeout wrong=violation",
+    "suites.support.versioned_clerk:Result": "DONE=APPLIED REFUSED=REJECTED",
     "suites.kv.harness:Store": """
         asked=endpoint must_have_asked=check_retry_interval stay_silent=check_rate_during_outage""",
     "suites.lease.harness:Grant": "asked=called given=returned",
     "suites.lock.critical_sections:Contenders": "who_waits=describe_waiters",
     "suites.lock.critical_sections:CriticalSections": "patience=timeout",
-    "suites.lock.fake_store:FakeStore": """
+    "suites.support.fake_store:FakeStore": """
         asked=requests must_be_asked=check_polling_interval must_have_rest=check_request_rate""",
-    "suites.lock.fake_store:HandledRequest": "changed=applied doubtful=allows_maybe",
+    "suites.support.fake_store:HandledRequest": "changed=applied doubtful=allows_maybe",
     "suites.mapreduce.faults:OutputWatcher": """
         look=inspect look_at_maps=include_intermediates patrol=poll""",
     "suites.mapreduce.job:Job": """
@@ -1504,10 +1510,10 @@ MEMBERS: dict[str, str] = {
         DIED=REPLY_LOST FOLLOWS=NOT_LEADER KEPT=DEPOSED_APPLIED LEADS=SUCCESS
         LOST=DEPOSED_DROPPED SILENT=REQUEST_LOST""",
     "suites.replicated.fakes:FakeGroup": "fates=outcomes tries=attempts",
-    "suites.replicated.own_group:Group": "led=wait_for_leader",
-    "suites.replicated.group:SimulatedGroup": "present=reachable",
-    "suites.replicated.group:Workload": "must_have_met_faults=must_overlap_faults trade=run_during",
-    "suites.replicated.harness:Server": "had_no_room=disk_was_full taken=appended",
+    "suites.support.group:Group": "led=wait_for_leader",
+    "suites.support.simulated_group:SimulatedGroup": "present=reachable",
+    "suites.support.group:Workload": "must_have_met_faults=must_overlap_faults trade=run_during",
+    "suites.support.fake_raft:Server": "had_no_room=disk_was_full taken=appended",
     "suites.shards.deployment:Deployment": """
         board=config_store has=has_group mover=start_controller shop=start_workload
         staying=unmoved_shard""",

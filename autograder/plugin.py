@@ -72,8 +72,8 @@ from autograder.grading.validation import find_blocking_problems
 from autograder.project import default_solution_dir, is_package
 from autograder.report.failure_text import format_failure
 from autograder.shell import quote, quote_path, quote_test, relative_path
-from autograder.suites.own_layers import lab_at_fault
 from autograder.suites.seeds import SEEDS, runs_of
+from autograder.suites.support.own_layers import lab_at_fault
 from autograder.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,

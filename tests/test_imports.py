@@ -7,6 +7,7 @@ import sys
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
 
+import grimp
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY, own_files
@@ -41,6 +42,8 @@ def allowed_packages(path: Path) -> tuple[str, ...]:
         return ("labs.node", "labs._compat")
     if top in SOLUTION_DIRS and rest[0] in LABS:
         return ("labs.node", *LAB_ORDER[: LAB_ORDER.index(rest[0]) + 1])
+    if path.match("autograder/suites/support/apps/*.py"):
+        return ("labs.node",)
     if path.match("autograder/suites/*/apps/*.py"):  # these run in a node, with the submission
         return ("labs.node", *LAB_ORDER[: LAB_ORDER.index(rest[1]) + 1])
     return ("autograder", "labs.node", "labs._compat") if top == "autograder" else ()
@@ -74,6 +77,14 @@ def test_project_has_no_forbidden_imports_or_cycles() -> None:
     )
     assert forbidden_imports(graph) == []
     check_acyclic(graph)
+
+
+def test_type_annotations_hide_no_cycle() -> None:
+    graph = grimp.build_graph("autograder", cache_dir=None)
+    imports = {name: graph.find_modules_directly_imported_by(name) for name in graph.modules}
+    imports["autograder.testing"] -= graph.find_matching_modules("autograder.suites.*.public")
+    assert "autograder.cluster.context" in imports["autograder.cluster.network"]
+    TopologicalSorter(imports).prepare()
 
 
 @pytest.mark.parametrize(

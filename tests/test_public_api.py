@@ -84,6 +84,20 @@ def test_internal_import_is_detected(line: str, internal: list[str]) -> None:
     assert _internal_imports(line) == internal
 
 
+def test_suites_import_the_testing_api_from_its_public_module() -> None:
+    bypassed = [
+        f"{path.relative_to(REPOSITORY)}: {statement.module}.{alias.name}"
+        for path in REPOSITORY.glob("autograder/suites/**/*.py")
+        for statement in ast.parse(path.read_bytes()).body
+        if isinstance(statement, ast.ImportFrom) and statement.module not in PUBLIC_MODULES
+        for alias in statement.names
+        if alias.name in testing.__all__
+        and getattr(sys.modules.get(statement.module), alias.name, None)
+        is vars(testing)[alias.name]
+    ]
+    assert bypassed == []
+
+
 def test_reference_lists_exactly_the_public_names() -> None:
     namespaces = {
         f"{namespace}.{name}"

@@ -35,7 +35,12 @@ class Operation(msgspec.Struct, frozen=True, gc=False):
     node: str = ""
 
     def __str__(self) -> str:
-        return f"{self.name}({', '.join(map(short, self.args))})"
+        return format_call(self.name, *self.args)
+
+
+def format_call(name: str, *args: Any) -> str:
+    """Format an operation as a Python call, with abbreviated arguments."""
+    return f"{name}({', '.join(map(short, args))})"
 
 
 def short(value: Any) -> str:

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager
 from typing import Any
 
-from autograder.checkers.history import short
+from autograder.checkers.history import format_call
 from autograder.cluster import seeds
 from autograder.cluster.context import Endpoint
 from autograder.cluster.crash_points import FileRule
@@ -313,8 +313,7 @@ class Cluster(Simulation):
             SessionLost: If the node is down, or crashes before the method returns.
             NodeFault: If the result is not of the expected type.
         """
-        arguments = ", ".join(map(short, args))
-        self.trace.add(self.engine.now, "ask", member.id, detail=f"{name}({arguments})")
+        self.trace.add(self.engine.now, "ask", member.id, detail=format_call(name, *args))
         value, returned = await self.invocations.ask(member, name, args)
         return decode_result(member.id, name, value, type, returned.type_name)
 

@@ -72,7 +72,9 @@ def _workload_verdict(trial: Trial) -> Validity:
     calm = run.load.calm
     valid, sentence = _unless_overloaded(verdict, trial, since=run.quiet / 1e6 - calm / 2)
     if valid is False:
-        sentence += f" (the final reads came {calm:g} s after the load; --recovery-time changes that)"
+        sentence += (
+            f" (the final reads came {calm:g} s after the load; --recovery-time changes that)"
+        )
     return valid, sentence
 
 

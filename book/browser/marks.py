@@ -84,7 +84,7 @@ def _partition_tests(lab: str, part: str = "", names: Sequence[str] = ()) -> tup
     """Return the selected tests that a browser can run, and how many others need processes."""
     # These import pytest, which a book without labs should not pay for.
     from autograder.grading.notebook.runner import select_tests
-    from autograder.suites.marks import needs_processes
+    from autograder.suites.support.marks import needs_processes
 
     tests = [test for module in select_tests(LABS[lab], part, names).values() for test in module]
     runnable = [

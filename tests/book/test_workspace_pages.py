@@ -9,7 +9,7 @@ from bs4 import BeautifulSoup
 
 from autograder.catalog import LABS
 from autograder.grading.tests import all_tests
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from tests.book.session import PHONE
 from tests.book.test_site import ids, links, resolves
 from tests.book.workspace import open_workspace

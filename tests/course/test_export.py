@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -14,6 +15,7 @@ import pytest
 from autograder.catalog import LABS, REPOSITORY
 from autograder.course.distribution import export
 from autograder.course.distribution.export import write_handout
+from autograder.course.distribution.suite_files import without_other_suites
 from autograder.course.errors import CourseError
 from autograder.course.stubs import StubsError
 from autograder.course.submissions.students import lab_dependencies
@@ -154,8 +156,19 @@ def test_single_lab_excludes_the_tests_and_fakes_of_other_labs(tmp_path: Path) -
     write_handout(tmp_path, [LABS["replicated"]])
     assert suite_files(tmp_path, "replicated") == suite_files(REPOSITORY, "replicated")
     assert suite_files(tmp_path, "shards") == {"__init__.py", "configs.py", "diagram.py"}
-    assert suite_files(tmp_path, "exactly_once") == {"__init__.py", "appends.py"}
+    assert suite_files(tmp_path, "exactly_once") == set()
     assert {path.parent.name for path in tmp_path.rglob("suites/*/test_*.py")} == {"replicated"}
+
+
+@pytest.mark.parametrize("lab", LABS)
+def test_handout_has_only_the_fakes_that_the_guide_lists_for_it(lab: str) -> None:
+    guide = (REPOSITORY / "book" / "instructors_solutions.md").read_text(encoding="utf-8")
+    labs_by_fake = dict(re.findall(r"^\| `(\S+\.py)` \|.*\| (.*) \|$", guide, re.MULTILINE))
+    assert "support/fake_store.py" in labs_by_fake
+    files = [path.relative_to(REPOSITORY) for path in REPOSITORY.glob("autograder/**/*.py")]
+    included = without_other_suites(files, [LABS[lab]])
+    for fake, labs in labs_by_fake.items():
+        assert (Path("autograder/suites", fake) in included) == (f"`{lab}`" in labs), fake
 
 
 def run_in(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:

@@ -15,7 +15,7 @@ from autograder.catalog import GIVEN
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, seeds_for
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.mutants.mutants import SOLUTIONS, Mutant

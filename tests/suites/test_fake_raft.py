@@ -10,8 +10,9 @@ import pytest
 from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Test
-from autograder.suites.kv.harness import Clerk, Result
-from autograder.suites.replicated.group import CLERK, SimulatedGroup, start_group
+from autograder.suites.replicated.group import CLERK, start_group
+from autograder.suites.support.simulated_group import SimulatedGroup
+from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 

@@ -10,7 +10,7 @@ import pytest
 
 from autograder.cluster import Cluster
 from autograder.suites.lease.resource import Resource
-from autograder.suites.lock.fake_store import FakeStore, ReplyMode, always_maybe, unreliable
+from autograder.suites.support.fake_store import FakeStore, ReplyMode, always_maybe, unreliable
 from autograder.verdict import Verdict
 from labs.node import KeyDoesNotExist, MalformedRequest, PreconditionFailed, RPCError
 from tests.helpers import run_on

@@ -12,7 +12,8 @@ from autograder.cluster.runner.runs import Test
 from autograder.suites.kv import harness as kv
 from autograder.suites.lease import harness as lease
 from autograder.suites.lock import critical_sections
-from autograder.suites.lock.fake_store import FakeStore
+from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.versioned_clerk import Result
 from autograder.testing import First, is_reply, is_request, within
 from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
@@ -104,12 +105,12 @@ def failure_of(root: Path, test: Test) -> str:
 @pytest.mark.parametrize(
     ("key", "expected"),
     [
-        ("never", "timed out after 50 s; expected: get('never') by c1 returns"),
-        ("flood", "get('flood') by c1 has not returned, and its process sent "),
+        ("never", "c1's get('never') was still waiting after 50 s; expected it to return"),
+        ("flood", "c1's get('flood') has not returned, and its process sent "),
         ("number", "Clerk.get returned an int, but must return tuple[str, int]"),
         (
             "x",
-            "get('x') by c1 raised CallTimeout (no answer); expected the clerk to retry",
+            "c1's get('x') raised CallTimeout (no answer); expected the clerk to retry",
         ),
     ],
 )
@@ -123,10 +124,10 @@ def test_faulty_clerk_is_reported(key: str, expected: str, root: Path) -> None:
 def test_wrong_put_outcome_is_reported_with_the_expected_ones(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
         store = await kv.start(cluster)
-        await store.clerks[0].must_put("x", "a", 1, kv.Result.APPLIED, kv.Result.REJECTED)
+        await store.clerks[0].must_put("x", "a", 1, Result.APPLIED, Result.REJECTED)
 
     expected = "expected success or PreconditionFailed"
-    assert failure_of(root, test) == f"c1: put('x', 'a', 1) raised Maybe; {expected}"
+    assert failure_of(root, test) == f"c1's put('x', 'a', 1) raised Maybe; {expected}"
 
 
 def test_second_holder_of_a_lock_is_reported(root: Path) -> None:

@@ -11,8 +11,8 @@ from autograder.catalog import LABS
 from autograder.cluster.runner.runs import seeds_for
 from autograder.grading.tests import list_tests
 from autograder.report.diagram_input import Scene
-from autograder.suites.own_layers import lab_at_fault
 from autograder.suites.raft.diagram.timeline import raft_timeline
+from autograder.suites.support.own_layers import lab_at_fault
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on

@@ -13,7 +13,7 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.cluster.runner.recording import with_states
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import suite_of
 from tests.helpers import USUAL_SEED, first_difference, recording, runner
 from tests.mutants.mutants import SOLUTIONS

@@ -47,8 +47,8 @@ def vocabulary(lab: Lab, students: Iterable[str]) -> frozenset[str]:
     provided = [path for name in (*labs, "node") for path in (GIVEN / name).glob("*.py")]
     printing = ("checkers", "cluster", "maelstrom", "report")
     packages = [REPOSITORY / "autograder" / name for name in printing]
-    packages += [SUITES / name for name in labs]
-    sources = [*SUITES.glob("*.py"), *(path for each in packages for path in each.rglob("*.py"))]
+    packages += [SUITES / name for name in (*labs, "support")]
+    sources = [path for each in packages for path in each.rglob("*.py")]
     words = {name for name in vars(builtins) if name.endswith("Error")} | {"True", "False", "None"}
     for path in (*provided, *sources):
         for text in _printable_text(path, with_names=path in provided):

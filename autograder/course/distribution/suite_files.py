@@ -1,7 +1,7 @@
 """Selection of the files in `autograder/suites/` that students of some labs get.
 
 The fakes in a suite substitute for other labs, so they resemble parts of solutions. Students get the
-suites of their own labs, plus only those files of other suites that their own suites need.
+suites of their own labs, plus only those files of `support` and of other suites that these need.
 """
 
 from __future__ import annotations
@@ -19,8 +19,8 @@ _FILE_NAME = re.compile(r"\w+\.py")  # may be a program of the suite that names 
 
 
 def without_other_suites(files: Sequence[Path], labs: Collection[Lab]) -> list[Path]:
-    """Return `files` without those of other labs' suites that no remaining file needs."""
-    others = LABS.keys() - {lab.name for lab in labs}
+    """Return `files` without those of `support` and other labs' suites that no remaining file needs."""
+    others = {*LABS, "support"} - {lab.name for lab in labs}
     left_out = {path for path in files if _suite_of(path) in others}
     waiting = [path for path in files if path not in left_out and path.suffix == ".py"]
     while waiting:

@@ -39,7 +39,7 @@ from autograder.grading.tests import (
     weighted,
 )
 from autograder.report.failure_text import format_failure
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.verdict import TestVerdict, Verdict
 
 

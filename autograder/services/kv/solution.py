@@ -21,7 +21,7 @@ BACKENDS = {
     "lmdb": "storage/database.py:DatabaseStorage",
 }
 Clerk = Callable[[Node, str], Any]
-_BASIC_CLERK = f"{SUITES}/lock/apps/clerk.py:StoreClerk"
+_BASIC_CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
 
 _STORAGE_METHODS = ("get", "put", "items", "close")  # the `Storage` protocol
 

@@ -6,10 +6,9 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.checkers import Operation
-from autograder.cluster.client import Client
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST
-from autograder.suites.lock.fake_store import error_body, send_reply
+from autograder.suites.support import fake_clerk
+from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.testing import Cluster, Member, Message, NodeFault
 from labs.node import CallTimeout, MalformedRequest
 from labs.node.messages import DECODE_ERRORS, decode_envelope
@@ -20,67 +19,43 @@ _TIMEOUT = 1.0  # seconds until a fake clerk retries
 OPERATION_TIMEOUT = 300.0  # seconds, unless a test passes its own limit
 
 
-class Address(NamedTuple):
-    """A fake clerk's network address. It replaces the `Member` (process handle) of a real clerk."""
-
-    id: str
-
-
-class FakeClerk:
-    """A stand-in for a clerk's `Session`. Its operations are recorded in the cluster's history.
+class NumberingClerk(fake_clerk.FakeClerk):
+    """A fake clerk that numbers its requests, and retries each until the server replies.
 
     The sequence number starts from `number`, as if the clerk had already run operations. Each operation
     increases it by `step`, as if the operations in between had been canceled before any request
     arrived.
     """
 
+    timeout = OPERATION_TIMEOUT
+
     def __init__(
         self, cluster: Cluster, id: str, server: Member, number: int = 0, step: int = 1
     ) -> None:
-        self.id = id
-        self.member = Address(id)
-        self._cluster = cluster
-        self._server = server
-        self._client = Client(cluster, id)
+        super().__init__(cluster, id, server)
         self._number = number
         self._step = step
-        cluster.attach(id, self._client.receive)
 
-    async def invoke(self, name: str, *args: Any, type: Any = Any) -> Any:
-        """Retry a request until the server replies, and return the result.
-
-        Raises:
-            RPCError: If the reply is an error.
-            TimeoutError: If there is no reply within `OPERATION_TIMEOUT`.
-        """
-        cluster = self._cluster
+    async def _call(self, name: str, args: tuple[Any, ...]) -> dict[str, Any]:
         self._number += self._step
-        number = cluster.history.begin(self.id, name, args, cluster.engine.now, self.id)
         body = {
             "type": name,
             **dict(zip(ARGUMENTS[name], args, strict=True)),
             "client": f"{self.id:_>30}",  # IDs that differ only at the end
             "number": self._number,
         }
-        reply = await self._call_until_reply(body)
-        result = reply.get(_RESULT_FIELDS[name]) if name in _RESULT_FIELDS else None
-        if reply.get("type") != f"{name}_ok" or isinstance(result, str) is (name == "put"):
-            raise NodeFault(self._server.id, f"sent the invalid reply {reply!r:.200} to {name}")
-        cluster.history.end(number, cluster.engine.now, result)
-        return result
-
-    async def _call_until_reply(self, body: dict[str, Any]) -> dict[str, Any]:
-        for _ in range(int(OPERATION_TIMEOUT / _TIMEOUT)):
+        for _ in range(int(self.timeout / _TIMEOUT)):
             try:
                 return await self._client.call(self._server.id, body, _TIMEOUT)
             except CallTimeout:
                 continue
-        raise TimeoutError
+        raise CallTimeout("no attempt got a reply")
 
-    @property
-    def last(self) -> Operation:
-        """The clerk's most recent operation."""
-        return self._cluster.history.last(self.id)
+    def _parse_reply(self, name: str, reply: dict[str, Any]) -> str | None:
+        result = reply.get(_RESULT_FIELDS[name]) if name in _RESULT_FIELDS else None
+        if reply.get("type") != f"{name}_ok" or isinstance(result, str) is (name == "put"):
+            raise NodeFault(self._server.id, f"sent the invalid reply {reply!r:.200} to {name}")
+        return result
 
 
 class Request(msgspec.Struct):

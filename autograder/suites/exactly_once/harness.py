@@ -5,28 +5,28 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable
 from contextlib import asynccontextmanager
-from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
-from autograder.suites.exactly_once.appends import check_appends
-from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeClerk, FakeServer
+from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
+from autograder.suites.support.appends import check_appends
+from autograder.suites.support.clerks import ClerkHandle
+from autograder.suites.support.pending import operation_name
+from autograder.suites.support.rates import longest_gap, send_times
 from autograder.testing import (
     Cluster,
     First,
     InstalledRule,
     Member,
-    Session,
-    Violation,
     assert_linearizable,
     rules,
     within,
 )
-from labs.node import CallTimeout, RPCError
+from labs.node import RPCError
 
 SERVER = "exactly_once/server.py:Server"
 CLERK = "exactly_once/clerk.py:Clerk"
@@ -37,23 +37,11 @@ BATCH_TIMEOUT = 10.0  # seconds for all operations of `Store.at_once`, on a reli
 DELIVERY_TIME = 0.002  # seconds until all messages in flight have arrived
 
 
-class Clerk:
+class Clerk(ClerkHandle):
     """A handle for one clerk: either the student's, in a client process, or a fake.
 
     Each operation must return within `seconds` and must not raise an error.
     """
-
-    def __init__(self, cluster: Cluster, session: Session | FakeClerk) -> None:
-        self.id = session.id
-        self._cluster = cluster
-        self.session = session
-
-    @property
-    def member(self) -> Member:
-        """The process of the student's clerk."""
-        member = self.session.member
-        assert isinstance(member, Member), "a fake clerk has no process"
-        return member
 
     async def get(self, key: str, seconds: float = OPERATION_TIMEOUT) -> str:
         """Return the value of a key."""
@@ -73,9 +61,7 @@ class Clerk:
         """Run a get, which must return `value`."""
         actual = await self.get(key, seconds)
         if actual != value:
-            raise self._violation(
-                f"{self.id}'s {format_call('get', key)} returned {short(actual)}; expected {short(value)}"
-            )
+            raise self._failure(f"returned {short(actual)}; expected {short(value)}", "get", key)
 
     async def must_append(
         self, key: str, value: str, old: str, seconds: float = OPERATION_TIMEOUT
@@ -83,44 +69,13 @@ class Clerk:
         """Run an append, which must return `old`."""
         actual = await self.append(key, value, seconds)
         if actual != old:
-            raise self._violation(
-                f"{self.id}'s {format_call('append', key, value)} returned {short(actual)}; "
-                f"expected the old value {short(old)}"
-            )
+            problem = f"returned {short(actual)}; expected the old value {short(old)}"
+            raise self._failure(problem, "append", key, value)
 
-    async def _run(self, seconds: float, type: Any, name: str, *args: str) -> Any:
-        operation = self.session.invoke(name, *args, type=type)
-        try:
-            if isinstance(self.session, FakeClerk) and seconds == OPERATION_TIMEOUT:
-                return await operation  # it keeps this limit itself, which spares a timer
-            async with asyncio.timeout(seconds):
-                return await operation
-        except TimeoutError:
-            raise self._violation(
-                f"timed out after {seconds:g} s; "
-                f"expected: {self.id}'s {format_call(name, *args)} returns"
-            ) from None
-        except RPCError as error:
-            raise self._violation(
-                f"{self.id}'s {format_call(name, *args)} raised {self._describe_error(error)}"
-            ) from None
-
-    def _describe_error(self, error: RPCError) -> str:
-        """Describe an error that the clerk raised, and the expected behavior."""
+    def _describe_error(self, error: RPCError, expected: str) -> str:
         if error.code == OLD_REQUEST:
             return f"OldRequest: {explain_old_request(self._cluster.trace, self.session.last)}"
-        kind, text = error.__class__.__name__, error.text or error.code
-        timeout = error.code == CallTimeout.code
-        expected = "the clerk to retry until it receives a reply" if timeout else "no error"
-        return f"{kind} ({text}); expected {expected}"
-
-    def _violation(self, sentence: str) -> Violation:
-        return Violation(sentence, [self.session.last])
-
-
-def format_call(name: str, *args: str) -> str:
-    """Format an operation and its arguments for a failure message."""
-    return f"{name}({', '.join(map(short, args))})"
+        return super()._describe_error(error, expected)
 
 
 class Store:
@@ -134,7 +89,7 @@ class Store:
         self.cluster = cluster
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
-        fake = isinstance(clerks[0].session, FakeClerk)
+        fake = isinstance(clerks[0].session, NumberingClerk)
         members = () if fake else (clerk.member for clerk in clerks)
         self.processes = {member.id: member for member in members}.values()
 
@@ -213,15 +168,13 @@ class Store:
             await asyncio.sleep(0.1)
             actual = await reader.get(key)
         raise AssertionError(
-            f"{reader.id}'s {format_call('get', key)} still returned {short(actual)} after 10 s; "
+            f"{operation_name(reader.id, 'get', key)} still returned {short(actual)} after 10 s; "
             f"expected {short(value)}"
         )
 
     def longest_pause(self, type: str) -> float:
         """Return the longest interval between two requests of a type, in seconds."""
-        events = (event for event in self.cluster.trace.events if event.kind == "send")
-        times = [sent.now for sent in events if sent.message and sent.message.type == type]
-        return max(after - before for before, after in pairwise(times)) / 1e6
+        return longest_gap(send_times(self.cluster, type))
 
     # ---- invariants ------------------------------------------------------------------------------
 
@@ -243,9 +196,9 @@ async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:
 async def start_server(
     cluster: Cluster, clerks: int = 1, number: int = 0, step: int = 1, program: str = SERVER
 ) -> Store:
-    """Start the student's server with fake clerks. See `FakeClerk` for `number` and `step`."""
+    """Start the student's server with fake clerks. See `NumberingClerk` for `number` and `step`."""
     server = await cluster.start(program)
-    fakes = [FakeClerk(cluster, f"c{n + 1}", server, number, step) for n in range(clerks)]
+    fakes = [NumberingClerk(cluster, f"c{n + 1}", server, number, step) for n in range(clerks)]
     return Store(cluster, server, [Clerk(cluster, fake) for fake in fakes])
 
 

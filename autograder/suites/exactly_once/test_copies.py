@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.exactly_once.appends import unique
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_server
-from autograder.suites.marks import needs_virtual_time
-from autograder.suites.races import race
+from autograder.suites.support.appends import unique
+from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.races import race
 from autograder.testing import GAPS, Cluster, cases, enforces, points, rules
 
 HALF_AN_HOUR = 1_800.0  # seconds

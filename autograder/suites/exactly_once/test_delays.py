@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.exactly_once.appends import unique
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
+from autograder.suites.support.appends import unique
 from autograder.testing import Cluster, First, enforces, points, rules
 
 OPERATIONS = 300

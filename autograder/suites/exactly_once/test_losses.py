@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.exactly_once.appends import unique
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
-from autograder.suites.marks import needs_virtual_time
+from autograder.suites.support.appends import unique
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.testing import Cluster, enforces, points
 
 # exceeds the recursion limit, and the number of times that a float can be doubled

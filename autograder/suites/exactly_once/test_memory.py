@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.exactly_once.harness import TIDY, start_server
 from autograder.suites.exactly_once.memory import batches, limit_growth
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
 # this test takes most of the suite's time, so it starts first and others run in parallel

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.exactly_once.appends import check_appends, unique
 from autograder.suites.exactly_once.harness import (
     CALLER,
     Clerk,
@@ -12,6 +11,7 @@ from autograder.suites.exactly_once.harness import (
     start,
     start_clerks,
 )
+from autograder.suites.support.appends import check_appends, unique
 from autograder.testing import Cluster, SessionLost, enforces, points, rules
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,

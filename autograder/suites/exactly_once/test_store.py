@@ -7,7 +7,6 @@ from collections.abc import Awaitable
 from itertools import product
 from typing import Any
 
-from autograder.suites.exactly_once.appends import unique
 from autograder.suites.exactly_once.harness import (
     FORGIVING,
     Clerk,
@@ -16,6 +15,7 @@ from autograder.suites.exactly_once.harness import (
     start_clerks,
     start_server,
 )
+from autograder.suites.support.appends import unique
 from autograder.testing import Cluster, enforces, points
 from labs.node import MalformedRequest, NotSupported, RPCError
 

@@ -9,7 +9,7 @@ from random import Random
 
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.services import SERVICES
-from autograder.suites.gossip.broadcast_scenarios import wait_for_write
+from autograder.suites.gossip.broadcast_faults import wait_for_write
 from autograder.testing import Cluster, First, Message, rules
 
 _DOWNTIME = 0.4  # seconds

@@ -6,18 +6,15 @@ import asyncio
 from collections.abc import Awaitable
 from typing import Any
 
+from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.broadcast_scenarios import (
-    UNUSED_MESSAGE,
-    read,
-    succeeded,
-    try_broadcast,
-)
+from autograder.suites.gossip.broadcast_faults import UNUSED_MESSAGE
+from autograder.suites.gossip.broadcast_scenarios import read, try_broadcast
 from autograder.suites.gossip.log_scenarios import Script
 from autograder.suites.gossip.outages import next_message
 from autograder.suites.gossip.transaction_scenarios import run_txn, wait_for_value
-from autograder.suites.races import closing_unstarted, race
+from autograder.suites.support.races import closing_unstarted, race
 from autograder.testing import GAPS, Cluster, Member, Run, cases
 
 _ROUND_TRIP = 0.005  # seconds for a peer to receive a message, sync its disk and reply

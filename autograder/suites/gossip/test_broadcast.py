@@ -5,12 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.broadcast_scenarios import (
+from autograder.suites.gossip.broadcast_faults import (
     UNUSED_MESSAGE,
-    busiest_since,
-    check_catch_up_under_load,
-    check_crash_points,
-    check_resends_after_restart,
     crash_each,
     isolate_each,
     isolate_each_one_way,
@@ -19,8 +15,14 @@ from autograder.suites.gossip.broadcast_scenarios import (
     others,
     pause_each,
     run_broadcast,
-    try_broadcast,
     with_rule,
+)
+from autograder.suites.gossip.broadcast_performance import busiest_since
+from autograder.suites.gossip.broadcast_scenarios import (
+    check_catch_up_under_load,
+    check_crash_points,
+    check_resends_after_restart,
+    try_broadcast,
 )
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
 from autograder.testing import Cluster, Load, enforces, points, rules

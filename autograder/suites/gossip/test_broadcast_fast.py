@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.broadcast_scenarios import (
-    check_broadcast_after_crash,
-    check_catch_up_under_load,
-    check_crash_points,
-    check_merge_after_isolation,
-    check_performance,
-    check_resends_after_restart,
+from autograder.suites.gossip.broadcast_faults import (
     crash_each,
     isolate_each,
     isolate_each_one_way,
     lose_power_when_acknowledged,
     run_broadcast,
     with_rule,
+)
+from autograder.suites.gossip.broadcast_performance import check_performance
+from autograder.suites.gossip.broadcast_scenarios import (
+    check_broadcast_after_crash,
+    check_catch_up_under_load,
+    check_crash_points,
+    check_merge_after_isolation,
+    check_resends_after_restart,
 )
 from autograder.suites.gossip.outages import OUTAGE
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends

@@ -5,15 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from autograder.maelstrom.nemesis import only_between_servers
-from autograder.suites.gossip.broadcast_scenarios import (
-    check_broadcast_after_crash,
-    check_catch_up_under_load,
-    check_crash_points,
-    check_loss_inside_burst,
-    check_merge_after_split,
-    check_performance,
-    check_resends_after_restart,
-    check_survivors,
+from autograder.suites.gossip.broadcast_faults import (
     crash_busiest,
     crash_busiest_while_it_forwards,
     crash_each,
@@ -23,6 +15,16 @@ from autograder.suites.gossip.broadcast_scenarios import (
     pause_each,
     run_broadcast,
     with_rule,
+)
+from autograder.suites.gossip.broadcast_performance import check_performance
+from autograder.suites.gossip.broadcast_scenarios import (
+    check_broadcast_after_crash,
+    check_catch_up_under_load,
+    check_crash_points,
+    check_loss_inside_burst,
+    check_merge_after_split,
+    check_resends_after_restart,
+    check_survivors,
 )
 from autograder.suites.gossip.outages import OUTAGE
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends

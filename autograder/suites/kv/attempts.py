@@ -8,7 +8,7 @@ from random import Random
 from typing import Any
 
 from autograder.checkers import MAYBE
-from autograder.suites.lock.fake_store import FakeStore
+from autograder.suites.support.fake_store import FakeStore
 from autograder.testing import Message, rules
 from labs.node import CallTimeout, KeyDoesNotExist, PreconditionFailed, RPCError
 

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv.harness import Clerk, start
+from autograder.suites.kv.harness import start
+from autograder.suites.support.versioned_clerk import Clerk
 from autograder.testing import Cluster, no_faults, scenario
 
 

@@ -1,5 +1,6 @@
 """The public part of this lab's test harness, available as `autograder.testing.kv`."""
 
-from autograder.suites.kv.harness import Clerk, Entry, Result, Store, start
+from autograder.suites.kv.harness import Store, start
+from autograder.suites.support.versioned_clerk import Clerk, Entry, Result
 
 __all__ = ["Clerk", "Entry", "Result", "Store", "start"]

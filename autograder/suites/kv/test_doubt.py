@@ -10,15 +10,9 @@ from typing import Any
 
 from autograder.checkers import MAYBE
 from autograder.suites.kv.attempts import Attempt, ScriptedAttempts, expected_outcome
-from autograder.suites.kv.harness import (
-    CALLER,
-    MAX_RETRY_INTERVAL,
-    RECOVERY_LIMIT,
-    Clerk,
-    Result,
-    start_clerks,
-)
-from autograder.suites.lock.fake_store import FakeStore
+from autograder.suites.kv.harness import CALLER, RECOVERY_LIMIT, start_clerks
+from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Clerk, Result
 from autograder.testing import (
     Cluster,
     First,

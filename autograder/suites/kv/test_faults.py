@@ -7,15 +7,8 @@ from typing import Any
 
 from msgspec import Raw
 
-from autograder.suites.kv.harness import (
-    RECOVERY_LIMIT,
-    Clerk,
-    Result,
-    Store,
-    random_updates,
-    start,
-    start_server,
-)
+from autograder.suites.kv.harness import RECOVERY_LIMIT, Store, start, start_server
+from autograder.suites.support.versioned_clerk import Clerk, Result, random_updates
 from autograder.testing import Cluster, First, Message, enforces, points, rules, within
 from labs.node import MalformedRequest, NotSupported, PreconditionFailed, RPCError
 

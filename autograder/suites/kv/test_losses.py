@@ -4,14 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv.harness import (
-    MAX_RETRY_INTERVAL,
-    OUTAGE,
-    RECOVERY_LIMIT,
-    Result,
-    start_clerks,
-)
-from autograder.suites.marks import needs_virtual_time
+from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, start_clerks
+from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
 from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
 
 MANY = 200

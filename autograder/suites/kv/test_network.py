@@ -6,14 +6,8 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.suites.kv.harness import (
-    RECOVERY_LIMIT,
-    Result,
-    random_updates,
-    start,
-    start_clerks,
-    start_server,
-)
+from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_clerks, start_server
+from autograder.suites.support.versioned_clerk import Result, random_updates
 from autograder.testing import (
     Cluster,
     First,

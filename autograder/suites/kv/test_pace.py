@@ -6,7 +6,8 @@ import asyncio
 import itertools
 from collections.abc import Awaitable, Callable
 
-from autograder.suites.kv.harness import RECOVERY_LIMIT, Result, start
+from autograder.suites.kv.harness import RECOVERY_LIMIT, start
+from autograder.suites.support.versioned_clerk import Result
 from autograder.testing import Cluster, enforces, points, rules, within
 
 OPERATIONS = 100

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv.harness import RECOVERY_LIMIT, Clerk, Result, start_clerks, start_server
-from autograder.suites.marks import needs_processes, needs_virtual_time
+from autograder.suites.kv.harness import RECOVERY_LIMIT, start_clerks, start_server
+from autograder.suites.support.marks import needs_processes, needs_virtual_time
+from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, First, enforces, is_request, points
 
 SIMILAR_KEYS = (

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites import races
-from autograder.suites.kv.harness import RECOVERY_LIMIT, Clerk, Result, start, start_server
+from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_server
+from autograder.suites.support import races
+from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import GAPS, Cluster, First, cases, enforces, is_reply, points, within
 
 LATE = 0.008  # seconds; less than the 10 ms that a clerk must wait for a reply

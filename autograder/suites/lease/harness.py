@@ -16,7 +16,7 @@ from autograder.suites.lock.critical_sections import (
     Contenders,
     last_acquire,
 )
-from autograder.suites.lock.fake_store import FakeStore, all_late
+from autograder.suites.support.fake_store import FakeStore, all_late
 from autograder.testing import Cluster, Violation, within
 
 LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"

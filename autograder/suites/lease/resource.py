@@ -6,7 +6,7 @@ from typing import Any
 
 import msgspec
 
-from autograder.suites.lock.fake_store import error_body, send_reply
+from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.testing import Cluster, Message
 from labs.node import MalformedRequest, PreconditionFailed
 from labs.node.messages import DECODE_ERRORS, decode_envelope

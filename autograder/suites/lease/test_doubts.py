@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, Holders, start
 from autograder.suites.lock.critical_sections import Client
-from autograder.suites.lock.fake_store import (
+from autograder.suites.support.fake_store import (
     FakeStore,
     HandledRequest,
     ReplyMode,

@@ -14,7 +14,7 @@ from autograder.suites.lease.harness import (
     start,
 )
 from autograder.suites.lock.critical_sections import HOLD_TIME, PROGRESS_LIMIT
-from autograder.suites.lock.fake_store import FakeStore, ReplyMode, all_late, no_faults
+from autograder.suites.support.fake_store import FakeStore, ReplyMode, all_late, no_faults
 from autograder.testing import Cluster, First, Message, cases, enforces, points, rules, within
 
 FAR_DELAY = 10.0  # seconds, one way

@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
-from autograder.suites.lock.fake_store import FakeStore, Policy, ReplyMode
+from autograder.suites.support.fake_store import FakeStore, Policy, ReplyMode
 from autograder.testing import Cluster, First, Message, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store

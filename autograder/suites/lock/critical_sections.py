@@ -9,15 +9,16 @@ import asyncio
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from autograder.catalog import SUITES
 from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
-from autograder.suites.lock.fake_store import FakeStore
+from autograder.suites.support.fake_store import FakeStore
 from autograder.testing import Cluster, Member, Session, Violation, assert_linearizable, within
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
 LOCKS = f"{APPS / 'locks.py'}:Locks"
-CLERK = f"{APPS / 'clerk.py'}:StoreClerk"
+CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
 PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
 FINISH_LIMIT = 30.0  # seconds for all clients to finish their last visit
 HOLD_TIME = 0.01  # seconds that a visit lasts, and the longest pause before the next one

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.lock.critical_sections import APPS, start_on_store
-from autograder.suites.lock.fake_store import FakeStore, HandledRequest, ReplyMode
+from autograder.catalog import SUITES
+from autograder.suites.lock.critical_sections import start_on_store
+from autograder.suites.support.fake_store import FakeStore, HandledRequest, ReplyMode
 from autograder.testing import Cluster, scenario, within
 
-_CLERK = f"{APPS / 'clerk.py'}:ResendingClerk"
+_CLERK = f"{SUITES}/support/apps/store_clerk.py:ResendingClerk"
 _LIMIT = 60.0  # seconds; rule 2 allows 5 s for each acquire, and each fault may cost another try
 
 

@@ -1,7 +1,7 @@
 """The public part of this lab's test harness, available as `autograder.testing.lock`."""
 
 from autograder.suites.lock.critical_sections import CLERK, Client, CriticalSections, start
-from autograder.suites.lock.fake_store import (
+from autograder.suites.support.fake_store import (
     FakeStore,
     HandledRequest,
     Put,

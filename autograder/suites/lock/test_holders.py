@@ -8,7 +8,7 @@ from random import Random
 from typing import Any
 
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
-from autograder.suites.lock.fake_store import FakeStore, ReplyMode, all_late, always_maybe
+from autograder.suites.support.fake_store import FakeStore, ReplyMode, all_late, always_maybe
 from autograder.testing import Cluster, First, Message, enforces, points, rules, within
 
 LONG_HOLD = 30.0  # seconds

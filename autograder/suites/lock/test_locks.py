@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.checkers.history import short
 from autograder.suites.lock.critical_sections import Client, CriticalSections, start
-from autograder.suites.lock.fake_store import FakeStore
+from autograder.suites.support.fake_store import FakeStore
 from autograder.testing import Cluster, enforces, points, within
 
 HOLDERS = 350

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.lock.critical_sections import FINISH_LIMIT, PROGRESS_LIMIT, start
-from autograder.suites.lock.fake_store import (
+from autograder.suites.support.fake_store import (
     FakeStore,
     ReplyMode,
     always_maybe,

@@ -16,8 +16,8 @@ from autograder.suites.lock.critical_sections import (
     start,
     start_on_store,
 )
-from autograder.suites.lock.fake_store import FakeStore, Policy, ReplyMode
-from autograder.suites.own_layers import use_labs
+from autograder.suites.support.fake_store import FakeStore, Policy, ReplyMode
+from autograder.suites.support.own_layers import use_labs
 from autograder.testing import Cluster, enforces, fallback, optional, points, rules
 
 SERVER = "kv/server.py:KVServer"

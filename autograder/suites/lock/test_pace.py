@@ -12,7 +12,8 @@ from autograder.suites.lock.critical_sections import (
     CriticalSections,
     start,
 )
-from autograder.suites.lock.fake_store import OK, FakeStore, ReplyMode, all_late, no_faults
+from autograder.suites.support.fake_store import FakeStore, ReplyMode, all_late, no_faults
+from autograder.suites.support.requests import OK
 from autograder.testing import Cluster, First, enforces, points
 
 SECONDS = 2.0

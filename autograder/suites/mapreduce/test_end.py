@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import END_LIMIT, Job
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.suites.mapreduce.inputs import WORDS, texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
 

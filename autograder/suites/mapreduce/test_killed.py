@@ -7,7 +7,7 @@ import asyncio
 from autograder.suites.mapreduce.faults import RENAMING, WRITING, tear_outputs
 from autograder.suites.mapreduce.inputs import texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points, tear
 
 

@@ -8,7 +8,7 @@ from random import Random
 
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, Message, enforces, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen

@@ -10,7 +10,7 @@ from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, First, enforces, points
 
 SLOW_MAP = 127.0  # seconds

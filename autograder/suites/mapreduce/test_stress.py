@@ -7,7 +7,7 @@ import asyncio
 from autograder.suites.mapreduce.faults import RandomCrashes
 from autograder.suites.mapreduce.inputs import few_words
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.marks import needs_processes
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls

@@ -7,6 +7,7 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.suites.support.endpoints import send_reply
 from autograder.testing import Cluster, Message, NodeFault
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
@@ -91,10 +92,4 @@ class FakeReplica:
         elif request.timestamp > entry.timestamp:
             self.entries[request.key] = Entry(request.timestamp, request.value)
             self._cluster.notify()
-        if message.msg_id is not None:
-            body["in_reply_to"] = message.msg_id
-            line = msgspec.Raw(
-                msgspec.json.encode({"src": self.id, "dest": message.src, "body": body})
-            )
-            engine, network = self._cluster.engine, self._cluster.network
-            engine.at(engine.now, lambda: network.send(engine.now, self.id, line))
+        send_reply(self._cluster, message, body)

@@ -13,6 +13,7 @@ from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.suites.quorum.fakes import Entry, FakeReplica, Timestamp
 from autograder.suites.quorum.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
+from autograder.suites.support.pending import PendingOperation, operation_name
 from autograder.testing import (
     Cluster,
     InstalledRule,
@@ -38,7 +39,7 @@ MAX_REQUEST_RATE = 50  # requests per second from one operation to one replica
 STOP_LIMIT = 5.0  # seconds for which a finished operation may keep sending
 
 STALL = 2 * MAX_RETRY_INTERVAL + 0.5  # seconds without a quorum: enough for two retries
-PATIENCE = 0.5  # seconds after which an impatient client cancels an operation
+CANCEL_AFTER = 0.5  # seconds after which an impatient client cancels an operation
 _GAP = 1e-5  # seconds after an operation, because events in the same microsecond are concurrent
 
 UNUSUAL_STRINGS = (
@@ -90,19 +91,19 @@ class Clerk:
         """Run a get, which must return `value`."""
         if (found := await self.get(key)) != value:
             raise Violation(
-                f"{self.id}: get({short(key)}) returned {short(found)}; expected {short(value)}"
+                f"{operation_name(self.id, 'get', key)} returned {short(found)}; expected {short(value)}"
                 + (f", because {because}" if because else ""),
                 [self._session.last],
             )
 
 
-class Pending:
-    """An operation that has been started."""
+class Pending(PendingOperation):
+    """A get or a put whose failures list the replies that it has received."""
 
     def __init__(self, store: Store, session: Session, name: str, args: tuple[str, ...]) -> None:
         self._store, self._session = store, session
         self._progress = store.monitor.begin(session, *args)
-        self._task = asyncio.create_task(self._run(name, args))
+        super().__init__(str(self._progress), self._run(name, args), lambda: [session.last])
 
     async def _run(self, name: str, args: tuple[str, ...]) -> Any:
         result = await self._session.invoke(name, *args, type=str if name == "get" else None)
@@ -111,21 +112,18 @@ class Pending:
 
     async def result(self, seconds: float = RECOVERY_LIMIT, when: str = "") -> Any:
         """Wait for the operation to return. `when` describes the circumstances for a failure."""
-        await asyncio.wait([self._task], timeout=seconds)
-        if not self._task.done():
+        if not await self.ends_within(seconds):
             faults, (_, r, w) = "; ".join(self._store.faults()), self._store.size
-            raise self._violation(
-                f"{self._progress} was still waiting after {seconds:g} s{f' ({faults})' * bool(faults)}"
-                f": {self._store.monitor.describe(self._progress)}; expected it to return "
-                f"{when or f'with any R = {r} and W = {w} replicas'} (rules 6 and 7)"
-            )
+            state = f" ({faults})" if faults else ""
+            state += f": {self._store.monitor.describe(self._progress)}"
+            when = when or f"with any R = {r} and W = {w} replicas"
+            raise self.overdue(seconds, f"it to return {when} (rules 6 and 7)", state)
         await asyncio.sleep(_GAP)
         try:
-            return self._task.result()
+            return self.task.result()
         except RPCError as error:
-            raise self._violation(
-                f"{self._progress} raised {type(error).__name__} ({error}); "
-                "expected it to retry until it has a quorum"
+            raise self.failure(
+                f"raised {type(error).__name__} ({error}); expected it to retry until it has a quorum"
             ) from None
 
     async def must_wait(self, although: str, expected: str, seconds: float = STALL) -> None:
@@ -133,43 +131,35 @@ class Pending:
 
         `although` describes the test's faults. It must be true whatever the clerk has sent.
         """
-        await asyncio.wait([self._task], timeout=seconds)
-        if self._task.done():
+        if await self.ends_within(seconds):
             await self.result()
-            raise self._violation(
-                f"{self._progress} returned although {although}: "
+            raise self.failure(
+                f"returned although {although}: "
                 f"{self._store.monitor.describe(self._progress)}; expected it to wait for {expected}"
             )
 
     async def canceled(self) -> None:
         """Wait until an impatient client has canceled the operation, which has no quorum."""
-        await asyncio.wait([self._task], timeout=PATIENCE + RECOVERY_LIMIT)
-        error = self._task.exception() if self._task.done() else None
+        await self.ends_within(CANCEL_AFTER + RECOVERY_LIMIT)
+        error = self.task.exception() if self.task.done() else None
         if not isinstance(error, CallTimeout):
             await self.result(FAST, "or ends when it is canceled")
-            raise self._violation(
-                f"{self._progress} returned without a quorum; expected it to wait"
-            )
+            raise self.failure("returned without a quorum; expected it to wait")
 
     async def cancel(self) -> None:
         """Cancel the operation, unless it returns first. Its client must be the first of `add_tasks`."""
         await asyncio.sleep(0)  # the operation is invoked first
         await self._store.cluster.ask(self._session.member, "cancel")
-        await asyncio.wait([self._task], timeout=RECOVERY_LIMIT)
-        if not self._task.done():
-            raise self._violation(
-                f"{self._progress} was still running {RECOVERY_LIMIT:g} s after it was canceled; "
-                "expected it to end (rule 5)"
+        if not await self.ends_within(RECOVERY_LIMIT):
+            raise self.failure(
+                f"was still running {RECOVERY_LIMIT:g} s after it was canceled; expected it to end (rule 5)"
             )
-        if not isinstance(self._task.exception(), CallTimeout):
+        if not isinstance(self.task.exception(), CallTimeout):
             await self.result()
 
     async def lost(self) -> None:
         """Wait for the operation to end with its client's crash."""
-        await asyncio.gather(self._task, return_exceptions=True)
-
-    def _violation(self, sentence: str) -> Violation:
-        return Violation(sentence, [self._session.last])
+        await asyncio.gather(self.task, return_exceptions=True)
 
 
 class Store:
@@ -203,9 +193,9 @@ class Store:
         self.clerks = [*self.clerks, *added]
         return added
 
-    async def add_tasks(self, number: int, patience: float | None = None) -> list[Clerk]:
-        """Start clients that share one clerk. The first cancels its operations after `patience`."""
-        return await self.add_clerks(number, 1, CALLER, patience=patience)
+    async def add_tasks(self, number: int, cancel_after: float | None = None) -> list[Clerk]:
+        """Start clients that share one clerk. The first cancels its operations after `cancel_after`."""
+        return await self.add_clerks(number, 1, CALLER, cancel_after=cancel_after)
 
     def only(
         self, reachable: Collection[str], type: str = "", sender: Clerk | None = None

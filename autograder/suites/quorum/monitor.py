@@ -14,6 +14,7 @@ from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.quorum.fakes import ZERO, Entry, Store, Timestamp, reply_in, request_in
+from autograder.suites.support.pending import operation_name
 from autograder.testing import Cluster, Message, Session, Violation, rules
 
 QUORUMS, WRITE_BACK, TIMESTAMPS = 3, 4, 5  # the handout's rules
@@ -43,9 +44,8 @@ class Progress:
     acknowledged: dict[Entry, set[str]] = field(default_factory=dict)
 
     def __str__(self) -> str:
-        if self.value is None:
-            return f"get({short(self.key)}) by {self.session.id}"
-        return f"put({short(self.key)}, {short(self.value)}) by {self.session.id}"
+        call = ("get", self.key) if self.value is None else ("put", self.key, self.value)
+        return operation_name(self.session.id, *call)
 
 
 class _Call(NamedTuple):

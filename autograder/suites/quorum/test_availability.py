@@ -15,10 +15,10 @@ from autograder.suites.quorum.conditions import (
 )
 from autograder.suites.quorum.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness import (
+    CANCEL_AFTER,
     FAST,
     MAX_REQUEST_RATE,
     MAX_RETRY_INTERVAL,
-    PATIENCE,
     STOP_LIMIT,
     THREE,
     Clerk,
@@ -168,7 +168,7 @@ async def test_finished_operations_stop_sending(cluster: Cluster) -> None:
     for arguments, type in cases(cluster, STALLS):
         with store.only(["n1"], type), store.only(["n1", "n2"], "query"):
             operation = begin_after_partial_put(store, impatient, arguments)
-            await asyncio.sleep(PATIENCE)
+            await asyncio.sleep(CANCEL_AFTER)
             await operation.cancel()
             await check_silence(store, "was canceled")
 

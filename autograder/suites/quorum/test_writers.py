@@ -9,8 +9,8 @@ from itertools import combinations
 from autograder.suites.quorum.conditions import DAY, OWN, Spread, add_shared_clerk, run_cases
 from autograder.suites.quorum.fakes import Entry
 from autograder.suites.quorum.harness import (
+    CANCEL_AFTER,
     FAST,
-    PATIENCE,
     STALL,
     Clerk,
     Sizes,
@@ -99,7 +99,7 @@ async def test_get_breaks_ties_by_tag(cluster: Cluster) -> None:
 async def test_put_after_a_canceled_put(cluster: Cluster) -> None:
     """A put does not reuse the timestamp of a canceled put that its read quorum has not seen."""
     store = await start_clerks(cluster, clerks=0)
-    impatient, writer = await store.add_tasks(2, PATIENCE)
+    impatient, writer = await store.add_tasks(2, CANCEL_AFTER)
     await writer.put("y", "old")
     for key in cases(cluster, {"a new key": "x", "a key with a value": "y"}):
         with store.only(["n1"], "store"):

@@ -60,10 +60,10 @@ class Group:
         result: ServerStatus = await self.cluster.ask(server, "look", type=ServerStatus)
         return result
 
-    async def leader(self, patience: float = ELECTION_LIMIT) -> Member:
+    async def leader(self, timeout: float = ELECTION_LIMIT) -> Member:
         """Wait until a reachable server is the leader of the latest term among them, and return it."""
         return await _within(
-            patience,
+            timeout,
             self._find_leader(),
             lambda: (
                 f"{', '.join(ids(self.reachable))} did not elect a leader for their latest term"
@@ -102,7 +102,7 @@ class Group:
         return f"{self.cluster.random.getrandbits(40):010x}"
 
     async def agree(
-        self, command: Any = None, patience: float = ELECTION_LIMIT + APPLY_LIMIT
+        self, command: Any = None, timeout: float = ELECTION_LIMIT + APPLY_LIMIT
     ) -> int:
         """Commit a command, wait until all reachable servers have applied it, and return its index.
 
@@ -116,7 +116,7 @@ class Group:
             ]
             return f"{', '.join(ids(lagging or self.reachable))} did not apply {short(command)}"
 
-        return await _within(patience, self._commit(command, patience - APPLY_LIMIT), observed)
+        return await _within(timeout, self._commit(command, timeout - APPLY_LIMIT), observed)
 
     async def settle(self) -> None:
         """Commit one more command, and check that all servers have then applied the same commands."""

@@ -77,9 +77,9 @@ class Harness(ScriptedPeers):
 
     # ---- the server as a follower ----------------------------------------------------------------
 
-    async def ask(self, peer: str, request: Request, patience: float = REPLY_LIMIT) -> Any:
+    async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, update `log` if the server accepts it, and return the reply."""
-        reply = await super().ask(peer, request, patience)
+        reply = await super().ask(peer, request, timeout)
         if reply.term == request.term and accepted(reply):
             self.log.receive(request)
             self.compacted = max(self.compacted, self.log.installed)

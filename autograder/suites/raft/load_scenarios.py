@@ -262,12 +262,12 @@ def must_keep_contact(harness: Harness, began: float) -> None:
 
 
 async def _must_catch_up(
-    harness: Harness, name: str, place: tuple[int, int], patience: float, event: str
+    harness: Harness, name: str, place: tuple[int, int], timeout: float, event: str
 ) -> None:
     peer = harness.followers[name]
     await harness.until(
         lambda: peer.commit >= place[0],
-        patience,
+        timeout,
         lambda: (
             f"{name} {event}, but its log ends with {describe_entry(peer.last)} and its commit "
             f"index is {peer.commit}; expected it to commit {describe_entry(place)}"

@@ -175,10 +175,10 @@ class ScriptedPeers:
         self._term = (self._term + 14) // 10 * 10
         return self._term
 
-    async def ask(self, peer: str, request: Request, patience: float = REPLY_LIMIT) -> Any:
+    async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, and return the server's reply."""
         self._term = max(self._term, request.term)
-        call = self._clients[peer].call(self.server.id, as_dict(request), patience)
+        call = self._clients[peer].call(self.server.id, as_dict(request), timeout)
         reply: Any = msgspec.convert(await call, _REPLY_TYPES[type(request)])
         self._replied_in = max(self._replied_in, reply.term)
         return reply
@@ -218,7 +218,7 @@ class ScriptedPeers:
     async def next(
         self,
         type: type[BodyT],
-        patience: float = MAX_ELECTION_TIMEOUT,
+        timeout: float = MAX_ELECTION_TIMEOUT,
         fits: Callable[[BodyT], bool] = _any_request,
         since: int | None = None,
         what: str = "",
@@ -227,7 +227,7 @@ class ScriptedPeers:
 
         Args:
             type: The class of the request.
-            patience: The time limit in seconds.
+            timeout: The time limit in seconds.
             fits: A further condition on the request.
             since: The position in `received` from which to search. By default, only new requests count.
             what: The failure message, as for `until`.
@@ -242,21 +242,21 @@ class ScriptedPeers:
             matches.extend(body for body in bodies if isinstance(body, type) and fits(body))
             return bool(matches)
 
-        await self.until(has_match, patience, what or f"n1 sent no {type.__name__}")
+        await self.until(has_match, timeout, what or f"n1 sent no {type.__name__}")
         return matches[0]
 
     async def until(
-        self, holds: Callable[[], bool], patience: float, what: str | Callable[[], str]
+        self, holds: Callable[[], bool], timeout: float, what: str | Callable[[], str]
     ) -> None:
         """Wait for a condition on the server's requests or its state machine.
 
         `what` describes the failure, such as "n1 sent no snapshot". The time limit is added to it.
         """
         try:
-            await self.cluster.until(holds, patience + MARGIN)
+            await self.cluster.until(holds, timeout + MARGIN)
         except AssertionError:
             text = what if isinstance(what, str) else what()
-            raise AssertionError(f"{text} within {patience:g} s") from None
+            raise AssertionError(f"{text} within {timeout:g} s") from None
         await asyncio.sleep(ARRIVAL_WINDOW)
 
     def requests(self, type: type[Body], since: int = 0) -> list[ReceivedRequest]:

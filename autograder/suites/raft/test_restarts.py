@@ -60,7 +60,7 @@ async def test_three_leaders(cluster: Cluster, first: str) -> None:
                     await cluster.pause(leader)  # its heartbeats would only cost time
                     previous, leader = leader, await group.leader(LOSSY_ELECTION_LIMIT)
                     await cluster.resume(previous)
-            await group.agree(patience=LOSSY_ELECTION_LIMIT)
+            await group.agree(timeout=LOSSY_ELECTION_LIMIT)
     await group.settle()
 
 

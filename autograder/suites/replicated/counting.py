@@ -6,10 +6,10 @@ import asyncio
 from pathlib import Path
 from typing import Any
 
-from autograder.suites.replicated.harness import Server, apply_after
-from autograder.suites.replicated.requests import MISMATCH, OK, Outcome, Request
-from autograder.suites.replicated.scripted import restart
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, ServiceGroup
+from autograder.suites.support.fake_raft import Server, apply_after
+from autograder.suites.support.requests import MISMATCH, OK, Outcome, Request
+from autograder.suites.support.scripted_group import restart
 from autograder.testing import Cluster, cases, pairwise
 
 _COUNTER = f"{Path(__file__).parent / 'apps' / 'counter.py'}:CounterServer"

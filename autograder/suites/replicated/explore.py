@@ -7,9 +7,10 @@ import asyncio
 from autograder.checkers import KeyValue, VersionedStore
 from autograder.explorer.schedule import KINDS
 from autograder.suites.kv.explore import race
-from autograder.suites.kv.harness import OPERATION_TIMEOUT, Clerk
-from autograder.suites.replicated.group import CLERK, Group, start_group, start_own
+from autograder.suites.replicated.group import CLERK, start_group, start_own
 from autograder.suites.replicated.services import ONCE_SERVER
+from autograder.suites.support.group import Group
+from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Clerk
 from autograder.testing import Cluster, assert_linearizable, no_faults, scenario, within
 
 

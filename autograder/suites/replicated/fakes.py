@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import enum
 
-from autograder.suites.lock.fake_store import FakeStore, decode_request, error_body, send_reply
-from autograder.suites.replicated.requests import DEPOSED
+from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.fake_store import FakeStore, decode_request
+from autograder.suites.support.requests import DEPOSED
 from autograder.testing import Cluster, Message
 from labs.node import Unavailable
 from labs.node.messages import decode_envelope

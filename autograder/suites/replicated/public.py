@@ -1,9 +1,11 @@
 """The public part of this lab's test harness, available as `autograder.testing.replicated`."""
 
-from autograder.suites.replicated.group import Group, Workload, start_own, start_workload
-from autograder.suites.replicated.harness import SERVER, ManualGroup, Server, start
-from autograder.suites.replicated.requests import Request
+from autograder.suites.replicated.group import start_own, start_workload
+from autograder.suites.replicated.harness import SERVER, ManualGroup, start
 from autograder.suites.replicated.test_groups import split
+from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.requests import Request
 
 __all__ = [
     "SERVER",

@@ -11,17 +11,10 @@ from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar
 
-from autograder.suites.races import closing_unstarted
-from autograder.suites.replicated.harness import Server, Step
-from autograder.suites.replicated.requests import (
-    MISSING,
-    OK,
-    REPLY_LIMIT,
-    Outcome,
-    Request,
-    describe,
-)
 from autograder.suites.replicated.services import KVGroup
+from autograder.suites.support.fake_raft import Server, Step
+from autograder.suites.support.races import closing_unstarted
+from autograder.suites.support.requests import MISSING, OK, REPLY_LIMIT, Outcome, Request, describe
 from autograder.testing import GAPS, cases
 from labs.node import RPCError
 

@@ -9,7 +9,8 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Any, NamedTuple
 
-from autograder.suites.replicated.requests import (
+from autograder.suites.replicated.services import KVGroup
+from autograder.suites.support.requests import (
     MISMATCH,
     MISSING,
     OK,
@@ -19,8 +20,7 @@ from autograder.suites.replicated.requests import (
     Request,
     call,
 )
-from autograder.suites.replicated.scripted import fail_over, pause
-from autograder.suites.replicated.services import KVGroup
+from autograder.suites.support.scripted_group import fail_over, pause
 from autograder.testing import cases
 
 _UNCOMMITTED = "its entry is not committed"

@@ -5,10 +5,13 @@ from __future__ import annotations
 from abc import abstractmethod
 from typing import Any, NamedTuple
 
+from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
-from autograder.suites.replicated.harness import FAKE_RAFT, SERVER, Server, clerk_request
-from autograder.suites.replicated.requests import OK, Request, call, call_text
-from autograder.suites.replicated.scripted import ScriptedGroup
+from autograder.suites.replicated.harness import SERVER, clerk_request
+from autograder.suites.support.endpoints import attach_client
+from autograder.suites.support.fake_raft import FAKE_RAFT, Server
+from autograder.suites.support.requests import OK, Request, call
+from autograder.suites.support.scripted_group import ScriptedGroup
 from autograder.testing import Cluster
 
 ONCE_SERVER = "replicated/once.py:OnceServer"
@@ -101,11 +104,9 @@ class OnceGroup(ServiceGroup):
         operation = Operation(*args)
         id = operation.client
         if id not in self._clients:
-            self._clients[id] = Client(self.cluster, id)
-            self.cluster.attach(id, self._clients[id].receive)
-            self.cluster.trace.names[id] = "client"
+            self._clients[id] = attach_client(self.cluster, id, "client")
         body = {field: value for field, value in operation._asdict().items() if value is not None}
-        text = call_text(*(arg for arg in operation[2:] if arg is not None))
+        text = format_call(*(arg for arg in operation[2:] if arg is not None))
         name = f"{id}'s request {operation.number}, {text}, at {server.id}"
         if operation in self._sent:
             name = f"the duplicate of {name}"

@@ -8,15 +8,8 @@ from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
-from autograder.suites.replicated.requests import (
-    MISMATCH,
-    MISSING,
-    OK,
-    Outcome,
-    Request,
-    invoke,
-)
-from autograder.suites.replicated.scripted import skip_time
+from autograder.suites.support.requests import MISMATCH, MISSING, OK, Outcome, Request, invoke
+from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import Cluster, Session, cases, enforces, points, rules
 
 CLERK = "replicated/clerk.py:Clerk"

@@ -5,17 +5,11 @@ from __future__ import annotations
 import asyncio
 
 from autograder.checkers import VersionedStore
-from autograder.suites.kv.harness import Clerk
-from autograder.suites.own_layers import on_own_layers
-from autograder.suites.replicated.group import (
-    CLERK,
-    Group,
-    Workload,
-    start_group,
-    start_monitored,
-    start_workload,
-)
+from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
 from autograder.suites.replicated.services import MAX_LOG
+from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.versioned_clerk import Clerk
 from autograder.testing import Cluster, assert_linearizable, enforces, fallback, optional, points
 
 INVARIANTS = "What must always hold"

@@ -8,26 +8,7 @@ from itertools import count
 from pathlib import Path
 
 from autograder.checkers import KeyValue
-from autograder.suites.exactly_once.appends import check_appends, unique
-from autograder.suites.lock.fake_store import error_body, send_reply
-from autograder.suites.own_layers import on_own_layers
-from autograder.suites.replicated.group import Workload, start_group
-from autograder.suites.replicated.requests import (
-    DEPOSED,
-    OK,
-    UNAVAILABLE,
-    Outcome,
-    Request,
-    describe,
-    invoke,
-)
-from autograder.suites.replicated.scripted import (
-    LOG_STATES,
-    SNAPSHOT_STATES,
-    Transition,
-    fail_over_to_laggard,
-    pause,
-)
+from autograder.suites.replicated.group import start_group
 from autograder.suites.replicated.services import (
     MAX_LOG,
     ONCE_SERVER,
@@ -36,6 +17,26 @@ from autograder.suites.replicated.services import (
     start_once,
 )
 from autograder.suites.replicated.test_groups import all_faults
+from autograder.suites.support.appends import check_appends, unique
+from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.group import Workload
+from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.requests import (
+    DEPOSED,
+    OK,
+    UNAVAILABLE,
+    Outcome,
+    Request,
+    describe,
+    invoke,
+)
+from autograder.suites.support.scripted_group import (
+    LOG_STATES,
+    SNAPSHOT_STATES,
+    Transition,
+    fail_over_to_laggard,
+    pause,
+)
 from autograder.testing import (
     Cluster,
     Message,

@@ -8,9 +8,10 @@ from collections.abc import Awaitable, Callable, Sequence
 
 from autograder.suites.replicated.counting import check_counter
 from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
-from autograder.suites.replicated.requests import MISMATCH, MISSING, OK, REPLY_LIMIT, Request
 from autograder.suites.replicated.scenarios import SCENARIOS, create_key
-from autograder.suites.replicated.scripted import (
+from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
+from autograder.suites.support.requests import MISMATCH, MISSING, OK, REPLY_LIMIT, Request
+from autograder.suites.support.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
     compact,
@@ -18,7 +19,6 @@ from autograder.suites.replicated.scripted import (
     restart_from_snapshot,
     stay,
 )
-from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
 from autograder.testing import Cluster, cases, enforces, optional, points, variants
 
 _UNUSUAL_STRINGS = (

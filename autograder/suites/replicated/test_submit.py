@@ -7,10 +7,10 @@ from __future__ import annotations
 
 from autograder.suites.replicated import scenarios
 from autograder.suites.replicated.races import LOG_RACES, run_races
-from autograder.suites.replicated.requests import MISMATCH, MISSING, OK, UNAVAILABLE
 from autograder.suites.replicated.scenarios import Scenario
-from autograder.suites.replicated.scripted import LOG_STATES
 from autograder.suites.replicated.services import KVGroup, start_kv
+from autograder.suites.support.requests import MISMATCH, MISSING, OK, UNAVAILABLE
+from autograder.suites.support.scripted_group import LOG_STATES
 from autograder.testing import Cluster, cases, enforces, points
 
 

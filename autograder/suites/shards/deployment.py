@@ -9,14 +9,15 @@ from pathlib import Path
 from typing import Any
 
 from autograder.checkers import VersionedStore
-from autograder.suites.kv.harness import Clerk, Result
-from autograder.suites.lock.fake_store import Policy, no_faults
-from autograder.suites.own_layers import uses_own_layers
-from autograder.suites.replicated.group import Group, Workload
-from autograder.suites.replicated.own_group import OWN_LOG, start_own_group
 from autograder.suites.shards.configs import SHARDS, key_in
 from autograder.suites.shards.fakes import ConfigStore
-from autograder.suites.shards.harness import LOG, PATIENT_ASK, SERVER, start_group
+from autograder.suites.shards.harness import SERVER, start_group
+from autograder.suites.support.fake_log import FAKE_LOG, PATIENT_ASK
+from autograder.suites.support.fake_store import Policy, no_faults
+from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.own_group import OWN_LOG, start_own_group
+from autograder.suites.support.own_layers import uses_own_layers
+from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, Member, assert_linearizable, within
 
 _USERS = Path(__file__).parent / "apps" / "users.py"
@@ -112,7 +113,7 @@ async def deploy(
     groups: str = "ABC",
     servers: int = 1,
     policy: Policy = no_faults,
-    log: dict[str, Any] = LOG,
+    log: dict[str, Any] = FAKE_LOG,
     **apps: Any,
 ) -> Deployment:
     """Start groups of `servers` servers each, without shards, and an empty configuration store."""

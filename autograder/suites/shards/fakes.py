@@ -8,19 +8,18 @@ from typing import Any
 
 import msgspec
 
-from autograder.checkers.history import short
-from autograder.suites.lock.fake_store import (
+from autograder.checkers.history import format_call, short
+from autograder.suites.shards.configs import KEY, SHARDS, Config, shard_of
+from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.fake_store import (
     FakeStore,
     Get,
     Policy,
     Put,
     decode_request,
-    error_body,
     no_faults,
-    send_reply,
 )
-from autograder.suites.replicated.requests import WRONG_GROUP, call_text
-from autograder.suites.shards.configs import KEY, SHARDS, Config, shard_of
+from autograder.suites.support.requests import WRONG_GROUP
 from autograder.testing import Cluster, Message
 from labs.node.messages import decode_envelope
 
@@ -174,4 +173,4 @@ class SharedData(FakeStore):
 
 
 def _text(put: Put) -> str:
-    return call_text("put", put.key, put.value, put.version)
+    return format_call("put", put.key, put.value, put.version)

@@ -3,20 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-from pathlib import Path
 from typing import Any
 
 from autograder.checkers.history import short
 from autograder.cluster.client import Client
-from autograder.suites.replicated.group import Group, SimulatedGroup
-from autograder.suites.replicated.harness import start_server
-from autograder.suites.replicated.requests import OK, Outcome, describe
+from autograder.suites.support.endpoints import attach_client
+from autograder.suites.support.fake_log import FAKE_LOG
+from autograder.suites.support.fake_raft import start_server
+from autograder.suites.support.group import Group
+from autograder.suites.support.requests import OK, Outcome, describe
+from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.testing import Cluster
 from labs.node import CallTimeout, RPCError
 
 SERVER = "shards/server.py:ShardServer"
-LOG = {"$class": f"{Path(__file__).parent / 'apps' / 'log.py'}:Log"}
-PATIENT_ASK = {"$class": f"{Path(__file__).parent / 'apps' / 'groups.py'}:PatientGroups"}
 REPLY_TIMEOUT = 5.0  # seconds within which a server must reply to the test
 
 
@@ -101,14 +101,11 @@ class Caller:
 
 def _attach_client(cluster: Cluster, id: str) -> Client:
     """Attach a scripted client with this name, or with "2" appended if the name is taken."""
-    attached = Client(cluster, id if id not in cluster.endpoints else f"{id}2")
-    cluster.attach(attached.id, attached.receive)
-    cluster.trace.names[attached.id] = "client"
-    return attached
+    return attach_client(cluster, f"{id}2" if id in cluster.endpoints else id, "client")
 
 
 async def start_group(
-    cluster: Cluster, name: str = "A", number: int = 1, log: dict[str, str] = LOG
+    cluster: Cluster, name: str = "A", number: int = 1, log: dict[str, str] = FAKE_LOG
 ) -> SimulatedGroup:
     """Start a group of `number` servers named `A1`, `A2` and so on, which elects a leader."""
     # The group has at least three names, because the fake Raft of a lone server commits without

@@ -7,9 +7,10 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.suites.lock.fake_store import HandledRequest, ReplyMode, send_reply
 from autograder.suites.shards.configs import SHARDS
 from autograder.suites.shards.fakes import ConfigStore, FakeGroupsBase
+from autograder.suites.support.endpoints import send_reply
+from autograder.suites.support.fake_store import HandledRequest, ReplyMode
 from autograder.testing import Cluster, Message
 from labs.node.messages import decode_envelope
 

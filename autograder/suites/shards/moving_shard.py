@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.suites.replicated.requests import MISMATCH, OK, WRONG_GROUP, Outcome
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.scripted import Get, Put, ShardGroup, Step, state_of
+from autograder.suites.support.requests import MISMATCH, OK, WRONG_GROUP, Outcome
 
 
 class MovingShard:

@@ -7,21 +7,23 @@ from dataclasses import asdict, dataclass
 from itertools import count
 from typing import Any, NamedTuple
 
+from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
-from autograder.suites.replicated import scripted
-from autograder.suites.replicated.harness import Server
-from autograder.suites.replicated.requests import (
+from autograder.suites.shards.harness import SERVER
+from autograder.suites.support import scripted_group
+from autograder.suites.support.endpoints import attach_client
+from autograder.suites.support.fake_log import FAKE_LOG
+from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.requests import (
     DEPOSED,
     OK,
     UNAVAILABLE,
     Outcome,
     Request,
     call,
-    call_text,
     describe,
 )
-from autograder.suites.replicated.scripted import ScriptedGroup, Transition
-from autograder.suites.shards.harness import LOG, SERVER
+from autograder.suites.support.scripted_group import ScriptedGroup, Transition
 from autograder.testing import Cluster, cases
 
 RETRYABLE = UNAVAILABLE, DEPOSED  # errors after which a client tries another server
@@ -87,10 +89,10 @@ class Clients:
         body = {name: value for name, value in asdict(operation).items() if value is not None}
         match operation:
             case Get(key, sender):
-                body, text = {"type": "get", "key": key}, call_text("get", key)
+                body, text = {"type": "get", "key": key}, format_call("get", key)
             case Put(key, value, version, sender, number):
                 body["type"] = "put"
-                text = f"request {number}, {call_text('put', key, value, version)},"
+                text = f"request {number}, {format_call('put', key, value, version)},"
             case step:
                 sender = "mover"
                 text = f"{step.type} of shard {step.shard} for configuration {step.config}"
@@ -103,9 +105,8 @@ class Clients:
 
     def _client(self, id: str) -> Client:
         if id not in self._clients:
-            self._clients[id] = Client(self._cluster, id)
-            self._cluster.attach(id, self._clients[id].receive)
-            self._cluster.trace.names[id] = "shard controller" if id == "mover" else "client"
+            label = "shard controller" if id == "mover" else "client"
+            self._clients[id] = attach_client(self._cluster, id, label)
         return self._clients[id]
 
 
@@ -117,7 +118,7 @@ class ShardGroup(ScriptedGroup):
     """
 
     def __init__(self, cluster: Cluster, name: str, clients: Clients) -> None:
-        super().__init__(cluster, SERVER, tuple(f"{name}{n}" for n in (1, 2, 3)), log=LOG)
+        super().__init__(cluster, SERVER, tuple(f"{name}{n}" for n in (1, 2, 3)), log=FAKE_LOG)
         self.name = name
         self.clients = clients
         self.condition = NO_FAULTS
@@ -236,17 +237,19 @@ class Condition(NamedTuple):
     after_change: Transition
 
 
-NO_FAULTS = Condition(_once, scripted.stay)
+NO_FAULTS = Condition(_once, scripted_group.stay)
 CONDITIONS = {
     "under one leader": NO_FAULTS,
-    "with each request in the log twice": Condition(_twice, scripted.stay),
-    "with a failover after each change": Condition(_once, scripted.fail_over),
+    "with each request in the log twice": Condition(_twice, scripted_group.stay),
+    "with a failover after each change": Condition(_once, scripted_group.fail_over),
     "with each request retried after a follower and a deposed leader": Condition(
-        _after_failed_attempts, scripted.fail_over_to_laggard
+        _after_failed_attempts, scripted_group.fail_over_to_laggard
     ),
-    "with a snapshot installed after each change": Condition(_once, scripted.install_snapshot),
+    "with a snapshot installed after each change": Condition(
+        _once, scripted_group.install_snapshot
+    ),
     "with a restart from a snapshot after each change": Condition(
-        _once, scripted.restart_from_snapshot
+        _once, scripted_group.restart_from_snapshot
     ),
 }
 

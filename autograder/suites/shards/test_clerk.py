@@ -8,8 +8,10 @@ from itertools import count
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from autograder.suites.lock.fake_store import BURST_FACTOR
-from autograder.suites.replicated.requests import (
+from autograder.suites.shards.configs import SHARDS, Config, key_in
+from autograder.suites.shards.fakes import ConfigStore, FakeGroups
+from autograder.suites.support.rates import BURST_FACTOR
+from autograder.suites.support.requests import (
     MISMATCH,
     MISSING,
     OK,
@@ -18,9 +20,7 @@ from autograder.suites.replicated.requests import (
     Request,
     invoke,
 )
-from autograder.suites.replicated.scripted import skip_time
-from autograder.suites.shards.configs import SHARDS, Config, key_in
-from autograder.suites.shards.fakes import ConfigStore, FakeGroups
+from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import GAPS, Cluster, Session, cases, enforces, pairwise, points, rules
 
 _CLIENT = f"{Path(__file__).parent / 'apps' / 'users.py'}:Client"

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.own_layers import on_own_layers
 from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.shards.test_moves import join_initial_groups
+from autograder.suites.support.own_layers import on_own_layers
 from autograder.testing import Cluster, Event, Member, SessionLost, enforces, points
 
 _WRITE_TIME = (

@@ -11,22 +11,22 @@ from string import ascii_uppercase
 from typing import Any
 
 from autograder.checkers import MAYBE
-from autograder.suites.lock.fake_store import (
+from autograder.checkers.history import format_call
+from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
+from autograder.suites.shards.fakes import ConfigStore
+from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
+from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.fake_store import (
     HandledRequest,
     Policy,
     Put,
     ReplyMode,
     decode_request,
-    error_body,
     no_faults,
-    send_reply,
     unreliable,
 )
-from autograder.suites.replicated.requests import OK, Request, call_text
-from autograder.suites.replicated.scripted import skip_time
-from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
-from autograder.suites.shards.fakes import ConfigStore
-from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
+from autograder.suites.support.requests import OK, Request
+from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import (
     Cluster,
     Event,
@@ -72,7 +72,7 @@ class ControllerHarness:
     def begin(self, mover: Member, name: str, group: str = "") -> Request:
         """Have a controller start a `join`, a `leave` or a `finish`."""
         args: list[Any] = [] if name == "finish" else [group]
-        text = f"{mover.id}'s {call_text(name, *args)}"
+        text = f"{mover.id}'s {format_call(name, *args)}"
         if name == "join":
             args.append(self.groups.servers[group])
         return Request(text, self.cluster.ask(mover, name, *args, type=None))

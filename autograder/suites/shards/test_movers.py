@@ -6,9 +6,6 @@ import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
-from autograder.suites.lock.fake_store import unreliable
-from autograder.suites.own_layers import on_own_layers
-from autograder.suites.replicated.requests import OK
 from autograder.suites.shards.configs import SHARDS, Config
 from autograder.suites.shards.deployment import deploy
 from autograder.suites.shards.test_mover import (
@@ -18,6 +15,9 @@ from autograder.suites.shards.test_mover import (
     maybe_at_first,
 )
 from autograder.suites.shards.test_moves import join_initial_groups
+from autograder.suites.support.fake_store import unreliable
+from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.requests import OK
 from autograder.testing import Cluster, Member, Message, cases, enforces, points, variants
 
 _IN_FLIGHT = 0.002  # seconds after which all messages of a paused controller have arrived

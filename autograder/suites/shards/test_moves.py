@@ -8,12 +8,12 @@ from itertools import count
 from pathlib import Path
 from random import Random
 
-from autograder.suites.lock.fake_store import unreliable
-from autograder.suites.own_layers import on_own_layers, uses_own_layers
-from autograder.suites.replicated.group import Group, Workload
-from autograder.suites.replicated.own_group import watch_rsm
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.deployment import Deployment, deploy
+from autograder.suites.support.fake_store import unreliable
+from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.own_group import watch_rsm
+from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
 from autograder.testing import Cluster, Message, enforces, fallback, optional, points, rules
 
 _OWN = Path(__file__).parent / "apps" / "own.py"

@@ -5,9 +5,6 @@ Most tests run under every condition of `scripted.CONDITIONS`, such as a restart
 
 from __future__ import annotations
 
-from autograder.suites.marks import needs_processes
-from autograder.suites.replicated import scripted
-from autograder.suites.replicated.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
 from autograder.suites.shards.configs import SHARDS, key_in
 from autograder.suites.shards.moving_shard import MovingShard
 from autograder.suites.shards.scripted import (
@@ -21,6 +18,9 @@ from autograder.suites.shards.scripted import (
     start_groups,
     state_of,
 )
+from autograder.suites.support import scripted_group
+from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
 from autograder.testing import Cluster, cases, enforces, points
 
 _LONG_STRING = 20_000  # characters of a key or a value
@@ -187,7 +187,7 @@ async def _check_old_clients(old: ShardGroup, new: ShardGroup, shard: int) -> No
     key = key_in(shard, "guests")
     crowd = [old.clients.put(f"guest{n}", key, "", n) for n in range(_OTHER_CLIENTS)]
     await old.finish(*[await old.send(put) for put in crowd])
-    await scripted.pause(old)
+    await scripted_group.pause(old)
     await old.write("ann", key_in(shard), "b", 1)
     because = f"{_SAME_REPLY}, half an hour and {_OTHER_CLIENTS} other clients ago"
     await old.check(first, OK, because=because)
@@ -236,7 +236,7 @@ async def test_any_text_travels(cluster: Cluster) -> None:
         await old.write("ann", key, value, 0)
     for shard in range(SHARDS):
         await new.install(shard, 10, await old.freeze(shard, 10))
-    await scripted.restart_from_snapshot(new)
+    await scripted_group.restart_from_snapshot(new)
     for key, value in values.items():
         await new.check(
             Get(key), (value, 1), because="the key had that value before the move and the restart"
@@ -450,7 +450,7 @@ async def test_snapshot_holds_all(cluster: Cluster) -> None:
         await group.freeze(shard, 4)
     await group.delete(3, 4)
     for _ in range(2):  # the second snapshot is of restored state
-        await scripted.restart_from_snapshot(group)
+        await scripted_group.restart_from_snapshot(group)
     await group.check(Get(here), ("a", 1), because="the key had that value before the restart")
     await group.check(last, OK, because=_SAME_REPLY)
     for shard, key in ((2, frozen), (3, gone)):
@@ -481,7 +481,7 @@ async def test_snapshot_replaces_all(cluster: Cluster) -> None:
     await group.freeze(2, 2)
     await group.install(3, 2)
     await group.write("ann", new, "b", 0)
-    await scripted.install_snapshot(group)
+    await scripted_group.install_snapshot(group)
     await _check_snapshot_size(group)
     for key in (gone, frozen):
         await group.check(Get(key), WRONG_GROUP, because="the shard had left before the snapshot")

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from typing import NamedTuple
 
-from autograder.suites.replicated.harness import Server
+from autograder.suites.support.fake_raft import Server
 from autograder.suites.twopc.harness import lose
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
 from autograder.suites.twopc.monitor import RELEASE_LIMIT

@@ -9,9 +9,9 @@ from typing import Any
 
 from autograder.checkers import judge_transactions
 from autograder.checkers.history import error_name
-from autograder.suites.own_layers import uses_own_layers
-from autograder.suites.replicated.group import Group
-from autograder.suites.replicated.own_group import OwnGroup
+from autograder.suites.support.group import Group
+from autograder.suites.support.own_group import OwnGroup
+from autograder.suites.support.own_layers import uses_own_layers
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, list_keys

@@ -6,8 +6,8 @@ import asyncio
 from collections.abc import Sequence
 from contextlib import ExitStack
 
-from autograder.suites.replicated.group import SimulatedGroup
-from autograder.suites.replicated.harness import Server
+from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.testing import Cluster
 
 CATCH_UP = 0.2  # seconds in which a follower receives the committed entries or a snapshot

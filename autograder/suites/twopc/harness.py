@@ -5,26 +5,22 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from pathlib import Path
 from typing import Any, TypeVar
 
 import msgspec
 
+from autograder.catalog import SUITES
 from autograder.checkers.history import short
-from autograder.cluster.client import Client
-from autograder.suites.replicated.harness import Server, start_server
-from autograder.suites.replicated.own_group import OWN_LOG, OwnGroup, start_own_group
-from autograder.suites.replicated.requests import DEPOSED
+from autograder.suites.support.fake_log import ASK, FAKE_LOG, PATIENT_ASK
+from autograder.suites.support.fake_raft import Server, start_server
+from autograder.suites.support.own_group import OWN_LOG, OwnGroup, start_own_group
+from autograder.suites.support.requests import DEPOSED
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_server
 from autograder.testing import Cluster, InstalledRule, Member, Session, rules
 from labs.node import CallTimeout, Unavailable
 
-_SUITES = Path(__file__).parents[1]
-FAKE_LOG = {"$class": f"{_SUITES}/shards/apps/log.py:Log"}
-_ASK = {"$class": f"{_SUITES}/twopc/apps/ask.py:Ask"}
-_PATIENT_ASK = {"$class": f"{_SUITES}/shards/apps/groups.py:PatientGroups"}
-_CLIENT = f"{_SUITES}/twopc/apps/users.py:Client"
+_CLIENT = f"{SUITES}/twopc/apps/users.py:Client"
 _PARTICIPANT, _COORDINATOR = "twopc/participant.py:Participant", "twopc/coordinator.py:Coordinator"
 _MESSAGE_NAMES = {
     "prepare_ok": "vote",
@@ -73,7 +69,7 @@ async def start_coordinator_servers(
     cluster: Cluster, number: int, replicas: int = 1, log: Mapping[str, str] = FAKE_LOG
 ) -> Sequence[Server]:
     """Start `number` servers of the coordinator, for participant groups of `replicas` servers."""
-    options = {"log": log, "ask": _ASK, "config": config(number, replicas)}
+    options = {"log": log, "ask": ASK, "config": config(number, replicas)}
     return await _start_servers(cluster, _COORDINATOR, COORDINATOR, number, **options)
 
 
@@ -83,7 +79,7 @@ async def start_own(cluster: Cluster, group: str, coordinators: int, replicas: i
         return await start_own_group(
             cluster, _PARTICIPANT, server_names(group, replicas), log=OWN_LOG
         )
-    options = {"log": OWN_LOG, "ask": _PATIENT_ASK, "config": config(coordinators, replicas)}
+    options = {"log": OWN_LOG, "ask": PATIENT_ASK, "config": config(coordinators, replicas)}
     return await start_own_group(
         cluster, _COORDINATOR, server_names(group, coordinators), **options
     )
@@ -97,16 +93,8 @@ async def start_clerks(
     is_patient: bool = False,
 ) -> list[Session]:
     """Start `number` of the student's clerks in up to two processes. A real log needs patient ones."""
-    options: dict[str, Any] = {"ask": _PATIENT_ASK} if is_patient else {}
+    options: dict[str, Any] = {"ask": PATIENT_ASK} if is_patient else {}
     return await cluster.clients(number, _CLIENT, config=config(coordinators, replicas), **options)
-
-
-def attach_client(cluster: Cluster, id: str, label: str) -> Client:
-    """Add an endpoint from which the test sends requests. `label` names it in diagrams."""
-    client = Client(cluster, id)
-    cluster.attach(id, client.receive)
-    cluster.trace.names[id] = label
-    return client
 
 
 def field_of(reply: Mapping[str, Any], name: str, type: type[ValueT]) -> ValueT:

@@ -27,7 +27,9 @@ from autograder.testing import Cluster, Event, Message
 
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log
-_VOTE_PATIENCE = 0.9  # seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
+_MIN_VOTE_TIMEOUT = (
+    0.9  # seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
+)
 _LEADER_REPORTS = '["leading"', '["following"', '["resigned"'  # from the fake log or a watched Raft
 
 
@@ -193,7 +195,7 @@ class Monitor:
         now = self._cluster.engine.now
         waited = (now - min(transaction.asked.values(), default=now)) / 1e6
         has_no_vote = not all(transaction.votes.values())
-        if has_no_vote or waited >= _VOTE_PATIENCE or transaction in self._interrupted:
+        if has_no_vote or waited >= _MIN_VOTE_TIMEOUT or transaction in self._interrupted:
             return ""
         when = (
             f"{waited:.2f} s after the first Prepare" if transaction.asked else "before any Prepare"

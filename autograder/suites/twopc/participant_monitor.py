@@ -7,7 +7,8 @@ from collections.abc import Iterable, Mapping
 from typing import NamedTuple
 
 from autograder.checkers.history import short
-from autograder.suites.replicated.group import Group, SimulatedGroup
+from autograder.suites.support.group import Group
+from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.suites.twopc.ledger import (
     DECISIONS,
     Body,

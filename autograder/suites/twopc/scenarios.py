@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.replicated.harness import Server
+from autograder.suites.support.fake_raft import Server
 from autograder.suites.twopc.deployment import Deployment, read
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.monitor import RELEASE_LIMIT

@@ -9,6 +9,7 @@ from contextlib import suppress
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import error_name, short
+from autograder.suites.support.endpoints import attach_client
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import Body, Ledger, Transaction, list_accesses
@@ -61,7 +62,7 @@ class ScriptedCoordinator:
 
     def __init__(self, cluster: Cluster, group: SteeredGroup, fault: Fault | None) -> None:
         self.group = group
-        self.client = harness.attach_client(cluster, "TC", "scripted coordinator")
+        self.client = attach_client(cluster, "TC", "scripted coordinator")
         self._fault = fault
         self._replier = ""  # the server that answered the latest call
         self._ledger = Ledger(cluster.trace.glossary)

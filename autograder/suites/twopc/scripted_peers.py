@@ -9,7 +9,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import error_name, short
-from autograder.suites.lock.fake_store import error_body, send_reply
+from autograder.suites.support.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction
@@ -58,7 +58,7 @@ class ScriptedPeers:
         self.monitor = Monitor(cluster)
         self.errors: dict[str, int] = {}
         self.leader = 1
-        self._client = harness.attach_client(cluster, "c", "scripted clients")
+        self._client = attach_client(cluster, "c", "scripted clients")
         self._clients = itertools.count(1)
         self._votes: dict[tuple[Transaction, str], bool] = {}
         for group in GROUPS:

@@ -8,8 +8,8 @@ from typing import Any
 
 from autograder.checkers.history import error_name, short
 from autograder.report.diagram_input import decode_body
-from autograder.suites.lock.fake_store import error_body, send_reply
-from autograder.suites.marks import needs_virtual_time
+from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.twopc import harness
 from autograder.suites.twopc.harness import lose, start_clerks
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server

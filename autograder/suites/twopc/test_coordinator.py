@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, nullcontext
 from functools import partial
 
-from autograder.suites.marks import needs_virtual_time
-from autograder.suites.replicated.requests import DEPOSED
+from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.requests import DEPOSED
 from autograder.suites.twopc.harness import in_time, keeps_sending, lose, wait_an_hour
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
 from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from autograder.suites.own_layers import on_own_layers
+from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.twopc import scripted_coordinator, scripted_peers
 from autograder.suites.twopc.backlog import recover_backlog, restart_from_snapshot, restart_twice
 from autograder.suites.twopc.crash_points import RESTART, crash_everywhere, vote_during_recovery

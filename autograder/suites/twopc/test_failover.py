@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from autograder.suites.marks import needs_virtual_time
-from autograder.suites.own_layers import on_own_layers
+from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.twopc import scripted_peers
 from autograder.suites.twopc.backlog import crash_leader, elect_from_snapshot, recover_backlog
 from autograder.suites.twopc.crash_points import (

@@ -9,8 +9,8 @@ from functools import partial
 from typing import Any
 
 from autograder.checkers.history import error_name
-from autograder.suites.marks import needs_virtual_time
-from autograder.suites.replicated.harness import Server
+from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.twopc.group import CATCH_UP
 from autograder.suites.twopc.harness import NOT_LEADER, in_time
 from autograder.suites.twopc.interleaving import Interleaving

@@ -8,7 +8,7 @@ from random import Random
 from typing import TypeVar
 
 from autograder.checkers.history import error_name
-from autograder.suites.own_layers import on_own_layers
+from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.twopc.deployment import Deployment, deploy, read
 from autograder.suites.twopc.harness import INVARIANTS, lose
 from autograder.suites.twopc.ledger import COORDINATOR, DECISIONS

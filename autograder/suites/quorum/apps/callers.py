@@ -14,18 +14,18 @@ CANCELED = "canceled by the application"
 class Caller:
     """A client that shares its clerk with the other clients of its process.
 
-    The first client of each process cancels an operation after `patience` seconds, if that is given,
+    The first client of each process cancels an operation after `cancel_after` seconds, if that is given,
     or when the test calls `cancel`.
     """
 
     def __init__(
-        self, node: Node, replicas: list[str], r: int, w: int, patience: float | None = None
+        self, node: Node, replicas: list[str], r: int, w: int, cancel_after: float | None = None
     ) -> None:
         is_first = "_shared_clerk" not in vars(node)
         if is_first:
             vars(node)["_shared_clerk"] = Clerk(node, replicas, r, w)
         self._clerk = vars(node)["_shared_clerk"]
-        self._patience = patience if is_first else None
+        self._cancel_after = cancel_after if is_first else None
         self._limit: asyncio.Timeout | None = None  # of the running operation
 
     async def get(self, key: str) -> Any:
@@ -42,7 +42,7 @@ class Caller:
             self._limit.reschedule(0)
 
     async def _run(self, operation: Awaitable[Any]) -> Any:
-        limit = self._limit = asyncio.timeout(self._patience)
+        limit = self._limit = asyncio.timeout(self._cancel_after)
         try:
             async with limit:
                 return await operation

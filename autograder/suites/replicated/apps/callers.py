@@ -8,7 +8,7 @@ from labs.node import Node
 from labs.node.hosts.load import load
 
 Clerk = load("replicated/once.py:OnceClerk")
-PATIENCE = 1.0  # seconds
+CANCEL_AFTER = 1.0  # seconds
 
 
 class Caller:
@@ -32,4 +32,4 @@ class Caller:
     async def write_in_vain(self, name: str, key: str, value: str) -> None:
         """Start a put or an append, and cancel it after a second."""
         with suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(getattr(self._clerk, name)(key, value), PATIENCE)
+            await asyncio.wait_for(getattr(self._clerk, name)(key, value), CANCEL_AFTER)

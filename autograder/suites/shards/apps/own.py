@@ -11,10 +11,10 @@ from labs.node import CallTimeout, Node, RPCError
 from labs.node.hosts.load import load
 
 SUITES = Path(__file__).parents[2]
-Ordered: Any = load(f"{SUITES}/replicated/apps/ordered.py:Ordered")
+Ordered: Any = load(f"{SUITES}/support/apps/ordered_raft.py:Ordered")
 WRONG_GROUP = load("shards/messages.py:WrongGroup").code
-Log: Any = load(f"{SUITES}/replicated/apps/watched_rsm.py:Log")
-PATIENCE = 1.0  # seconds
+Log: Any = load(f"{SUITES}/support/apps/watched_rsm.py:Log")
+ASK_TIMEOUT = 1.0  # seconds
 
 
 class OwnLog(Log):  # type: ignore[misc]
@@ -40,7 +40,7 @@ class Doubts(list[RPCError]):
 class OwnGroups:
     """An RPC client that finds each group's leader with the student's `Group` from lab `replicated`.
 
-    It has the interface of `Groups` in `groups.py`.
+    It has the interface of `Groups` in `support/apps/leader_search.py`.
     """
 
     def __init__(self, node: Node) -> None:
@@ -53,7 +53,7 @@ class OwnGroups:
         if names not in self._known:
             self._known[names] = load("replicated/clerk.py:Group")(self._node, names)
         try:
-            async with asyncio.timeout(PATIENCE):
+            async with asyncio.timeout(ASK_TIMEOUT):
                 return await self._known[names].ask(request, Doubts())
         except TimeoutError:
             raise CallTimeout(f"no leader replied among {', '.join(names)}") from None

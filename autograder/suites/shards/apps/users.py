@@ -9,8 +9,8 @@ from labs.node import Node
 from labs.node.hosts.load import load
 
 SUITES = Path(__file__).parents[2]
-StoreClerk = load(f"{SUITES}/lock/apps/clerk.py:StoreClerk")
-Groups = load(f"{SUITES}/shards/apps/groups.py:Groups")
+StoreClerk = load(f"{SUITES}/support/apps/store_clerk.py:StoreClerk")
+Groups = load(f"{SUITES}/support/apps/leader_search.py:Groups")
 
 
 class Client:

@@ -8,7 +8,7 @@ from typing import Any
 from labs.node import Node
 from labs.node.hosts.load import load
 
-Ask = load(f"{Path(__file__).parent}/ask.py:Ask")
+Ask = load(f"{Path(__file__).parents[2]}/support/apps/leader_search.py:Groups")
 
 
 class Client:

@@ -2,7 +2,7 @@
 
 A suite normally puts fakes below a lab, so that a bug in an earlier lab costs no points.
 `on_own_layers` repeats such a test without changing it: the harness calls `uses_own_layers`, and then
-starts the student's Raft where it would start the fake. `replicated/own_group.py` has that harness.
+starts the student's Raft where it would start the fake. `own_group.py` has that harness.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from weakref import WeakSet
 
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of
 from autograder.cluster.runner.task_report import is_timeout
-from autograder.suites.marks import needs_virtual_time
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.testing import Cluster, NodeFault, optional
 from autograder.verdict import NOT_ATTEMPTED
 

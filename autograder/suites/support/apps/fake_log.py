@@ -16,7 +16,7 @@ from labs.node.hosts.load import load
 
 MAX_LOG = 4_000  # bytes of applied entries after which it takes a snapshot
 SUITES = Path(__file__).parents[2]
-Ordered: Any = load(f"{SUITES}/replicated/apps/ordered.py:Ordered")
+Ordered: Any = load(f"{SUITES}/support/apps/ordered_raft.py:Ordered")
 Deposed = load("replicated/state.py:Deposed")
 
 

@@ -11,8 +11,8 @@ from labs.node.hosts.load import load
 
 Deposed = load("replicated/state.py:Deposed")
 ELSEWHERE = Unavailable.code, CallTimeout.code, Deposed.code
-PATIENCE = 1.0  # seconds for a whole request
-TRY = 0.25  # seconds for one attempt
+ASK_TIMEOUT = 1.0  # seconds for a whole request
+ATTEMPT_TIMEOUT = 0.25  # seconds for one attempt
 PAUSE = 0.02  # seconds to wait after trying every server without finding the leader
 
 
@@ -25,7 +25,7 @@ class Groups:
 
     async def ask(self, servers: Sequence[str], request: Any) -> Any:
         """Return the leader's reply. Raise its error, or `CallTimeout` after a second without one."""
-        group, end = tuple(servers), asyncio.get_running_loop().time() + PATIENCE
+        group, end = tuple(servers), asyncio.get_running_loop().time() + ASK_TIMEOUT
         while True:
             known = self._leaders.get(group)
             for server in sorted(group, key=lambda name: name != known):
@@ -33,11 +33,14 @@ class Groups:
                 if remaining <= 0:
                     raise CallTimeout(f"no leader replied among {', '.join(group)}")
                 try:
-                    return await self._call(group, server, request, min(remaining, TRY))
+                    return await self._call(group, server, request, min(remaining, ATTEMPT_TIMEOUT))
                 except RPCError as error:
                     if error.code not in ELSEWHERE:
                         raise
             await asyncio.sleep(PAUSE)
+
+    async def __call__(self, servers: Sequence[str], request: Any) -> Any:
+        return await self.ask(servers, request)
 
     async def _call(self, group: Any, server: str, request: Any, timeout: float) -> Any:
         """Send a request to one server, and remember that server if it is the leader."""
@@ -54,7 +57,7 @@ class Groups:
 class PatientGroups(Groups):
     """A client for groups on a real log, which accepts a late reply instead of sending a duplicate.
 
-    A correct Raft may take 30 ms for each command, so ten waiting commands outlast `TRY`. With
+    A correct Raft may take 30 ms for each command, so ten waiting commands outlast `ATTEMPT_TIMEOUT`. With
     duplicates, the queue would then only grow.
     """
 
@@ -62,16 +65,18 @@ class PatientGroups(Groups):
         """Return the leader's reply. Raise its error, or `CallTimeout` after a second without one."""
         group, calls = tuple(servers), dict[str, asyncio.Task[Any]]()
         try:
-            async with asyncio.timeout(PATIENCE):
+            async with asyncio.timeout(ASK_TIMEOUT):
                 while True:
                     known = self._leaders.get(group)
                     for server in sorted(group, key=lambda name: name != known):
                         if server not in calls:
                             calls[server] = asyncio.create_task(
-                                self._call(group, server, request, 2 * PATIENCE)
+                                self._call(group, server, request, 2 * ASK_TIMEOUT)
                             )
                         await asyncio.wait(
-                            calls.values(), timeout=TRY, return_when=asyncio.FIRST_COMPLETED
+                            calls.values(),
+                            timeout=ATTEMPT_TIMEOUT,
+                            return_when=asyncio.FIRST_COMPLETED,
                         )
                         for name in [name for name, call in calls.items() if call.done()]:
                             error = (call := calls.pop(name)).exception()
@@ -84,5 +89,3 @@ class PatientGroups(Groups):
             for call in calls.values():
                 if not call.cancel():
                     call.exception()  # mark it as retrieved
-
-    __call__ = ask

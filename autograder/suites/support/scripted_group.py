@@ -13,13 +13,11 @@ from contextlib import suppress
 from itertools import count
 from typing import Any
 
-from autograder.suites.replicated.harness import Entry, Server, Step, start_server
-from autograder.suites.replicated.requests import REPLY_LIMIT, Outcome, Request
+from autograder.suites.support.fake_raft import Entry, Server, Step, start_server
+from autograder.suites.support.requests import REPLY_LIMIT, Outcome, Request
 from autograder.testing import Cluster, Member
 
-_APPEND_WAIT = (
-    0.5  # seconds after which a request that is not in the log counts as queued in the server
-)
+_APPEND_WAIT = 0.5  # seconds after which a request without an entry counts as queued in the server
 
 
 class ScriptedGroup(ABC):

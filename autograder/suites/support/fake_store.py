@@ -2,29 +2,25 @@
 
 It reports `Maybe` only where a correct clerk on an unreliable network could: for a put that was
 applied, or for a put that was rejected because the key has a different version.
-
-Other suites use it too. It stays in a lab's package because it resembles a solution, and
-`autograder handout` includes such files only for the labs that need them.
 """
 
 from __future__ import annotations
 
 import asyncio
-from bisect import bisect_left
 from collections.abc import Callable
-from itertools import pairwise
 from random import Random
 from typing import Any, NamedTuple
 
 import msgspec
 
 from autograder.checkers import MAYBE
+from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.rates import BURST_FACTOR, longest_gap, peak_per_second
+from autograder.suites.support.requests import MISMATCH, MISSING, OK
+from autograder.suites.support.versioned_clerk import Entry
 from autograder.testing import Cluster, Message
-from labs.node import KeyDoesNotExist, MalformedRequest, PreconditionFailed, Unavailable
+from labs.node import MalformedRequest, Unavailable
 from labs.node.messages import DECODE_ERRORS, decode_envelope
-
-BURST_FACTOR = 1.25  # a single second may exceed a limit on the request rate by this factor
-OK, MISSING, MISMATCH = 0, KeyDoesNotExist.code, PreconditionFailed.code
 
 
 class Get(msgspec.Struct, tag_field="type", tag="get"):
@@ -37,13 +33,6 @@ class Put(msgspec.Struct, tag_field="type", tag="put"):
     """A put request, with its `key`, `value` and `version`."""
 
     key: str
-    value: str
-    version: int
-
-
-class Entry(NamedTuple):
-    """The value and version of a key."""
-
     value: str
     version: int
 
@@ -119,11 +108,6 @@ def late_maybe_for(client: str) -> Policy:
     return policy
 
 
-def peak_per_second(times: list[float]) -> int:
-    """Return the largest number of the sorted `times` that fall within any one second."""
-    return max((bisect_left(times, now + 1) - n for n, now in enumerate(times)), default=0)
-
-
 class FakeStore:
     """A versioned store whose replies the test controls.
 
@@ -168,15 +152,8 @@ class FakeStore:
 
     def check_polling_interval(self, client: str, since: float, seconds: float) -> None:
         """Check that the process `client` has polled at least every `seconds` after time `since`."""
-        now = self._cluster.now
-        times = [
-            since,
-            *(request.now for request in self.requests if request.client == client),
-            now,
-        ]
-        pause = max(
-            after - before for before, after in pairwise(time for time in times if time >= since)
-        )
+        times = (each.now for each in self.requests if each.client == client)
+        pause = longest_gap([since, *(time for time in times if time >= since), self._cluster.now])
         assert pause <= seconds, (
             f"a waiting client in {client} sent no request for {pause:.1f} s; expected one at least every "
             f"{seconds:g} s, so that it notices a release in time"
@@ -215,19 +192,3 @@ class FakeStore:
             return error, error_body(error, f"the version is {version}")
         self._entries[request.key] = Entry(request.value, version + 1)
         return OK, {"type": "put_ok"}
-
-
-def send_reply(cluster: Cluster, message: Message, body: dict[str, Any], late: float = 0.0) -> None:
-    """Send a reply to `message` from its recipient, after `late` seconds."""
-    if message.msg_id is None:
-        return
-    src, reply = message.dest, {**body, "in_reply_to": message.msg_id}
-    line = msgspec.json.encode({"src": src, "dest": message.src, "body": reply})
-    engine, network = cluster.engine, cluster.network
-    when = engine.now + int(late * 1e6)
-    engine.at(when, lambda: network.send(engine.now, src, msgspec.Raw(line)))
-
-
-def error_body(code: int, text: str) -> dict[str, Any]:
-    """Return the body of an error reply."""
-    return {"type": "error", "code": code, "text": text}

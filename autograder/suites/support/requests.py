@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Callable, Coroutine
 from typing import Any
 
-from autograder.checkers import MAYBE, Operation
+from autograder.checkers import MAYBE
 from autograder.checkers.history import error_name, short
 from autograder.cluster.client import Client
+from autograder.suites.support.pending import PendingOperation, operation_name
 from autograder.testing import Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
@@ -40,12 +39,7 @@ def describe(outcome: Outcome) -> str:
     return short(outcome)
 
 
-def call_text(name: str, *args: Any) -> str:
-    """Format an operation as a Python call."""
-    return f"{name}({', '.join(map(short, args))})"
-
-
-class Request:
+class Request(PendingOperation):
     """A request to a server, or an operation of a clerk, that has been started.
 
     Attributes:
@@ -53,25 +47,14 @@ class Request:
         index: The index of its entry, if the server has appended one.
     """
 
-    def __init__(
-        self,
-        name: str,
-        call: Coroutine[Any, Any, Any],
-        evidence: Callable[[], list[Operation]] = list,
-    ) -> None:
-        self.name = name
-        self.index: int | None = None
-        self.task = asyncio.ensure_future(call)
-        self._evidence = evidence
+    index: int | None = None
 
     async def end(
         self, seconds: float = REPLY_LIMIT, wanted: str = "it to complete by then"
     ) -> Any:
         """Return the result or the `RPCError`, which must come within `seconds`."""
-        if not self.task.done():
-            await asyncio.wait([self.task], timeout=seconds)
-        if not self.task.done():
-            raise self.failure(f"was still waiting after {seconds:g} s; expected {wanted}")
+        if not (self.task.done() or await self.ends_within(seconds)):
+            raise self.overdue(seconds, wanted)
         try:
             return self.task.result()
         except RPCError as error:
@@ -84,21 +67,26 @@ class Request:
 
         `wanted` describes the expected outcome for the failure message.
         """
-        result = await self.end(seconds, wanted)
-        if isinstance(result, RPCError):
-            return result.code or _TIMEOUT
-        if isinstance(result, list | tuple) and len(result) == 2:
-            return result[0], result[1]
-        return OK if result is None else result if isinstance(result, str) else repr(result)
+        match await self.end(seconds, wanted):
+            case RPCError(code=code):
+                return code or _TIMEOUT
+            case [value, version]:
+                return value, version
+            case None:
+                return OK
+            case str(text):
+                return text
+            case other:
+                return repr(other)
 
     async def expect(
         self, *allowed: Outcome, because: str = "", within: float = REPLY_LIMIT
     ) -> Outcome:
         """Require one of the allowed outcomes, and return it."""
-        wanted = _with_reason(" or ".join(map(describe, allowed)), because)
-        outcome = await self.outcome(within, wanted)
+        expected = _with_reason(" or ".join(map(describe, allowed)), because)
+        outcome = await self.outcome(within, expected)
         if outcome not in allowed:
-            raise self._unexpected(outcome, wanted)
+            raise self._unexpected(outcome, expected)
         return outcome
 
     async def expect_error(self, *others: Outcome, because: str, definite: bool = True) -> None:
@@ -112,27 +100,22 @@ class Request:
             definite: Whether the error may state that the request was not executed.
         """
         names = [*map(describe, others), "an error" if definite else "Deposed"]
-        wanted = _with_reason(" or ".join(names), because)
-        outcome = await self.outcome(REPLY_LIMIT, wanted)
+        expected = _with_reason(" or ".join(names), because)
+        outcome = await self.outcome(REPLY_LIMIT, expected)
         if outcome not in others and not _is_service_error(outcome, definite):
-            raise self._unexpected(outcome, wanted)
+            raise self._unexpected(outcome, expected)
 
     async def expect_pending(self, because: str) -> None:
         """Require that the request is still waiting after one round trip."""
-        await asyncio.wait([self.task], timeout=_ROUND_TRIP)
-        if self.task.done():
+        if await self.ends_within(_ROUND_TRIP):
             raise self._unexpected(await self.outcome(), _with_reason("it to wait", because))
 
-    def failure(self, predicate: str) -> Violation:
-        """Return a failure whose message is this request's name followed by `predicate`."""
-        return Violation(f"{self.name} {predicate}", self._evidence())
-
-    def _unexpected(self, outcome: Outcome, wanted: str) -> Violation:
-        return self.failure(f"ended with {describe(outcome)}; expected {wanted}")
+    def _unexpected(self, outcome: Outcome, expected: str) -> Violation:
+        return self.failure(f"ended with {describe(outcome)}; expected {expected}")
 
 
-def _with_reason(wanted: str, because: str) -> str:
-    return f"{wanted}, because {because}" if because else wanted
+def _with_reason(expected: str, because: str) -> str:
+    return f"{expected}, because {because}" if because else expected
 
 
 def _is_service_error(outcome: Outcome, definite: bool) -> bool:
@@ -147,7 +130,7 @@ def _is_service_error(outcome: Outcome, definite: bool) -> bool:
 
 def invoke(clerk: Session, name: str, *args: Any, type: Any = Any) -> Request:
     """Start an operation of one of the student's clerks, whose result must have this type."""
-    text = f"{clerk}'s {call_text(name, *args)}"
+    text = operation_name(clerk.id, name, *args)
     return Request(text, clerk.invoke(name, *args, type=type), lambda: [clerk.last])
 
 

@@ -6,88 +6,30 @@ import asyncio
 import math
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
-from pathlib import Path
 from typing import Any
 
+from autograder.catalog import SUITES
 from autograder.cluster.errors import Unfinished
-from autograder.suites.kv.harness import Clerk
-from autograder.suites.own_layers import BrokenContract, use_labs
 from autograder.suites.raft.timing import (
     COMMIT_LIMIT,
     ELECTION_LIMIT,
     LOSSY_ELECTION_LIMIT,
     MAX_HEARTBEAT_GAP,
 )
-from autograder.suites.replicated.contracts import RaftContract, RsmContract
-from autograder.suites.replicated.harness import Server, start_server
+from autograder.suites.support.contracts import RaftContract, RsmContract
+from autograder.suites.support.fake_raft import Server, start_server
+from autograder.suites.support.group import Group
+from autograder.suites.support.own_layers import BrokenContract, use_labs
+from autograder.suites.support.versioned_clerk import Clerk
 from autograder.testing import Cluster, Event, Session, SessionLost, within
 
-_SUITES = Path(__file__).parents[1]
-OWN_LOG = {"$class": f"{_SUITES}/replicated/apps/watched_rsm.py:Log"}
-_WATCHED_RAFT = {"$class": f"{_SUITES}/replicated/apps/watched_raft.py:Raft"}
+OWN_LOG = {"$class": f"{SUITES}/support/apps/watched_rsm.py:Log"}
+_WATCHED_RAFT = {"$class": f"{SUITES}/support/apps/watched_raft.py:Raft"}
 _STATUS = "order_of_the_test"  # shared with `apps/watched_raft.py`
-_REPLY_TYPES = "get_ok", "put_ok"
-_MAX_REQUEST_RATE = 100  # per second and operation, in the handouts of `replicated` and `shards`
-_POLL_INTERVAL = 0.02  # seconds between two searches of the trace for the leader
 _STATUS_INTERVAL = 0.1  # seconds between two rounds of asking the servers who leads
 _STALL_LIMIT = 2 * LOSSY_ELECTION_LIMIT  # seconds without a leader, or without a finished operation
 _LOSS_LIMIT = 40.0  # seconds after which uninterrupted network faults end
 _CALM_STALL_LIMIT = 4 * ELECTION_LIMIT  # seconds without a leader or a commit, if nothing is faulty
-
-
-class Group:
-    """The servers `n1`, `n2`, ... of one replica group, and the faults that a test can inject."""
-
-    def __init__(self, cluster: Cluster, servers: Sequence[Server]) -> None:
-        self.cluster = cluster
-        self.servers = servers
-
-    @property
-    def names(self) -> list[str]:
-        """The names of all servers."""
-        return [server.member.id for server in self.servers]
-
-    async def wait_for_leader(self) -> Server:
-        """Return the server that sent the last successful reply, waiting until a running one has."""
-        while True:
-            for event in reversed(self.cluster.trace.events):
-                if event.kind == "send" and event.message and event.message.type in _REPLY_TYPES:
-                    leader = next(
-                        server for server in self.servers if server.member.id == event.node
-                    )
-                    if leader.member.running:
-                        return leader
-                    break
-            await asyncio.sleep(_POLL_INTERVAL)
-
-    def clerk(self, session: Session) -> Clerk:
-        """Return a handle for a client, with the limits that apply to this kind of group."""
-        clerk = Clerk(self.cluster, session)
-        clerk.max_rate = _MAX_REQUEST_RATE
-        return clerk
-
-    async def settle(self) -> None:
-        """Wait until the group has recovered from its last fault, if that may take seconds."""
-
-    async def crash(self, *servers: Server) -> None:
-        """Crash these servers."""
-        await self.cluster.crash(*(server.member for server in servers))
-
-    async def lose_power(self) -> None:
-        """Crash all servers, and discard the data that they have not synced."""
-        await self.crash(*self.servers)
-        await self.cluster.lose_power(*(server.member for server in self.servers))
-
-    async def restart(self, *servers: Server) -> None:
-        """Restart these servers."""
-        await self.cluster.restart(*(server.member for server in servers))
-
-    @contextmanager
-    def split_off(self, *servers: Server) -> Iterator[None]:
-        """Partition these servers from the rest while the block runs. Clients still reach them all."""
-        minority = {server.member.id for server in servers}
-        with self.cluster.network.partition(minority, {*self.names} - minority):
-            yield
 
 
 class OwnGroup(Group):

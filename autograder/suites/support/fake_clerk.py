@@ -11,8 +11,8 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers import Operation
-from autograder.checkers.history import short
-from autograder.cluster.client import Client
+from autograder.suites.support.endpoints import attach_client
+from autograder.suites.support.pending import operation_name
 from autograder.testing import Cluster, Member, NodeFault, Violation
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
@@ -40,29 +40,30 @@ class PutOk(msgspec.Struct, tag_field="type", tag="put_ok"):
 
 
 class FakeClerk:
-    """A stand-in for a clerk's `Session`. Its operations are recorded in the cluster's history."""
+    """A stand-in for a clerk's `Session`. Its operations are recorded in the cluster's history.
+
+    It is a client of the versioned store. For another protocol, override `_call` and `_parse_reply`.
+    """
+
+    timeout = _REPLY_TIMEOUT  # seconds after which `_call` raises `CallTimeout`
 
     def __init__(self, cluster: Cluster, id: str, server: Member) -> None:
         self.id = id
         self.member = Address(id)
         self._cluster = cluster
         self._server = server
-        self._client = Client(cluster, id)
-        cluster.attach(id, self._client.receive)
-        cluster.trace.names[id] = "scripted clerk"
+        self._client = attach_client(cluster, id, "scripted clerk")
 
     async def invoke(self, name: str, *args: Any, type: Any = Any) -> Any:
         """Send a request and return its result, or raise the `RPCError` in the reply."""
         cluster = self._cluster
         number = cluster.history.begin(self.id, name, args, cluster.engine.now, self.id)
-        body = {"type": name, **dict(zip(ARGUMENTS[name], args, strict=True))}
         try:
-            reply = await self._client.call(self._server.id, body, _REPLY_TIMEOUT)
+            reply = await self._call(name, args)
         except CallTimeout:
-            raise Violation(
-                f"{self._server.id} did not reply to {name}({short(args[0])}) within {_REPLY_TIMEOUT:g} s",
-                [self.last],
-            ) from None
+            operation = operation_name(self.id, name, *args)
+            message = f"{self._server.id} did not reply to {operation} within {self.timeout:g} s"
+            raise Violation(message, [self.last]) from None
         except RPCError as error:
             cluster.history.end(number, cluster.engine.now, error=error.code)
             raise
@@ -70,7 +71,11 @@ class FakeClerk:
         cluster.history.end(number, cluster.engine.now, result)
         return result
 
-    def _parse_reply(self, name: str, reply: dict[str, Any]) -> tuple[str, int] | None:
+    async def _call(self, name: str, args: tuple[Any, ...]) -> dict[str, Any]:
+        body = {"type": name, **dict(zip(ARGUMENTS[name], args, strict=True))}
+        return await self._client.call(self._server.id, body, self.timeout)
+
+    def _parse_reply(self, name: str, reply: dict[str, Any]) -> Any:
         """Convert a reply to the value that a clerk would return."""
         try:
             if name == "put":

@@ -12,9 +12,9 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.suites.own_layers import BrokenContract
 from autograder.suites.raft.invariants import Figure3, Place
 from autograder.suites.raft.wire import Reply, Request
+from autograder.suites.support.own_layers import BrokenContract
 from autograder.testing import Cluster, Event
 
 _LATE = 0.2  # seconds; far more than a commit may take without faults

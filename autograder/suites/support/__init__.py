@@ -1,0 +1,17 @@
+"""The code that several suites share.
+
+| Modules | Contents |
+|---|---|
+| `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
+| `clerks`, `versioned_clerk` | handles through which a test runs and checks a clerk's operations |
+| `fake_clerk`, `fake_store`, `endpoints` | clients and servers that run inside the test |
+| `fake_raft`, `fake_log` | the test's side of the fake Raft, and of the fake log that extends it |
+| `group`, `scripted_group`, `simulated_group` | replica groups, with manual or automatic elections |
+| `own_layers`, `own_group`, `contracts` | groups on the student's own lower layers, and their monitors |
+| `appends`, `rates`, `races`, `marks` | smaller checks, task races and skip conditions |
+| `apps/` | the fakes and wrappers that run inside nodes |
+
+Some fakes resemble parts of solutions, so a handout has only the files that its labs need
+(`course/distribution/suite_files.py`). Keep general helpers out of the fakes' modules, import nothing
+in this file, and name a program of `apps/` by its whole path from `suites/`.
+"""

@@ -1,0 +1,65 @@
+"""The base of the handles through which tests run a clerk's operations and check their outcomes."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection
+from typing import Any
+
+from autograder.checkers import MAYBE
+from autograder.suites.support.fake_clerk import FakeClerk
+from autograder.suites.support.pending import PendingOperation, operation_name
+from autograder.testing import Cluster, Member, Session, Violation
+from labs.node import CallTimeout, RPCError
+
+
+class ClerkHandle:
+    """A handle for one clerk: either the student's, in a client process, or a fake."""
+
+    def __init__(self, cluster: Cluster, session: Session | FakeClerk) -> None:
+        self.id = session.id
+        self.session = session
+        self._cluster = cluster
+
+    @property
+    def member(self) -> Member:
+        """The process of the student's clerk."""
+        member = self.session.member
+        assert isinstance(member, Member), "a fake clerk has no process"
+        return member
+
+    async def _run(
+        self, seconds: float, type: Any, name: str, *args: Any, raises: Collection[int] = ()
+    ) -> Any:
+        """Run an operation, which must end in time and may raise only the error codes in `raises`."""
+        try:
+            if isinstance(self.session, FakeClerk) and self.session.timeout <= seconds:
+                return await self.session.invoke(name, *args)  # this spares a task and a timer
+            return await self._finish(self._begin(type, name, *args), seconds)
+        except RPCError as error:
+            if error.code in raises:
+                raise
+            allowed = f"a result or one of the documented errors of {name}"
+            problem = self._describe_error(error, allowed if raises else "no error")
+            raise self._failure(f"raised {problem}", name, *args) from None
+
+    def _begin(self, type: Any, name: str, *args: Any) -> PendingOperation:
+        call = self.session.invoke(name, *args, type=type)
+        subject = operation_name(self.id, name, *args)
+        return PendingOperation(subject, call, lambda: [self.session.last])
+
+    async def _finish(self, operation: PendingOperation, seconds: float) -> Any:
+        try:
+            async with asyncio.timeout(seconds):
+                return await operation.task
+        except TimeoutError:
+            raise operation.overdue(seconds) from None
+
+    def _describe_error(self, error: RPCError, expected: str) -> str:
+        kind = "Maybe" if error.code == MAYBE else type(error).__name__
+        if error.code == CallTimeout.code:
+            expected = "the clerk to retry until it receives a reply"
+        return f"{kind} ({error.text or error.code}); expected {expected}"
+
+    def _failure(self, predicate: str, name: str, *args: Any) -> Violation:
+        return Violation(f"{operation_name(self.id, name, *args)} {predicate}", [self.session.last])

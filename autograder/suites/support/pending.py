@@ -1,0 +1,49 @@
+"""An operation that a test has started, and the wording of its failures in every suite."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from autograder.checkers import Operation
+from autograder.checkers.history import format_call
+from autograder.testing import Violation
+
+
+def operation_name(client: str, name: str, *args: Any) -> str:
+    """Return the subject of a failure message, such as "c1's get('x')"."""
+    return f"{client}'s {format_call(name, *args)}"
+
+
+class PendingOperation:
+    """An operation that runs in the background, and must end by a deadline.
+
+    Args:
+        name: The subject of its failure messages; see `operation_name`.
+        call: The coroutine that performs it.
+        evidence: A function that returns the operations to highlight in a failure's diagram.
+    """
+
+    def __init__(
+        self,
+        name: str,
+        call: Coroutine[Any, Any, Any],
+        evidence: Callable[[], list[Operation]] = list,
+    ) -> None:
+        self.name = name
+        self.task = asyncio.ensure_future(call)
+        self._evidence = evidence
+
+    async def ends_within(self, seconds: float) -> bool:
+        """Wait for at most `seconds`, and return whether the operation has ended."""
+        await asyncio.wait([self.task], timeout=seconds)
+        return self.task.done()
+
+    def overdue(self, seconds: float, expected: str = "it to return", state: str = "") -> Violation:
+        """Return the failure for a missed deadline. `state` is appended to the observation."""
+        return self.failure(f"was still waiting after {seconds:g} s{state}; expected {expected}")
+
+    def failure(self, predicate: str) -> Violation:
+        """Return a failure whose message is the operation's name followed by `predicate`."""
+        return Violation(f"{self.name} {predicate}", self._evidence())

@@ -1,0 +1,27 @@
+"""Measurements of how often a client sends requests."""
+
+from __future__ import annotations
+
+from bisect import bisect_left
+from collections.abc import Iterable
+from itertools import pairwise
+
+from autograder.testing import Cluster
+
+BURST_FACTOR = 1.25  # a single second may exceed a limit on the request rate by this factor
+
+
+def peak_per_second(times: list[float]) -> int:
+    """Return the largest number of the sorted `times` that fall within any one second."""
+    return max((bisect_left(times, now + 1) - n for n, now in enumerate(times)), default=0)
+
+
+def longest_gap(times: Iterable[float]) -> float:
+    """Return the longest interval between two consecutive `times`, or 0 if there are fewer."""
+    return max((after - before for before, after in pairwise(times)), default=0.0)
+
+
+def send_times(cluster: Cluster, type: str) -> list[float]:
+    """Return the times at which messages of a type were sent, in seconds."""
+    sent = (event for event in cluster.trace.events if event.kind == "send")
+    return [each.now / 1e6 for each in sent if each.message and each.message.type == type]

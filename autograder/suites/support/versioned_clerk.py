@@ -1,0 +1,145 @@
+"""The handle for a clerk of a versioned store, as in the labs `kv`, `replicated` and `shards`."""
+
+from __future__ import annotations
+
+import enum
+from typing import Any, NamedTuple
+
+from autograder.checkers import MAYBE
+from autograder.checkers.history import short
+from autograder.suites.support.clerks import ClerkHandle
+from autograder.suites.support.fake_clerk import FakeClerk
+from autograder.suites.support.pending import PendingOperation
+from autograder.testing import Cluster, Session, Violation
+from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
+
+MAX_RETRY_INTERVAL = 5.0  # seconds between two attempts
+OPERATION_TIMEOUT = 10 * MAX_RETRY_INTERVAL  # seconds; a test may change `Clerk.timeout`
+MAX_REQUEST_RATE = 50  # requests per second for one pending operation
+MAX_PROCESS_RATE = 400  # requests per second from a process while one operation stays pending
+
+
+class Result(enum.Enum):
+    """The outcome of a put. Each value completes the sentence "the put ..."."""
+
+    APPLIED = "returned normally"
+    MISSING = "raised KeyDoesNotExist"
+    REJECTED = "raised PreconditionFailed"
+    MAYBE = "raised Maybe"
+
+
+EXPECTED = {
+    Result.APPLIED: "success",
+    Result.MISSING: "KeyDoesNotExist",
+    Result.REJECTED: "PreconditionFailed",
+    Result.MAYBE: "Maybe",
+}
+GET_RAISES = {KeyDoesNotExist.code: Result.MISSING}
+PUT_RAISES = {**GET_RAISES, PreconditionFailed.code: Result.REJECTED, MAYBE: Result.MAYBE}
+
+
+class Entry(NamedTuple):
+    """The result of a get: the key's `value` and `version`."""
+
+    value: str
+    version: int
+
+
+class Clerk(ClerkHandle):
+    """A handle for one clerk: either the student's, in a client process, or a fake."""
+
+    def __init__(self, cluster: Cluster, session: Session | FakeClerk) -> None:
+        super().__init__(cluster, session)
+        self.address = session.member.id  # the sender of its messages
+        self.timeout = OPERATION_TIMEOUT
+        self.max_rate = MAX_REQUEST_RATE  # which scales the limit for its process
+
+    async def get(self, key: str) -> Entry | None:
+        """Return the key's entry, or None if the clerk raises `KeyDoesNotExist`."""
+        try:
+            entry = await self._run(self.timeout, tuple[str, int], "get", key, raises=GET_RAISES)
+        except KeyDoesNotExist:
+            return None
+        return Entry(*entry)
+
+    async def put(self, key: str, value: str, version: int) -> Result:
+        """Run a put and return its outcome."""
+        try:
+            await self._run(self.timeout, None, "put", key, value, version, raises=PUT_RAISES)
+        except RPCError as error:
+            return PUT_RAISES[error.code]
+        return Result.APPLIED
+
+    async def outcome_of(self, name: str, *args: Any) -> Any:
+        """Run an operation, and return its result or the `RPCError` that it raises."""
+        try:
+            return await self._finish(self._begin(Any, name, *args), self.timeout)
+        except RPCError as error:
+            return error
+
+    async def _finish(self, operation: PendingOperation, seconds: float) -> Any:
+        """Wait for an operation's result, and check its process's request rate every second."""
+        end = self._cluster.now + seconds
+        while self._cluster.now < end:
+            if await operation.ends_within(1.0):
+                return operation.task.result()
+            sent = self._sent(within=1.0)
+            if sent > MAX_PROCESS_RATE * self.max_rate / MAX_REQUEST_RATE:
+                raise operation.failure(
+                    f"has not returned, and its process sent {sent} requests in one second; "
+                    f"expected at most {self.max_rate} for each operation"
+                )
+        raise operation.overdue(seconds)
+
+    def violation(self, sentence: str) -> Violation:
+        """Return a `Violation` for the clerk's last operation, with the clerk's ID before `sentence`."""
+        return Violation(f"{self.id}: {sentence}", [self.session.last])
+
+    def _sent(self, within: float) -> int:
+        """Count the messages that this clerk's process has sent in the last `within` seconds."""
+        number, since = 0, (self._cluster.now - within) * 1e6
+        for event in reversed(self._cluster.trace.events):
+            if event.now < since:
+                break
+            number += event.kind == "send" and event.node == self.address
+        return number
+
+    async def must_put(self, key: str, value: str, version: int, *allowed: Result) -> Result:
+        """Run a put, whose outcome must be one of `allowed` (by default, `Result.APPLIED`)."""
+        result = await self.put(key, value, version)
+        if result not in (allowed or (Result.APPLIED,)):
+            expected = " or ".join(EXPECTED[item] for item in allowed or (Result.APPLIED,))
+            raise self._failure(f"{result.value}; expected {expected}", "put", key, value, version)
+        return result
+
+    async def must_get(self, key: str, value: str, version: int) -> None:
+        """Run a get, which must return this value and version."""
+        entry = await self.get(key)
+        if entry != (value, version):
+            observed = (
+                "raised KeyDoesNotExist" if entry is None else f"returned {format_entry(entry)}"
+            )
+            expected = format_entry(Entry(value, version))
+            raise self._failure(f"{observed}; expected {expected}", "get", key)
+
+    async def must_miss(self, key: str) -> None:
+        """Run a get, which must raise `KeyDoesNotExist`."""
+        if entry := await self.get(key):
+            problem = f"returned {format_entry(entry)}; expected KeyDoesNotExist"
+            raise self._failure(problem, "get", key)
+
+
+def format_entry(entry: Entry) -> str:
+    """Format an entry for a failure message."""
+    return f"{short(entry.value)} with version {entry.version}"
+
+
+async def random_updates(cluster: Cluster, clerk: Clerk, times: int, keys: str = "xyz") -> None:
+    """Read and update a random key, `times` times. Each put may also be rejected or raise `Maybe`."""
+    chosen = cluster.random.choices(keys, k=times)
+    for n in cluster.rounds(times):
+        key = chosen[n]
+        entry = await clerk.get(key)
+        version = entry.version if entry else 0
+        allowed = Result.APPLIED, Result.REJECTED, Result.MAYBE
+        await clerk.must_put(key, f"{clerk.id} {n}", version, *allowed)
