@@ -16,6 +16,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from autograder.checkers import Model, Operation
+from autograder.checkers.calls import succeeded
 from autograder.checkers.histories import edn
 from autograder.checkers.histories.edn import Atom
 from autograder.checkers.histories.entries import BadHistory
@@ -178,10 +179,6 @@ def _note_unchecked_echoes(recording: Recording, operations: list[Operation]) ->
                 return
 
 
-def _succeeded(operation: Operation) -> bool:
-    return operation.returned is not None and operation.error is None
-
-
 def _update(operation: Operation, failure: int = ABORTED) -> Operation:
     """Normalize the result of an operation that returns no data, such as a write, to None.
 
@@ -193,9 +190,9 @@ def _update(operation: Operation, failure: int = ABORTED) -> Operation:
         return operation
     if source_of(result) is False and operation.name in ("cas", "acquire", "release"):
         return replace(
-            operation, result=None, error=failure if _succeeded(operation) else operation.error
+            operation, result=None, error=failure if succeeded(operation) else operation.error
         )
-    if not _succeeded(operation) or _is_acknowledgment(result) or _is_echo(result, operation):
+    if not succeeded(operation) or _is_acknowledgment(result) or _is_echo(result, operation):
         return replace(operation, result=None)
     raise _Unsuitable(
         f"{operation} completed with {result!r:.80}, but expected its own argument, null, true or ok"
@@ -214,7 +211,7 @@ def _register(operation: Operation) -> Operation:
 def _cas_store(operation: Operation) -> Operation:
     if operation.name != "read":
         return _register(operation)
-    missing = _succeeded(operation) and operation.result is None
+    missing = succeeded(operation) and operation.result is None
     return replace(operation, error=MISSING.code) if missing else operation
 
 
@@ -222,7 +219,7 @@ def _key_value(operation: Operation) -> Operation:
     """Translate an operation for the `KeyValue` model, in which a missing key or null is `""`."""
     if operation.name == "get":
         missing = operation.error == MISSING.code or (
-            _succeeded(operation) and operation.result is None
+            succeeded(operation) and operation.result is None
         )
         return replace(operation, error=None, result="") if missing else operation
     key, value = operation.args
@@ -240,7 +237,7 @@ def _versioned_store(operation: Operation) -> Operation:
         if type(version) is not int:
             raise _Unsuitable(f"the version of a put must be an integer, but is {version!r:.80}")
         return replace(operation, result=None) if result == version + 1 else _update(operation)
-    if not _succeeded(operation):
+    if not succeeded(operation):
         return operation
     if result in (None, ("", 0), (None, 0)):
         return replace(operation, result=None, error=MISSING.code)
@@ -312,16 +309,14 @@ def _set(operation: Operation) -> Operation:
     if operation.name == "add":
         return _update(operation)
     return (
-        replace(operation, result=_members(operation.result))
-        if _succeeded(operation)
-        else operation
+        replace(operation, result=_members(operation.result)) if succeeded(operation) else operation
     )
 
 
 def _log(operation: Operation) -> Operation:
     if operation.name == "append":
         return operation if type(operation.result) is int else _update(operation)
-    empty = _succeeded(operation) and operation.result is None
+    empty = succeeded(operation) and operation.result is None
     return replace(operation, result=Vector()) if empty else operation
 
 
@@ -367,7 +362,7 @@ def _allow_cas_on_nil(
 
     def with_nil(operation: Operation) -> Operation:
         key, values = operation.args[:keys], operation.args[keys:]
-        found_nil = operation.name == "read" and _succeeded(operation) and operation.result is None
+        found_nil = operation.name == "read" and succeeded(operation) and operation.result is None
         if found_nil or (operation.error == MISSING.code and operation.name != "write"):
             return replace(operation, name="read", args=key, error=None, result=nil)
         return replace(operation, args=(*key, *(nil if each is None else each for each in values)))

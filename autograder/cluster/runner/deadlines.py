@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from typing import TypeVar
 
 ResultT = TypeVar("ResultT")
@@ -32,3 +33,10 @@ async def within(
     except TimeoutError:
         text = what if isinstance(what, str) else what()
         raise AssertionError(f"timed out after {seconds:g} s; expected: {text}") from None
+
+
+async def wait_at_most(event: asyncio.Event, seconds: float) -> None:
+    """Wait for an event that some correct programs never trigger, and give up after `seconds`."""
+    with suppress(TimeoutError):
+        async with asyncio.timeout(seconds):
+            await event.wait()

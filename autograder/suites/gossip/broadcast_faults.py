@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable
 
 from autograder.cluster.rules import Rule
+from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
@@ -178,12 +179,7 @@ async def wait_for_write(cluster: Cluster, member: Member) -> None:
 
 
 async def _wait_briefly(event: asyncio.Event) -> None:
-    """Wait for an event, but give up soon, because some correct programs never trigger it."""
-    try:
-        async with asyncio.timeout(EVENT_TIMEOUT):
-            await event.wait()
-    except TimeoutError:
-        pass
+    await wait_at_most(event, EVENT_TIMEOUT)
 
 
 async def crash_busiest_while_it_forwards(run: Run) -> None:

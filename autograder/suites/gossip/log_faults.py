@@ -3,19 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from random import Random
 
+from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.services import SERVICES
-from autograder.suites.gossip.broadcast_faults import wait_for_write
+from autograder.suites.gossip.broadcast_faults import FaultScript, wait_for_write
 from autograder.testing import Cluster, First, Message, rules
 
 _DOWNTIME = 0.4  # seconds
 _UNRELIABLE_TIME = 4.0  # seconds
-
-FaultScript = Callable[[Cluster], Awaitable[None]]
 
 
 def other_servers(cluster: Cluster, node: str) -> list[str]:
@@ -89,11 +88,7 @@ class Sent:
 
 async def wait_briefly(event: asyncio.Event) -> None:
     """Wait for an event, but give up soon, because some correct programs never trigger it."""
-    try:
-        async with asyncio.timeout(0.5):
-            await event.wait()
-    except TimeoutError:
-        pass
+    await wait_at_most(event, 0.5)
 
 
 async def unreliable_network(cluster: Cluster) -> None:

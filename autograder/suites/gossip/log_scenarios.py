@@ -14,7 +14,8 @@ from autograder.maelstrom import driver
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Client, Request
 from autograder.maelstrom.workloads.kafka import SEND_RPC
-from autograder.suites.gossip.log_faults import FaultScript, other_servers, wait_briefly
+from autograder.suites.gossip.broadcast_faults import FaultScript
+from autograder.suites.gossip.log_faults import other_servers, wait_briefly
 from autograder.suites.gossip.restarts import each_crash_point, new_group
 from autograder.testing import (
     Cluster,

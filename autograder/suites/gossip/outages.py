@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, suppress
+from contextlib import asynccontextmanager
 
+from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.latency import between_servers
-from autograder.maelstrom.services import SERVICES
 from autograder.maelstrom.validation import MAX_MESSAGES
+from autograder.suites.gossip.log_faults import other_servers
 from autograder.testing import Cluster, Event, Member, Run
 
 OUTAGE = 30.0  # seconds
@@ -29,8 +30,7 @@ async def long_outage(
 
     A partition of a fixed length could end just before a retry, however long the backoff has become.
     """
-    others = [name for name in (*cluster.members, *SERVICES) if name != node.id]
-    with cluster.network.partition([node.id], others):
+    with cluster.network.partition([node.id], other_servers(cluster, node.id)):
         yield
         await asyncio.sleep(seconds)
         await next_message(cluster, node, within=seconds)
@@ -47,7 +47,5 @@ async def next_message(cluster: Cluster, node: Member, within: float) -> None:
             sent.set()
 
     cluster.trace.watchers.append(watch)
-    with suppress(TimeoutError):
-        async with asyncio.timeout(within):
-            await sent.wait()
+    await wait_at_most(sent, within)
     cluster.trace.watchers.remove(watch)

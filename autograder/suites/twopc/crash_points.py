@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Mapping
-from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
+from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from typing import NamedTuple
 
+from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.suites.support.fake_raft import Server
 from autograder.suites.twopc.harness import lose
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
@@ -149,15 +150,9 @@ async def _reach(
             strike()
 
     peers.cluster.trace.watchers.append(watch)
-    await _wait(reached, REPLY_LIMIT)
+    await wait_at_most(reached, REPLY_LIMIT)
     peers.cluster.trace.watchers.remove(watch)
     return reached.is_set()
-
-
-async def _wait(event: asyncio.Event, seconds: float) -> None:
-    with suppress(TimeoutError):
-        async with asyncio.timeout(seconds):
-            await event.wait()
 
 
 async def _fail_at(
@@ -257,7 +252,7 @@ async def _cut_off_at_entry(peers: ScriptedPeers, leader: Server, number: int) -
             peers.coordinator.cut_off(leader)
 
     leader.watchers.append(watch)
-    await _wait(appended, RELEASE_LIMIT)
+    await wait_at_most(appended, RELEASE_LIMIT)
     leader.watchers.remove(watch)
     if not appended.is_set():
         peers.coordinator.cut_off(leader)
@@ -284,7 +279,7 @@ async def vote_during_recovery(peers: ScriptedPeers) -> None:
             await asyncio.sleep(0.02)
             appended = asyncio.Event()
             server.watchers.append(appended.set)
-            await _wait(appended, 0.9)
+            await wait_at_most(appended, 0.9)
             server.watchers.remove(appended.set)
         votes.release()
         await peers.outcome(transaction, REPLY_LIMIT)
