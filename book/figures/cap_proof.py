@@ -11,7 +11,7 @@ LEFT, MIDDLE, RIGHT = 62, 165, 268
 
 
 def two_sides(run: Run) -> Figure:
-    """Draw a run of `replica/replica.py` with the nodes east and west, as of its last read."""
+    """Draw a run of `stale_reads/replica.py` with the nodes east and west, as of its last read."""
     history = list(run.must_pass().outcome.history)
     written = [each.args[0] for each in history if each.name == "write"]
     read = [each for each in history if each.name == "read"][-1]

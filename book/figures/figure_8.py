@@ -16,7 +16,7 @@ from autograder.cluster.member import Member
 from book.figures.mutants import mutant
 from book.figures.runs import PROGRAMS, Run, run
 
-SERVER = f"{PROGRAMS}/elected/server.py:Server"
+SERVER = f"{PROGRAMS}/figure_8/server.py:Server"
 RAFT = {"$class": "raft/raft.py:Raft"}
 IDS = ("n1", "n2", "n3", "n4", "n5")
 SOON = 0.005  # seconds for an election or one round of replication

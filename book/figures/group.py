@@ -26,7 +26,7 @@ NAMES = tuple(f"n{n}" for n in range(1, SIZE + 1))
 CUSTOMERS = ("Ann", "Bob")  # their places follow those of the servers
 MINORITY = 2  # the partition separates this many servers from the others
 PARTITION = SIZE  # a fault is this, or the place of a server to crash
-MEMBER = f"{PROGRAMS}/crown/member.py:Member"  # a server that a figure controls
+MEMBER = f"{PROGRAMS}/raft_group/member.py:Member"  # a server that a figure controls
 PLACE = re.compile(r"\{(\d)\}")
 
 

@@ -17,6 +17,7 @@ from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS
 from autograder.report.render.html import ASSETS
 from autograder.testing import Cluster, Outcome, Verdict, run_test
+from book._compat import accept_released_programs, current_path
 from book.figures.page import Figure, assets, prose
 
 PROGRAMS = Path(__file__).resolve().parents[1] / "programs"
@@ -131,7 +132,8 @@ def run(
             under each node that has them, and each change where it happens.
         **names: Labels for clients and nodes instead of their class names: `c1="customer"`.
     """
-    outcome = run_test(scenario, root, seed=seed, host=host, states=bool(show))
+    test = accept_released_programs(scenario)
+    outcome = run_test(test, current_path(root), seed=seed, host=host, states=bool(show))
     if not Path(root).resolve().is_relative_to(PROGRAMS):  # tasks would quote a reference solution
         message, *output = outcome.seen.partition(f"\n{OUTPUT_HEADING}")
         outcome = replace(outcome, seen="".join([without_tasks(message), *output]))

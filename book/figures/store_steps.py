@@ -21,7 +21,7 @@ def messages(run: Run, kind: str = "deliver") -> Iterator[tuple[float, Message, 
 
 
 def on_call(run: Run, doctors: Mapping[str, str]) -> Figure:
-    """Draw who is on call in `ward/ward.py`, given the doctors' names by client ID."""
+    """Draw who is on call in `isolation/ward.py`, given the doctors' names by client ID."""
     remaining = list(doctors.values())
     state = {f"{name}'s snapshot": "" for name in remaining} | {"database": ", ".join(remaining)}
     rows = []
@@ -44,7 +44,7 @@ def on_call(run: Run, doctors: Mapping[str, str]) -> Figure:
 
 
 def log_slots(run: Run) -> Figure:
-    """Draw the slots of the log in `branch/orders.py`, and the position of its consumer."""
+    """Draw the slots of the log in `gossip_bugs/orders.py`, and the position of its consumer."""
     slots = ["free" for _, message, _ in messages(run) if message.type == "send"]
     rows, seen, position = [], set[int](), 0
     for _, message, body in messages(run):
@@ -69,7 +69,7 @@ def log_slots(run: Run) -> Figure:
 
 
 def door_views(run: Run) -> Figure:
-    """Draw the latest total in `branch/visitors.py`, and the total that each door last saw."""
+    """Draw the latest total in `gossip_bugs/visitors.py`, and the total that each door last saw."""
     state: dict[str, object] = {"door 1 sees": "", "latest total": 0, "door 2 sees": ""}
     rows = []
     for _, message, body in messages(run):
@@ -87,7 +87,7 @@ def door_views(run: Run) -> Figure:
 
 
 def branch_prices(run: Run) -> Figure:
-    """Draw the prices that each branch of `branch/prices.py` has received last."""
+    """Draw the prices that each branch of `gossip_bugs/prices.py` has received last."""
     state = {"branch 1": "", "branch 2": ""}
     tones: dict[str, Tone] = {}
     rows = []

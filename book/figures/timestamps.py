@@ -16,7 +16,7 @@ TOP, ROW = 56, 70
 
 
 def vectors(run: Run, members: Sequence[str], highlighted: Sequence[str]) -> Figure:
-    """Draw the posts of `chat/by_vector.py`, and the last member's clock as she receives them."""
+    """Draw the posts of `event_order/by_vector.py`, and the last member's clock as she receives them."""
     reader = members[-1]
     x = {name: WIDTH * (n + 0.5) / len(members) for n, name in enumerate(members)}
     received = [(t, body) for t, m, body in messages(run) if m.type == "note" and m.dest == reader]

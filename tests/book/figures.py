@@ -119,8 +119,8 @@ HISTORIES: dict[str, tuple[list[Operation], Model, bool]] = {
 
 async def two_clients(cluster: Cluster) -> None:
     """Two clients add at the same time."""
-    server = await cluster.start("counter/counter.py:Counter")
-    clients = await cluster.clients(2, "counter/counter.py:Again", server=server.id)
+    server = await cluster.start("retries/counter.py:Counter")
+    clients = await cluster.clients(2, "retries/counter.py:Again", server=server.id)
     with cluster.network.rule(rules.lose(0.2)):
         await asyncio.gather(*(client.invoke("add", 1) for client in clients))
         await clients[0].invoke("add", 2)

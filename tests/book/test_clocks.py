@@ -65,14 +65,16 @@ async def three_members(cluster: Cluster) -> None:
     """Two members broadcast at once, so that arrows from the first to the third cross the second lane."""
     peers = ("n1", "n2", "n3")
     for label in ("good morning", "good evening", ""):
-        await cluster.start("chat/member.py:Member", peers=peers, opens=label)
+        await cluster.start("event_order/member.py:Member", peers=peers, opens=label)
     await asyncio.sleep(0.01)
 
 
 async def crossing(cluster: Cluster) -> None:
     """Two members send to each other at the same time."""
     for _ in range(2):
-        await cluster.start("chat/member.py:Member", peers=("n1", "n2"), opens="good morning")
+        await cluster.start(
+            "event_order/member.py:Member", peers=("n1", "n2"), opens="good morning"
+        )
     await asyncio.sleep(0.01)
 
 

@@ -49,7 +49,7 @@ def show():
     "mutant": "with mutant('kv/retry_without_maybe') as root:\n    run(start, root=root)",
     "reuses a name": "log = []\nfor root in [PROGRAMS / 'first']:\n    run(start, root=root)",
     "internals": (
-        "from book.programs.crown.votes import voters_for\n"
+        "from book.programs.raft_group.votes import voters_for\n"
         "voters_for('n1', 'raft/raft.py:Raft', ROOT, {'n1': (1,)})"
     ),
     "process": "from os import system as call\ncall('exit')",

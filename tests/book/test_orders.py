@@ -102,8 +102,8 @@ def test_every_order_can_be_laid_out(name: str) -> None:
 def test_a_history_of_a_run_may_be_shown() -> None:
     async def scenario(cluster: Any) -> None:
         """Two clients add."""
-        server = await cluster.start("counter/counter.py:Counter")
-        [client] = await cluster.clients(1, "counter/counter.py:Once", server=server.id)
+        server = await cluster.start("retries/counter.py:Counter")
+        [client] = await cluster.clients(1, "retries/counter.py:Once", server=server.id)
         await client.invoke("add", 1)
 
     found = run(scenario).must_pass().outcome.history

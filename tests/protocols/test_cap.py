@@ -7,7 +7,7 @@ import pytest
 
 from autograder.checkers import KeyValue, Register, Verdict, check
 from book.figures import op
-from book.programs.replica.sequential import sequential
+from book.programs.stale_reads.sequential import sequential
 from tests.protocols.search import reachable
 
 

@@ -23,7 +23,7 @@ def always_spreads(program, unreliable, **options):
 
         async def scenario(cluster):
             for name in NODES:
-                await cluster.start(f"rumour/{program}", name, NODES, **options)
+                await cluster.start(f"broadcast/{program}", name, NODES, **options)
             line = {"n1": ["n2"], "n2": ["n1", "n3"], "n3": ["n2"]}
             for name in NODES:
                 await cluster.call(name, {"type": "topology", "topology": line})

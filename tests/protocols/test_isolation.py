@@ -6,8 +6,8 @@ import pytest
 
 from autograder.checkers import judge_transactions
 from book.figures.cycle import txn
-from book.programs.ward.bookings import CheckRows, CheckSearch
-from book.programs.ward.ward import Begin, Commit, Read, Snapshots
+from book.programs.isolation.bookings import CheckRows, CheckSearch
+from book.programs.isolation.ward import Begin, Commit, Read, Snapshots
 from labs.node import TransactionConflict
 from tests.protocols.search import every_run
 

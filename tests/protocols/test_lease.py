@@ -11,7 +11,7 @@ from labs.node import PreconditionFailed
 from tests.protocols.detached import load, nodes
 from tests.protocols.search import every_run, reachable
 
-[DOCKS] = load("permit.docks")
+[DOCKS] = load("fencing.docks")
 LEASE = {"$class": f"{REPOSITORY / 'solutions/lease/lease.py'}:Lease"}
 
 
@@ -25,11 +25,11 @@ def test_only_a_token_on_every_request_prevents_lost_updates(program):
         async def scenario(cluster):
             store, shelf = (
                 lock.FakeStore(cluster),
-                await cluster.start("permit/docks.py:FencedShelf"),
+                await cluster.start("fencing/docks.py:FencedShelf"),
             )
             options = {"shelf": shelf.id, "store": store.id, "clerk": {"$class": lock.CLERK}}
             docks = await cluster.clients(
-                2, f"permit/docks.py:{program}", lease=LEASE, seconds=0.1, **options
+                2, f"fencing/docks.py:{program}", lease=LEASE, seconds=0.1, **options
             )
             cluster.network.rule(
                 lambda m, _: (delays.pop(),) if m.dest == shelf.id and delays else rules.PASS

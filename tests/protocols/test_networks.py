@@ -27,8 +27,8 @@ def test_exactly_once_needs_retries_and_deduplication(server, client, fates, tot
         script, reply = iter([choose(fates) for _ in range(3)]), {}
 
         async def two_adds(cluster):
-            counter = await cluster.start(f"counter/{server}")
-            [adder] = await cluster.clients(1, f"counter/{client}", server=counter.id)
+            counter = await cluster.start(f"retries/{server}")
+            [adder] = await cluster.clients(1, f"retries/{client}", server=counter.id)
             with cluster.network.rule(lambda message, random: next(script, rules.PASS)):
                 for _ in range(2):
                     with suppress(CallTimeout):

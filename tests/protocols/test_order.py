@@ -5,7 +5,7 @@ from itertools import permutations
 from tests.protocols.detached import load, nodes, resume
 from tests.protocols.search import every_run
 
-lamport, vector = load("chat.by_lamport", "chat.by_vector")
+lamport, vector = load("event_order.by_lamport", "event_order.by_vector")
 
 
 def pairs(program, receive):

@@ -5,12 +5,12 @@ from itertools import permutations, product
 
 import pytest
 
+from book.programs.crdt_counters.merges import elementwise_max
 from book.programs.editing.text import ById, ByIndex, Delete
-from book.programs.tally.merges import elementwise_max
 from tests.protocols.detached import load, nodes, resume
 from tests.protocols.search import every_run
 
-latest, siblings = load("basket.latest", "basket.siblings")
+latest, siblings = load("conflicts.latest", "conflicts.siblings")
 
 
 class NoTombstones(ById):

@@ -28,7 +28,7 @@ def test_a_store_that_may_be_stale_is_not_read(dropped, tmp_path, monkeypatch):
     lab = SimpleNamespace(**dict.fromkeys(["Get", "GetOk", "Rsm", "KVServer", "Store"], object))
     for module in ("kv.messages", "replicated.rsm", "replicated.server"):
         monkeypatch.setitem(sys.modules, module, lab)
-    source = (PROGRAMS / "quick/server.py").read_text(encoding="utf-8")
+    source = (PROGRAMS / "read_index/server.py").read_text(encoding="utf-8")
     file = tmp_path / "server.py"
     file.write_text(source.replace(*EDITS[dropped]) if dropped else source, encoding="utf-8")
     server_class = runpy.run_path(str(file))["QuickServer"]

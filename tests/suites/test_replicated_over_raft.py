@@ -25,7 +25,7 @@ from tests.helpers import USUAL_SEED, run_on
 
 pytestmark = pytest.mark.lab("replicated")
 
-QUICK = REPOSITORY / "book" / "programs" / "quick" / "server.py"
+QUICK = REPOSITORY / "book" / "programs" / "read_index" / "server.py"
 
 
 def test_pending_commands_cause_no_extra_snapshots() -> None:

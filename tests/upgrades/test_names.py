@@ -6,6 +6,7 @@ import asyncio
 import json
 
 import pytest
+from book.programs.service.losses import lose
 
 from autograder import selection
 from autograder.catalog import LABS, REPOSITORY
@@ -13,7 +14,6 @@ from autograder.cluster import Cluster
 from autograder.course.settings import settings_of
 from autograder.verdict import Verdict
 from book.figures.cycle import as_registers, on_used_keys, txn
-from book.programs.service.losses import lose
 from tests.helpers import run_on
 from tests.upgrades.names import RELEASED, breaking_changes, current_interface
 

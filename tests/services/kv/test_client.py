@@ -15,7 +15,7 @@ from grpc import aio
 from autograder.services.kv.client import NO_PROXY, open_channel
 from autograder.services.kv.solution import Solution
 from autograder.services.kv.status_codes import NotAStore
-from book.programs.service import order
+from book.programs.grpc_service import order
 from labs.node import CallTimeout, RPCError, UsageError
 from tests.services.kv.services import (
     DEADLINE,

@@ -1,7 +1,7 @@
 """A type error that a compiler would catch in a statically typed language."""
 
+from asyncio_bugs.seats import Buy, Sold
 from labs.node import Node, handler
-from seats.seats import Buy, Sold
 
 
 class Wordy(Node):

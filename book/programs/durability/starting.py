@@ -1,8 +1,8 @@
 """Two ways to handle a corrupted file at startup. A complete note ends with a period."""
 
+from durability.notes import FILE
+from durability.stores import InPlace
 from labs.node import RPCError
-from notes.notes import FILE
-from notes.stores import InPlace
 
 
 class Damaged(RPCError):

@@ -3,7 +3,7 @@
 import asyncio
 from contextlib import suppress
 
-from gate.flag import Flag
+from broken_locks.flag import Flag
 from kv.messages import Maybe
 from labs.node import PreconditionFailed
 

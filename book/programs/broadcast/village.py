@@ -106,7 +106,7 @@ async def _start_nodes(
 def spread(loss: float = 0.0, rounds: int = 12) -> Figure:
     """Plot how one message spreads among 32 nodes that lose a fraction `loss` of their messages."""
     lines = {
-        name: _informed_by_round(f"rumour/rounds.py:{program}", loss, rounds)
+        name: _informed_by_round(f"broadcast/rounds.py:{program}", loss, rounds)
         for name, program in STRATEGIES.items()
     }
     title = "How one message spreads among 32 nodes"
@@ -154,7 +154,7 @@ def cost(delay: float, topology: str) -> tuple[float, int, int]:
 
     async def three_seconds_of_load(cluster: Cluster) -> None:
         load = Load(nodes=25, rate=100, time_limit=3, latency=0.1, topology=topology, calm=5)
-        program = "rumour/gathering.py:Batching"
+        program = "broadcast/gathering.py:Batching"
         result = await drive(cluster, Broadcast(), program, load, wait=delay)
         stats.update(result.check())
 
@@ -194,7 +194,7 @@ def after_a_death() -> Figure:
     """Draw which nodes receive a broadcast from `n1` after `n2` has crashed."""
     frames: dict[str, Shown] = {}
     for name, layout in {"tree": TREE, "grid": GRID}.items():
-        reached = _reached_after_crash("rumour/flood.py:Once", COMPARED[name])
+        reached = _reached_after_crash("broadcast/flood.py:Once", COMPARED[name])
         places = dict(zip(NODES, layout, strict=True))
         heading = f"The {name} reaches {len(reached)} of {len(NODES[2:])} nodes"
         frames[heading] = reach(places, TOPOLOGIES[COMPARED[name]](NODES), "n1", "n2", reached)

@@ -1,6 +1,6 @@
 """Four common ways to write a file. None of them is safe against power failures."""
 
-from notes.notes import FILE, Notes
+from durability.notes import FILE, Notes
 
 NEW = "note.new"
 

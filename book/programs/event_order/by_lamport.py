@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from chat.member import Member, Post
+from event_order.member import Member, Post
 from labs.node import handler
 
 

@@ -2,7 +2,7 @@
 
 import asyncio
 
-from rumour.rumour import BaseNode, Gossip
+from broadcast.rumour import BaseNode, Gossip
 
 
 class Batching(BaseNode):

@@ -2,8 +2,8 @@
 
 from dataclasses import dataclass
 
-from counter.counter import Add, AddOk, Counter
 from labs.node import CallTimeout, Node, handler
+from retries.counter import Add, AddOk, Counter
 
 
 @dataclass(frozen=True)

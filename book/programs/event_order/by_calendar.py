@@ -2,7 +2,7 @@
 
 import time
 
-from chat.member import Member, Post
+from event_order.member import Member, Post
 
 
 class ByWallClock(Member):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
-from journal.journal import Append, Appended, Journal, Writer
+from deduplication.journal import Append, Appended, Journal, Writer
 from labs.node import Message, Node, handler
 
 

@@ -3,8 +3,8 @@
 import asyncio
 from dataclasses import dataclass
 
+from broadcast.rumour import BaseNode, Gossip
 from labs.node import Message, handler
-from rumour.rumour import BaseNode, Gossip
 
 ROUND = 0.1  # seconds
 

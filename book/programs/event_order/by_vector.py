@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from chat.member import Member, Post
+from event_order.member import Member, Post
 from labs.node import handler
 
 Vector = Mapping[str, int]  # number of posts, by author

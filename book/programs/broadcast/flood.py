@@ -1,6 +1,6 @@
 """Two kinds of flooding: forward only new messages, or forward every message."""
 
-from rumour.rumour import BaseNode, Gossip
+from broadcast.rumour import BaseNode, Gossip
 
 
 class Once(BaseNode):

@@ -6,8 +6,8 @@ import asyncio
 import time
 from dataclasses import dataclass
 
+from durability.notes import FILE, Notes, Save, Saved
 from labs.node import CallTimeout, Message, Node, Request, handler
-from notes.notes import FILE, Notes, Save, Saved
 
 
 @dataclass(frozen=True)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from labs.node import Node, PreconditionFailed, Request, handler
-from shelf.shelf import Card, ReadOk, Shelf, WriteOk
+from lost_update.shelf import Card, ReadOk, Shelf, WriteOk
 
 
 class LeasingDock(Card):

@@ -3,7 +3,7 @@
 import asyncio
 from dataclasses import dataclass, field
 
-from chat.by_vector import VectorClock, before
+from event_order.by_vector import VectorClock, before
 from labs.node import Message, Node, Request, handler
 
 PERIOD = 0.05  # seconds between gossip rounds
