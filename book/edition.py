@@ -2,7 +2,10 @@
 
 The setting `book_labs` in `_config.yml` selects the labs. A link to a page that exists but is not in
 the edition becomes plain text, whereas a link to a missing page is still a warning.
-If `book_outlines` is false, the site omits the most detailed hint of each step.
+If `book_outlines` is false, the site omits the most detailed hint of each step. It is the dropdown
+"Hint: an outline", and is also removed from the page's copy in `_sources`.
+
+The table of contents and the links are filtered during the build, so chapters need no conditional text.
 """
 
 from __future__ import annotations

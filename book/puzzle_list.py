@@ -1,8 +1,9 @@
 """A Sphinx extension for the page of puzzles, whose cards lead to the puzzles in their chapters.
 
-The directive `puzzle-list` has a line `name: topic` for each puzzle, in the order of play. A puzzle
-is in the section whose label is its name with hyphens, so an edition that omits the chapter also
-omits the card. Each chapter with a puzzle gets the list as JSON, for the "Next puzzle" link.
+The directive `puzzle-list` has a line `name: topic` for each puzzle, in the order of play. A puzzle is
+in the section whose label is its name with hyphens, so an edition that omits the chapter also omits the
+card. Each chapter with a puzzle gets the list as JSON, for the "Next puzzle" link. The page has cards
+instead of the puzzles themselves, so that no game tree is computed twice.
 """
 
 from __future__ import annotations

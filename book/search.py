@@ -3,7 +3,7 @@
 Sphinx gives the same score to every page that has any word of the query in any heading. This
 extension gives `static/search.js` the evidence for a better score, all of it taken from the book:
 each page's title and headings, its names on the front page, and the glossary's terms that link to
-it. It also keeps the text of figures out of the index.
+it. It also keeps the text of figures out of the index and the excerpts.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
 """Consistency checkers: decide whether a recorded history satisfies a specification.
 
 A history is a list of `Operation` objects, each with the times of its invocation and response.
+Events in the same microsecond are concurrent, unless they belong to the same client.
 `check` decides whether a history is linearizable with respect to a `Model`, which is the
 sequential specification of a data type. `judge_transactions` checks a history of transactions
 against an isolation level. The checkers do not depend on the cluster, so the history may come from

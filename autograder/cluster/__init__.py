@@ -6,7 +6,16 @@ every message passes through the `network`. Every random choice derives from one
 virtual time is reproducible.
 
 The subpackages start nodes (`hosts`), isolate them (`sandbox`), run a test over its seeds
-(`runner`), minimize failing runs (`shrinking`) and run Maelstrom workloads (`maelstrom`).
+(`runner`) and minimize failing runs (`shrinking`).
+
+The seed orders simultaneous events, and draws each message's latency and each step's duration, so that
+concurrent clients interleave. If a step has several inputs, or an input and a due timer, the seed also
+delays the last input by up to five turns of the event loop in half of the steps. Random runs alone miss
+the known races between tasks, so scripted tests choose this *gap* with `Cluster.one_step`.
+
+A program that uses only the node library's primitives has the same run on every supported Python, as
+tests/golden checks. Others may not, because asyncio's `wait_for` and `as_completed` order their tasks
+differently in 3.11 and 3.12, and Pyodide's 32-bit hashes order some sets differently.
 """
 
 from autograder.cluster.cluster import Cluster

@@ -30,4 +30,14 @@ testing.py     runs the suites on the inline host and reports their results
 `runtime/` holds Pyodide, the packages that the suites import, and CodeMirror, with their licenses and
 hashes. It is committed so that the book builds offline; `fetch.py` rebuilds it from npm and PyPI.
 `NOTICES.txt` has the licenses of the libraries that are compiled into those files.
+
+The runtime is at most 10 MB, loads only in a workspace or when the reader presses a button, and
+contains only files that students may have. A cell's needs decide whether it gets a button or a note.
+
+The page survives a crash of the worker. A worker has no signals, so `LoopGuard` stops infinite loops by
+counting their iterations with `sys.monitoring`. A loop inside C code, such as `sum(itertools.count())`,
+needs the Stop button, which restarts Python.
+
+"Download SVG" converts a figure in the page (`svg.js`), because many figures are HTML and only the page
+knows their current state.
 """

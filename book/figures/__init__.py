@@ -1,6 +1,8 @@
 """Figures for the chapters: diagrams of real runs, charts and interactive exercises.
 
-Every figure is produced by a code cell, as HTML that needs neither a kernel nor a network.
+Every figure is produced by a code cell, as HTML that needs neither a kernel nor a network. The library
+computes the results of its interactions during the build, which fails if a figure disagrees with the
+checker.
 """
 
 from book.figures.bars import bars

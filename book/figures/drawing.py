@@ -8,6 +8,9 @@ A canvas of the default width fits a phone. Each tone has the same meaning in ev
     second  the other one
     key     the value or event that decides the outcome (thick)
     wrong   a lie, a loss or a violation (thick and dashed)
+
+The canvas is our own because illustrations must follow the page's theme and be redrawn in the browser,
+whose runtime has no room for a plotting library.
 """
 
 from __future__ import annotations

@@ -1,6 +1,16 @@
 """A puzzle in which the reader plays the network and breaks a wrong program.
 
-All runs are made in advance. The figure's script only walks through their tree.
+All runs are made in advance. The figure's script only walks through their tree. The page therefore
+responds without loading Python, and the best score is the result of a search with the explorer's
+simulator. The price is a small budget of faults, and one move for each message. Figure 8 needs five
+faults, so its reader controls only the leaders' messages.
+
+A link to a solution holds only the names of moves, and the page follows it only if all of them are in
+the tree. A challenge link holds only a score. The programs are toys, and their fixed versions exist
+only in the tests, so that no lab's solution is published.
+
+Puzzles have their own renderer, because a message diagram shows one finished trace, whereas a puzzle
+draws a position in a tree of runs, with messages that are still in flight or held.
 """
 
 from __future__ import annotations

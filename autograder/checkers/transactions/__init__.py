@@ -6,6 +6,9 @@ and often the order of the surrounding writes. This yields a dependency graph, w
 anomalies G0, G1c and G2 of Adya ("Weak Consistency", 1999).
 
 Start reading at `judge.py`. `levels.py` lists the anomalies that each isolation level forbids.
+
+Every reported anomaly is real, but on registers some may be missed. `autograder check` therefore also
+runs `execution_search.py` before it calls a history serializable.
 """
 
 from autograder.checkers.transactions.judge import judge_transactions

@@ -1,4 +1,10 @@
 """Running a test over its seeds and variants, and turning each run into a verdict.
 
 Start with `Runner` in `runs.py`. Test authors use the `decorators`, `variants` and `violation` modules.
+
+After a failure, `task_report` asks the nodes for their tasks without running any, and shows the waiting
+ones if the failure is a timeout. Tasks affect neither the trace nor the comparison of failures during
+minimization. `recording` replays the run to record the nodes' state, and gives a notice instead if the
+trace differs. That one record serves failure reports, `--state-at`, `--break-at`, diagrams, log pages
+and the book's figures.
 """

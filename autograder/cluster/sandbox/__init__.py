@@ -1,9 +1,18 @@
 """The sandbox, which isolates a node from the grader, other nodes, files and the network.
 
-A node gets a socket to its cluster and read access to Python and the lab's code, and nothing else.
+A node gets only two sockets to its cluster, read-only code and, in MapReduce, the shared directory.
 The available mechanisms depend on the machine, and each `SandboxLevel` is one combination of them.
 The zygote tries the levels from strongest to weakest, and each node then applies the chosen one to
 itself (`labs.node.hosts.confinement`).
+
+There is no separate probe: the zygote performs the real setup in a short-lived child. The verdict
+records the level, and a later failure of that level is an internal error. Containers and stock Ubuntu
+24.04 desktops restrict user namespaces, so they get `landlock`, where a node can see the names and
+sizes of other files. Grading falls back to `none` only on request. tests/attacks/README.md defines the
+levels.
+
+The zygote enters the namespaces once, because doing so for each node would cost milliseconds. Nodes
+start more slowly at `mounts`, where each gets its own file system.
 """
 
 from autograder.cluster.sandbox.levels import BEST, SANDBOX_LEVELS, SandboxLevel, confinements

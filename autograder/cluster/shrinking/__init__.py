@@ -2,4 +2,8 @@
 
 `Shrinker` in `shrinker.py` is the entry point. It removes random faults and loop rounds for as long
 as the test still fails in the same way.
+
+The smallest run that fails at the same place with the same message is reported, and its command
+includes `--plan`. By default, pytest minimizes only the first failure, `autograder grade` in a clone
+all of them, and class grading none. `--minimize 0` turns the search off.
 """

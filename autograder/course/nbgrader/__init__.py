@@ -6,4 +6,9 @@ Nothing else imports this package, so only nbgrader's own commands pay for loadi
 The names of the converter and preprocessor classes are also section names in nbgrader's
 configuration, as in `--HandOut.changed_stubs=True`. Renaming a class that has settings would silently
 disable an instructor's settings.
+
+A preprocessor writes scores, feedback and diagrams into the cells, whose points come only from the
+instructor's notebook. No setting keeps nbgrader from parsing a student's notebook, so `autograde.py`
+replaces its `Autograde` class. nbgrader has one field for a deduction, so the course's policy refuses
+to run beside nbgrader's own late policy.
 """

@@ -5,8 +5,9 @@ Those may be inside archives, and may have been renamed by a learning platform, 
 editor. Submissions are untrusted: no link is followed, no code is run, and the number and size of
 the files that are read are limited.
 
-Start with `collect` in `selection.py`. It lists the submission's `Contents`, gathers the
-`Candidates` for each of the lab's files, and selects one of them.
+Start with `collect` in `selection.py`. It lists the submission's `Contents`, gathers the `Candidates`
+for each of the lab's files, and selects one of them. If a student edited both a file and its cell, the
+file is graded, because the student's own checks ran on it.
 """
 
 from autograder.course.submission_files.selection import Submission, collect, write

@@ -1,1 +1,7 @@
-"""The facts about each submission: its owner, its files and the time at which they arrived."""
+"""The facts about each submission: its owner, its files and the time at which they arrived.
+
+A submission's time is that of the first upload since which the work has been unchanged.
+`since_last_change` applies that rule to imports, nbgrader's exchange, separate batches and Gradescope.
+An arrival is a time, absent (`None`) or an `UnknownTime`, and only an absent one may be assumed to be
+on time. A missing submission becomes a 0 only if its batch was collected after the student's deadline.
+"""

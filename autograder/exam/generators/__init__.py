@@ -1,7 +1,9 @@
 """The generated problems.
 
-A generator first chooses the type of answer, such as yes or no, and then draws random executions
-until one has that answer. The answers are therefore balanced, and every state is reachable.
+A generator first chooses the type of answer, such as yes or no, and then draws random executions until
+one has that answer. The answers are therefore balanced, and every state is reachable. Raft's logs come
+from a small model, because the browser has no solution to run. Tests solve each generated problem again
+by brute force.
 """
 
 from __future__ import annotations

@@ -1,1 +1,4 @@
-"""The recorded states of a run's nodes, as text for a terminal and as data for pages."""
+"""The recorded states of a run's nodes, as text for a terminal and as data for pages.
+
+`states.js` fills the node boxes and the inspector of a diagram or a log.
+"""

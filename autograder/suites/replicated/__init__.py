@@ -5,6 +5,9 @@ leader and which entries commit. Start with `harness.py`, which controls that fa
 performs elections and commits one by one, and `group.py` performs them automatically while faults
 are injected. `own_group.py` runs a group on the student's own Raft instead, under the monitors in
 `contracts.py`.
+
+A server receives its Raft as a class, so that a test can substitute another. The suite also runs `Rsm`
+with a counter, because repeating a command changes neither of the lab's stores.
 """
 
 MODULES = ("test_submit", "test_snapshots", "test_clerk", "test_groups", "test_once")

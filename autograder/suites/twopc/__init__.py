@@ -4,6 +4,9 @@
 `deployment.py` runs them together. `ledger.py` follows each transaction through the trace, for the
 checks in `monitor.py` and `participant_monitor.py`, and for `diagram.py`. `crash_points.py` and
 `backlog.py` cross the coordinator's failures with the states of its transactions.
+
+The participant's monitor also watches scripted tests. The lab's keys never move, because migration
+would require a solved `shards` lab.
 """
 
 MODULES = (

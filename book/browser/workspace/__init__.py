@@ -18,4 +18,23 @@ layout.js      resizes the panes, switches between them on a phone, and sets the
 versions.js    keeps and restores earlier versions of a file
 transfer.js    exports and imports files; uploads.js reads the files to import
 dialog.js      opens a modal dialog
+
+Each lab has a page `workspace-LAB.html`. The first two challenges of `gossip` have their own, because a
+course reaches the others months later. A step is a section that directly contains `check` cells:
+
+- Its hints are the dropdowns "Hint: a question", "Hint: the idea" and "Hint: an outline".
+- Its rules are the parts of the handout that its tests cite with `@enforces`.
+- It opens the section's stub, or else the first file that its text names.
+- It selects the first unfinished method that its text names. In a newly opened file, failing that, it
+  selects the first unfinished one.
+
+Every edit is saved in `localStorage`, and other tabs follow it. Up to 30 earlier versions of each file
+are kept: the oldest, the latest ten, and others spread over the time between. When the storage is full,
+saved results are dropped first and then the oldest versions. If the file still does not fit, the page
+warns and keeps it in memory for export.
+
+An export has the changed files of all labs as `labs/LAB/FILE`. It omits unchanged stubs, which could
+overwrite work on the reader's computer. An import takes up to 200 files of 1 MB each, loose or in zips
+of up to 50 MB, and replaces an edited file only if the reader selects it. Neither needs Python, so both
+work while it is loading or busy.
 """

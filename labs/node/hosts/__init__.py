@@ -6,4 +6,17 @@ cluster. Start reading at `child_main`.
 
 Without the autograder, nodes run in real time on a standalone host: `local` (tasks in one event
 loop), `tcp`, or `stdio` (under Maelstrom). `launchers` starts and kills the nodes of a real job.
+
+In virtual time, `time.sleep` and the clocks of `time` and `datetime` follow the cluster's clock, and a
+blocking call blocks the whole node, as on a real machine. Time cannot freeze: each read advances a
+clock, and a program is moved forward after 1,000 reads, or after 1,000 turns of its event loop without
+a wait. Threads, processes and sockets never hang, but raise an error that names the alternative.
+
+A node reports an unretrieved exception as soon as it is idle, so that a later crash does not lose it,
+and withdraws it if the program retrieves it (`failed_tasks`).
+
+`state_recorder` records attributes, but no local or global variables. It looks for changes after each
+line that stores an attribute or item, or names a method such as `append`. A change that a library makes
+under another name has no line, or that of the next such line. A constructor's changes have no line,
+because its object cannot be reached yet; the step names the functions instead.
 """
