@@ -81,3 +81,10 @@ def test_a_readers_own_file_takes_precedence(tmp_path, monkeypatch):
     (old / "mine.py").touch()
     assert _compat.current_path(old / "mine.py") == old / "mine.py"
     assert _compat.current_path(old / "oven.py") == new / "oven.py"
+
+
+def test_a_released_class_name_works():
+    async def scenario(cluster):
+        await cluster.start("rumour/gathering.py:Gathering", wait=0.1)
+
+    run(scenario).must_pass()
