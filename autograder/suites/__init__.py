@@ -10,9 +10,9 @@ not a later symptom. A safe deviation, such as a Raft reply with the old term, w
 point if it failed each run, so it is only recorded in `Trace.first_mistake`. Each mutant must be caught
 on one seed with the usual network profile; it may pass with the other two.
 
-On the student's own layers (`own_layers.py`), the harness waits for leaders instead of for fixed times,
+In a test that `on_own_layers` repeats, the harness waits for leaders instead of for fixed times,
 its `Ask` accepts late replies, and message loss ends after 40 seconds, because the slowest correct
 layers would otherwise fall behind their clients' retries. The configuration store of `shards` stays a
-fake. Tests that script elections or snapshots cannot be repeated there, and neither can `test_pace`,
+fake. Tests that script elections or snapshots cannot be repeated, and neither can `test_pace`,
 which a correct Raft may be too slow for.
 """
