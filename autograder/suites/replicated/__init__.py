@@ -1,10 +1,8 @@
 """The suite of the replicated store: single servers, the clerk and whole groups.
 
-The student's servers run on the fake Raft in `apps/ordered_raft.py`, so the test decides who is the
-leader and which entries commit. Start with `harness.py`, which controls that fake. `scripted.py`
-performs elections and commits one by one, and `group.py` performs them automatically while faults
-are injected. `own_group.py` runs a group on the student's own Raft instead, under the monitors in
-`contracts.py`.
+The student's servers run on the fake Raft of `support/fake_raft.py`, so the test decides who is the
+leader and which entries commit. `services.py` performs elections and commits one by one, and the groups
+from `group.py` perform them automatically while faults are injected.
 
 A server receives its Raft as a class, so that a test can substitute another. The suite also runs `Rsm`
 with a counter, because repeating a command changes neither of the lab's stores.
