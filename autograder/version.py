@@ -1,8 +1,8 @@
 """The course's version, which is derived from the Git commit.
 
-A version such as `0.2.20261226155401+gc1c3abe2` consists of `SERIES`, the commit's time in UTC and the
-start of its hash. Unlike a count of commits or a tag, both are known in a shallow clone and in a source
-archive.
+A release is the commit that sets `SERIES`, say to 1.0.0, and has the tag `v1.0.0`. Its version is `1.0.0`.
+Other commits append their time in UTC and their hash, as in `1.0.0.20270102020405+gc1c3abe2`. None of this
+needs an earlier commit or tag, which a shallow clone or a source archive would lack.
 
 setuptools loads this file by itself to build the package, so it imports only the standard library.
 """
@@ -15,7 +15,7 @@ import subprocess
 import time
 from pathlib import Path
 
-SERIES = "0.3"
+SERIES = "0.3"  # set by `make release`
 # `git archive` fills in this file's "commit" (see .gitattributes), and an export sets its "version".
 STAMP_FILE = Path("autograder", "version.json")
 _DISTRIBUTION = "distributed-systems-course"
@@ -54,28 +54,31 @@ def _read_stamp(project: Path) -> dict[str, str]:
 
 
 def _head_commit(project: Path) -> str:
-    """Return the timestamp and hash of a clone's current commit, or "" if Git cannot find them."""
+    """Return the timestamp, hash and refs of a clone's current commit, or "" if Git fails."""
     git_dir = project / ".git"
     if not git_dir.exists() or not (project / "pyproject.toml").is_file():
         return ""
-    command = ["git", f"--git-dir={git_dir}", "rev-list", "--timestamp", "-n1", "HEAD", "--"]
+    command = ["git", f"--git-dir={git_dir}", "rev-list", "--format=%ct %H %D", "-n1", "HEAD", "--"]
     try:
-        return subprocess.run(
+        output = subprocess.run(
             command,
             stdin=subprocess.DEVNULL,
             capture_output=True,
             check=True,
             timeout=_GIT_TIMEOUT,
-        ).stdout.decode()
+        ).stdout.decode(errors="replace")
     except (OSError, subprocess.SubprocessError):
         return ""
+    return output.partition("\n")[2].strip()  # the first line is a header
 
 
 def _commit_version(commit: str) -> str:
-    """Convert "TIMESTAMP HASH" to a version. Return "" for any other text."""
+    """Convert "TIMESTAMP HASH REF, REF" to a version. Return "" for any other text."""
     timestamp, _, digest = commit.partition(" ")
     if not timestamp.isdecimal():
         return ""
+    if f" tag: v{SERIES}," in f"{commit},":
+        return SERIES
     return f"{SERIES}.{time.strftime('%Y%m%d%H%M%S', time.gmtime(int(timestamp)))}+g{digest[:8]}"
 
 

@@ -15,9 +15,10 @@ from packaging.version import Version
 from autograder.__main__ import autograder
 from autograder.catalog import REPOSITORY
 from autograder.course.distribution.export import exported_bytes
-from autograder.grading import provenance
+from autograder.grading import provenance, source_warnings
 from autograder.version import SERIES, STAMP_FILE, current_version, version_of
 
+TEMPLATE = {"commit": "$Format:%ct %H tag: %(describe:tags=true,match=v[0-9]*.[0-9]*.[0-9]*)$"}
 needs_git = pytest.mark.skipif(not shutil.which("git"), reason="Git is not installed")
 
 
@@ -35,7 +36,7 @@ def clone(tmp_path: Path) -> Path:
     (directory / "autograder").mkdir(parents=True)
     for name in (".gitattributes", "pyproject.toml"):
         shutil.copy(REPOSITORY / name, directory)
-    (directory / STAMP_FILE).write_text('{"commit": "$Format:%ct %H$"}')
+    (directory / STAMP_FILE).write_text(json.dumps(TEMPLATE))
     git(directory, "init", "-q")
     git(directory, "add", ".")
     git(directory, "commit", "-m", "First", date="2026-12-31T23:00:00Z")
@@ -54,13 +55,41 @@ def test_each_commit_has_a_distinct_and_later_version(clone: Path) -> None:
     assert Version("0.1.0") < max(Version(first), Version(second)) < Version(version_of(clone))
 
 
+def version_of_all_copies(clone: Path) -> str:
+    """Return a clone's version, after checking that a shallow clone and an archive have the same."""
+    copies = clone.parent / git(clone, "rev-parse", "HEAD")
+    git(clone, "clone", "-q", "--depth", "1", clone.as_uri(), str(copies / "shallow"))
+    git(clone, "archive", "HEAD", "-o", str(copies / "source.zip"))
+    shutil.unpack_archive(copies / "source.zip", copies / "archive")
+    assert version_of(copies / "shallow") == version_of(copies / "archive") == version_of(clone)
+    return version_of(clone)
+
+
 @needs_git
-def test_shallow_clone_and_archive_have_the_same_version(clone: Path, tmp_path: Path) -> None:
-    git(tmp_path, "clone", "-q", "--depth", "1", clone.as_uri(), "shallow")
-    git(clone, "archive", "HEAD", "-o", str(tmp_path / "source.zip"))
-    shutil.unpack_archive(tmp_path / "source.zip", tmp_path / "archive")
-    assert version_of(tmp_path / "shallow") == version_of(clone)
-    assert version_of(tmp_path / "archive") == version_of(clone)
+@pytest.mark.parametrize("annotation", [(), ("-m", "A release")], ids=["lightweight", "annotated"])
+def test_versions_increase_across_releases_in_every_copy(
+    clone: Path, monkeypatch: pytest.MonkeyPatch, annotation: tuple[str, ...]
+) -> None:
+    monkeypatch.setattr("autograder.version.SERIES", "0.3")
+    versions = ["0.1.0", "0.2.20261226205649+gca305d57", version_of_all_copies(clone)]
+    for release in ("1.0.0", "1.0.1"):
+        monkeypatch.setattr("autograder.version.SERIES", release)
+        git(clone, "commit", "--allow-empty", "-m", "Release")
+        git(clone, "tag", *annotation, f"v{release}")
+        git(clone, "tag", "-m", "An instructor's tag", f"autumn-{release}")
+        assert version_of_all_copies(clone) == release
+        git(clone, "commit", "--allow-empty", "-m", "After the release")
+        versions += [release, version_of_all_copies(clone)]
+    assert versions == sorted(set(versions), key=Version)
+    assert versions == sorted(set(versions), key=source_warnings._version_numbers)
+
+
+@needs_git
+@pytest.mark.parametrize("ref", ["tag v9.0.0", "tag v1.0.0-rc", "tag 1.0.0", "branch v1.0.0"])
+def test_other_refs_make_no_release(clone: Path, monkeypatch: pytest.MonkeyPatch, ref: str) -> None:
+    monkeypatch.setattr("autograder.version.SERIES", "1.0.0")
+    git(clone, *ref.split())
+    assert version_of_all_copies(clone).startswith("1.0.0.20270102020405+g")
 
 
 @needs_git
@@ -89,7 +118,7 @@ def test_copy_inside_another_repository_has_an_unknown_version(clone: Path) -> N
 def test_committed_stamp_is_the_template_for_git_archive() -> None:
     if not (REPOSITORY / ".git").exists():
         pytest.skip("not a Git clone")
-    assert json.loads((REPOSITORY / STAMP_FILE).read_bytes()) == {"commit": "$Format:%ct %H$"}
+    assert json.loads((REPOSITORY / STAMP_FILE).read_bytes()) == TEMPLATE
 
 
 def test_version_option_prints_the_version() -> None:
