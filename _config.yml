@@ -16,9 +16,9 @@ parse:
   myst_enable_extensions: [colon_fence, deflist, dollarmath, attrs_block, attrs_inline]
   myst_url_schemes: [mailto, http, https]
 
-# Set the URL of your fork to link each page to its source.
+# `make address URL=...` sets the public address of the repository and the book, in pyproject.toml.
 repository:
-  url: "" # such as https://github.com/you/your-fork
+  url: "" # overrides the public address in the pages' buttons
   path_to_book: book
   branch: main
 
@@ -30,9 +30,9 @@ launch_buttons:
   thebe: false # it would load scripts from the internet
 
 html:
-  baseurl: "" # the site's address, which link previews need to show their image, preview.png
+  baseurl: "" # overrides the book's public address in link previews
   favicon: static/logo.svg
-  use_repository_button: false # set to true once the repository URL is set
+  use_repository_button: false # for `repository.url`; a public address on GitHub or GitLab always has a button
   use_issues_button: false
   extra_footer: >-
     An independent project, not affiliated with MIT.
@@ -45,6 +45,7 @@ latex:
 sphinx:
   local_extensions:
     book.sphinx: .
+    book.address: .
     book.edition: .
     book.prerequisites: .
     book.previews: .

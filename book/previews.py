@@ -1,7 +1,8 @@
 """A Sphinx extension that adds link previews (Open Graph and Twitter tags) to every page.
 
 A preview image needs an absolute URL, so pages have one only if the site's address is known:
-from `html.baseurl` in `_config.yml`, or else from the environment variable `BOOK_URL`.
+from `html.baseurl` in `_config.yml`, the environment variable `BOOK_URL`, or the public address in
+`pyproject.toml`, in that order. The workflow sets `BOOK_URL`, so that a fork previews its own site.
 """
 
 from __future__ import annotations
@@ -13,6 +14,8 @@ from typing import Any
 
 from docutils import nodes
 from sphinx.application import Sphinx
+
+from autograder.course.distribution.address import public_url
 
 IMAGE = "_static/preview.png"
 IMAGE_ALT = "Distributed systems, in Python: the MIT 6.824 labs, runnable in your browser"
@@ -32,7 +35,8 @@ def _add_tags(
         return
     title = app.env.titles[page].astext()
     description = _description(tree) or title
-    base_url = (app.config.html_baseurl or os.environ.get("BOOK_URL", "")).rstrip("/")
+    site = app.config.html_baseurl or os.environ.get("BOOK_URL") or public_url("Documentation")
+    base_url = site.rstrip("/")
     tags = {
         "description": description,
         "og:type": "website",

@@ -11,6 +11,7 @@ from sphinx.util.docutils import docutils_namespace
 
 from autograder.catalog import REPOSITORY
 from book.previews import DESCRIPTION_LENGTH, IMAGE
+from tests.publishing.project import set_address
 
 PAGE = f"""\
 Locks
@@ -27,6 +28,7 @@ A "lock" <b> & a key.
 @pytest.fixture(autouse=True)
 def _no_book_url(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("BOOK_URL", raising=False)
+    set_address(monkeypatch)
 
 
 def build_tags(directory: Path, base_url: str = "") -> dict[str, str]:
@@ -49,6 +51,11 @@ def test_preview_has_the_title_and_first_sentences(tmp_path: Path) -> None:
     assert tags["og:description"].startswith("A “lock” <b> & a key. More text.")
     assert len(tags["og:description"]) <= DESCRIPTION_LENGTH
     assert "og:image" not in tags  # it would need an absolute URL
+
+
+def test_public_address_is_the_default(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    set_address(monkeypatch, Documentation="https://example.org/book/")
+    assert build_tags(tmp_path)["og:image"] == f"https://example.org/book/{IMAGE}"
 
 
 def test_environment_supplies_the_address(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -21,7 +21,7 @@ from autograder.version import STAMP_FILE, current_version, version_stamp
 from tests.course.classes import environment
 from tests.course.solution_lines import leaks
 
-SOURCES = ("autograder", "labs", "README.md", *METADATA_FILES)
+SOURCES = ("autograder", "labs", "README.md", "setup.py", *METADATA_FILES)
 NAME = "distributed-systems-course"
 MAX_PACKAGES, MAX_BYTES = 20, 100_000_000
 SOLUTIONS = REPOSITORY / "solutions"
@@ -98,9 +98,16 @@ def test_wheel_contains_the_exported_files_and_no_solutions(site: Path) -> None:
     assert (site / f"distributed_systems_course-{current_version()}.dist-info").is_dir()
 
 
+def test_description_has_no_relative_links(site: Path) -> None:
+    (package,) = metadata.distributions(name=NAME, path=[str(site)])
+    assert "For instructors" in package.metadata["Description"]
+    assert re.findall(r"\]\((?!https?:|#).*", package.metadata["Description"]) == []
+
+
 def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None:
     names = {path.name for path in work.iterdir()}
-    assert names == {"README.md", "labs", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
+    settings = {".devcontainer.json", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
+    assert names == {"README.md", "labs", *settings}
     assert "pytest labs/" in (work / "README.md").read_text(encoding="utf-8")
     failed = run_module(site, work, "pytest", "labs/kv", "-k", "put_and_get", code=1)
     (command,) = re.findall("repeat +pytest (.*)", failed.stdout)

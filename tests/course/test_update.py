@@ -265,6 +265,21 @@ def test_ruff_settings_are_added_without_overriding_the_students(
     assert found == {own: b"[tool.ruff]\n", delivered: settings}
 
 
+@pytest.mark.parametrize("has_own", [False, True])
+def test_container_is_added_without_overwriting_the_students(work: Path, has_own: bool) -> None:
+    name = ".devcontainer.json"
+    settings = (work / name).read_bytes()
+    (work / name).unlink()
+    manifest = json.loads((work / MANIFEST_FILE).read_bytes())
+    del manifest["files"][name]
+    (work / MANIFEST_FILE).write_text(json.dumps(manifest))
+    if has_own:
+        (work / name).write_bytes(WORK)
+    assert name in update(work)
+    found = {path.name: path.read_bytes() for path in work.glob(f"{name}*")}
+    assert found == ({name: WORK, f"{name}.new": settings} if has_own else {name: settings})
+
+
 def test_pytest_asks_for_an_update_after_an_upgrade(work: Path) -> None:
     def pytest_output() -> str:
         return run("labs/kv", "-k", "no_such_test", cwd=work).stdout

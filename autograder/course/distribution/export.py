@@ -12,6 +12,8 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
+from autograder.course.distribution.address import install_source, public_url, with_address
+from autograder.course.distribution.dev_container import CONTAINER_FILE, container_settings
 from autograder.course.distribution.manifest import MANIFEST_FILE, Manifest
 from autograder.course.distribution.ruff_settings import RUFF_FILE, ruff_settings
 from autograder.course.distribution.student_points import is_student_file, student_files
@@ -139,8 +141,9 @@ def _workspace_files(labs: Sequence[Lab]) -> list[Path]:
 
 
 def _contents(files: Sequence[Path], readme: Path, labs: Sequence[Lab]) -> dict[Path, bytes]:
-    """Read the files, and add a README and the settings for type checkers and ruff."""
+    """Read the files, and add a README and the settings for type checkers, ruff and a container."""
     generated = {"README.md": _render_readme(readme, labs), **TYPE_CHECKER_SETTINGS}
+    generated[CONTAINER_FILE] = container_settings(is_handout=readme == _HANDOUT_README)
     return {
         **{Path(name): text.encode() for name, text in generated.items()},
         RUFF_FILE: ruff_settings().encode(),
@@ -192,4 +195,7 @@ def _render_readme(readme: Path, labs: Sequence[Lab]) -> str:
         f"| [`{lab.name}`](labs/{lab.name}/README.md) | {lab.title} | {', '.join(lab.files)} |"
         for lab in labs
     )
-    return readme.read_text(encoding="utf-8").replace("@LABS@", rows).replace("@LAB@", labs[0].name)
+    text = readme.read_text(encoding="utf-8").replace("@LABS@", rows).replace("@LAB@", labs[0].name)
+    book = public_url("Documentation")
+    text = text.replace("@BOOK@", f"[The course's book]({book})" if book else "The course's book")
+    return with_address(text, install_source())
