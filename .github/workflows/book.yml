@@ -1,5 +1,5 @@
 # Publishes the book on the GitHub Pages of this repository or fork. Enable it once under
-# Settings > Pages > Source: GitHub Actions.
+# Settings > Pages > Source: GitHub Actions. Until then, the workflow only prints a notice.
 name: book
 
 on:
@@ -16,7 +16,27 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  pages:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      url: ${{ steps.site.outputs.url }}
+    steps:
+      - id: site
+        name: Find the site's address, if Pages is enabled
+        env:
+          GH_TOKEN: ${{ github.token }}
+        run: |
+          if ! url=$(gh api "repos/$GITHUB_REPOSITORY/pages" --jq 'select(.build_type == "workflow").html_url' 2>error); then
+            grep -q 'HTTP 404' error || { cat error >&2; exit 1; }
+            url=
+          fi
+          echo "url=$url" >>"$GITHUB_OUTPUT"
+          if [ -z "$url" ]; then echo "::notice::To publish the book, set Settings > Pages > Source to GitHub Actions."; fi
+
   build:
+    needs: pages
+    if: needs.pages.outputs.url != ''
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     steps:
@@ -26,11 +46,9 @@ jobs:
           python-version: "3.12"
           cache: pip
           cache-dependency-path: requirements.txt
-      - id: pages
-        uses: actions/configure-pages@v5
       - run: make book
         env:
-          BOOK_URL: ${{ steps.pages.outputs.base_url }} # for link previews
+          BOOK_URL: ${{ needs.pages.outputs.url }} # for link previews
       - uses: actions/upload-pages-artifact@v5
         with:
           path: _build/html

@@ -1,9 +1,11 @@
-# Runs every test on each push and pull request.
+# Runs every test on each push and pull request, and before a release.
 name: test
 
 on:
   push:
+    branches: ["**"]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -15,10 +17,24 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
+    env:
+      REQUIRE_ALL: "1" # a missing prerequisite is an error
     steps:
       - uses: actions/checkout@v6
-      - run: .ci/run
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@v6
+        with:
+          python-version: |
+            3.14
+            3.13
+            3.12
+            3.11
+      - name: Allow the user namespaces that two sandbox levels need
+        run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
+      - run: sudo apt-get update && sudo apt-get install -y etcd-server redis-server
+      - run: .ci/as-root .ci/run python3.11
 
   # The student's commands, from an installed package. On Windows, nodes run on the inline host.
   student:
@@ -26,6 +42,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [windows-2025, macos-15]
+        python: ["3.11", "3.14"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     defaults:
@@ -37,7 +54,7 @@ jobs:
           path: course
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.12"
+          python-version: ${{ matrix.python }}
       - run: python -m pip install --constraint course/requirements.txt ./course
       - run: autograder start my-labs && autograder labs
       - run: autograder update

@@ -26,6 +26,7 @@ from tests.attacks.attacks import (
 )
 from tests.attacks.covert_channels import across_a_crash, between_nodes
 from tests.attacks.targets import Targets
+from tests.prerequisites import NOT_APPLICABLE
 
 MIN_ATTACKS = 40
 ATTACKS = all_attacks()
@@ -63,7 +64,7 @@ def test_an_attack_has_its_expected_outcome(
 ) -> None:
     level = runner.sandbox()
     if reason := attack.untried.get(level):
-        pytest.skip(f"{level}: {reason}")
+        pytest.skip(f"{NOT_APPLICABLE} at {level}: {reason}")
     attacks_run.append(attack)
     if limit := LOWERED_LIMITS.get(attack.stopped):
         monkeypatch.setattr(watchdog, limit, 0.2)

@@ -1,0 +1,87 @@
+"""CI fails if a prerequisite is missing, but not if GitHub Pages is disabled."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+import yaml
+
+from autograder.catalog import REPOSITORY
+from tests.publishing.project import URL
+
+SKIPS = """
+import pytest
+
+@pytest.mark.skipif(True, reason="no tool")
+def test_marked(): ...
+
+def test_called(): pytest.skip("no sandbox")
+
+def test_never_run(): pytest.skip("not applicable at none")
+
+@pytest.mark.xfail
+def test_expected_failure(): assert False
+"""
+
+
+def run(directory: Path, *command: str, **variables: str) -> subprocess.CompletedProcess[str]:
+    """Run a command in a directory whose programs replace the installed ones."""
+    env = {"PATH": f"{directory}{os.pathsep}{os.defpath}", **variables}
+    return subprocess.run(
+        command, cwd=directory, env=env, capture_output=True, text=True, timeout=120
+    )
+
+
+def fake(program: Path, script: str) -> None:
+    program.write_text(f"#!/bin/sh\n{script}\n")
+    program.chmod(0o755)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("required", "code", "summary"),
+    [("", 0, "4 skipped, 1 xfailed"), ("1", 1, "1 failed, 1 skipped, 1 xfailed, 2 errors")],
+)
+def test_skips_fail_if_everything_is_required(tmp_path, required, code, summary):
+    shutil.copy(REPOSITORY / "tests" / "prerequisites.py", tmp_path / "conftest.py")
+    (tmp_path / "test_skips.py").write_text(SKIPS)
+    (tmp_path / "test_import.py").write_text("import pytest\npytest.importorskip('no_such_module')")
+    command = [sys.executable, "-m", "pytest", "--continue-on-collection-errors"]
+    done = run(tmp_path, *command, REQUIRE_ALL=required, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+    assert summary in done.stdout
+    assert done.returncode == code
+
+
+@pytest.mark.slow
+def test_run_names_missing_pythons_and_node(tmp_path):
+    (tmp_path / ".ci").mkdir()
+    shutil.copy(REPOSITORY / ".ci" / "run", tmp_path / ".ci")
+    for name in ("node", "python3.13", "python3.14", "apt-get", "sudo"):
+        fake(tmp_path / name, "exit 1")
+    done = run(tmp_path, ".ci/run", REQUIRE_ALL="1")
+    assert done.returncode == 1
+    assert done.stderr.startswith("REQUIRE_ALL is set, but these are missing: python3.")
+    assert done.stderr.endswith(" node\n")
+
+
+@pytest.mark.parametrize(
+    ("gh", "code", "output"),
+    [
+        (f"echo {URL}", 0, f"url={URL}\n"),
+        ("true", 0, "url=\n"),  # Pages publishes a branch
+        ("echo {}; echo 'gh: Not Found (HTTP 404)' >&2; exit 1", 0, "url=\n"),
+        ("echo 'gh: HTTP 500' >&2; exit 1", 1, ""),
+    ],
+)
+def test_book_is_published_only_if_pages_is_enabled(tmp_path, gh, code, output):
+    workflow = yaml.safe_load((REPOSITORY / ".github/workflows/book.yml").read_bytes())
+    [step] = workflow["jobs"]["pages"]["steps"]
+    fake(tmp_path / "gh", gh)
+    (tmp_path / "output").touch()
+    done = run(tmp_path, "bash", "-ec", step["run"], GITHUB_OUTPUT="output")
+    assert (done.returncode, (tmp_path / "output").read_text()) == (code, output)
