@@ -10,6 +10,10 @@ MINUTES = 10
 ALL     =
 # The Python that creates .venv. The default is the one that .venv already uses, or python3.
 PYTHON ?=
+# The arguments of `make address` and `make release`, which never come from the environment.
+URL     =
+BOOK    =
+VERSION =
 
 # The tests start hundreds of processes. Without cached bytecode, each would compile the project again.
 export PYTHONDONTWRITEBYTECODE =
@@ -29,7 +33,7 @@ install = @sh .ci/environment '$(PYTHON)' $(1)
 labs    = $(addprefix --lab=,$(LAB))
 
 .PHONY: help environment grade test test-all test-fast test-slow test-lab quick lint layers format types stubs
-.PHONY: snapshots unit reference book serve bench soak clean
+.PHONY: snapshots unit reference book serve bench soak address release clean
 .NOTPARALLEL:
 
 help: ## List these targets
@@ -84,7 +88,7 @@ format: ## Format the code and apply the linter's fixes
 # Each solution directory is checked separately, because they contain modules of the same names.
 types: environment ## Check types
 	@echo '== types'
-	@MYPYPATH= $(MYPY) --cache-dir .mypy_cache/project $(wildcard autograder labs/_compat.py labs/node book)
+	@MYPYPATH= $(MYPY) --cache-dir .mypy_cache/project $(wildcard autograder labs/_compat.py labs/node book .ci/*.py)
 	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs $(MYPY) --cache-dir .mypy_cache/programs $(PROGRAMS))
 	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) --cache-dir .mypy_cache/solutions $(LAB_SOLUTIONS))
 	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) --cache-dir .mypy_cache/labs $(LAB_STUBS))
@@ -124,6 +128,14 @@ bench: environment ## Run the benchmarks (several minutes); select some with ARG
 soak: ## Run solutions and mutants on fresh seeds for MINUTES=10, optionally in one LAB
 	$(call install,grader)
 	@$(PY) -m tests.soak --minutes $(MINUTES) --jobs $(JOBS) $(labs) $(ARGS)
+
+address: ## Set the public address of the repository (URL=) and, optionally, of the book (BOOK=)
+	$(call install,grader)
+	@$(PY) .ci/release.py address '$(URL)' --book '$(BOOK)'
+
+release: environment ## Edit the files for the release VERSION=1.0.0; this commits and uploads nothing
+	@$(PY) .ci/release.py prepare '$(VERSION)'
+	@$(PY) -m tests.upgrades.names
 
 clean: ## Remove .venv and all generated files
 	@rm -rf .venv .mypy_cache .pytest_cache .ruff_cache _build build dist ./*.egg-info

@@ -12,6 +12,7 @@ from autograder.catalog import LABS, REPOSITORY, Lab
 DOCS = REPOSITORY / "docs"
 PAGES = [
     *(REPOSITORY / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md")),
+    REPOSITORY / ".github" / "SECURITY.md",
     REPOSITORY / "tests" / "README.md",
     *sorted(DOCS.glob("*.md")),
 ]
