@@ -40,6 +40,7 @@ def address_edits(repository: str, book: str) -> Edits:
     note = f"The course's repository is <{repository}>"
     note += f", and you can [read the book online]({book})." if book else "."
     readme = _replaced(README, r"^(Replace `URL` with|The course's repository is) .*", note)
+    readme = re.sub(r"pip install \. +# without a clone: ", "", readme)
     return {
         PROJECT: _replaced(
             PROJECT, r"^\[project\.urls\]\n([^\[\n].*\n)*", f"[project.urls]\n{table}"

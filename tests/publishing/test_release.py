@@ -53,7 +53,7 @@ def test_address_can_be_set_and_changed():
     assert f"]({book})" in files()["README.md"]
     assert yaml.safe_load(files()["CITATION.cff"])["repository-code"] == repository
     main(["address", URL])
-    assert f"pip install git+{URL} " in files()["README.md"]
+    assert f"\npip install git+{URL}\n" in files()["README.md"]
     assert "URL" not in files()["README.md"]
     assert not any("/NAME" in text for text in files().values())
 
