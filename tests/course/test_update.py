@@ -23,6 +23,7 @@ from autograder.course.distribution.manifest import (
     released_manifest,
 )
 from autograder.grading import fingerprints
+from autograder.version import SERIES
 from tests.course.classes import environment
 from tests.grading.test_plugin import run
 
@@ -291,5 +292,6 @@ def test_pytest_asks_for_an_update_after_an_upgrade(work: Path) -> None:
     assert pytest_output().count("Run `autograder update`") == 1
     update(work)
     assert "autograder update" not in pytest_output()
-    (work / MANIFEST_FILE).write_text(json.dumps(manifest | {"version": "0.10.1+gc1c3"}))
+    later = f"{SERIES.partition('.')[0]}.100.1+gc1c3"
+    (work / MANIFEST_FILE).write_text(json.dumps(manifest | {"version": later}))
     assert "autograder update" not in pytest_output()
