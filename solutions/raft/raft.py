@@ -107,13 +107,17 @@ class Raft(Part):
     # ---- all servers -----------------------------------------------------------------------------
 
     def _observe_term(self, term: int) -> None:
-        """Adopt a later term and step down to follower (§5.1)."""
+        """Adopt a later term, in which this server has not voted yet, and step down (§5.1)."""
         if term > self.term:
-            self._log.vote(term, None)
+            self._log.vote(term, candidate=None)
             self._role = Role.FOLLOWER
 
     def _commit(self, index: int) -> None:
-        """Advance the commit index and apply the newly committed commands in log order (§5.3)."""
+        """Advance the commit index and apply the newly committed commands in log order (§5.3).
+
+        `apply` may call `compact` and let its `Unavailable` propagate when the disk is full. That
+        must neither repeat the command nor hold up the later ones, which need no disk space.
+        """
         self._commit_index = max(self._commit_index, index)
         while self._last_applied < self._commit_index:
             self._last_applied += 1
@@ -298,7 +302,7 @@ class Raft(Part):
         self._accept_leader(request.term)
         previous, log = request.prev_log_index, self._log
         if not log.matches(previous, request.prev_log_term):
-            return Appended(self.term, False, log.go_back(previous))
+            return Appended(self.term, False, next_index=log.go_back(previous))
         log.merge(previous, request.entries)
         self._commit(min(request.leader_commit, previous + len(request.entries)))
         return Appended(self.term, True)

@@ -106,7 +106,7 @@ ADVANCE = "            self._commit(index)\n"
 ANNOUNCE = """            for peer in self._peers:
                 self.node.spawn(self._send(peer, self.term))
 """
-REJECT = "            return Appended(self.term, False, log.go_back(previous))\n"
+REJECT = "            return Appended(self.term, False, next_index=log.go_back(previous))\n"
 DELETE_THE_CONFLICT = """            if self._commit_index < previous <= log.last_index:
                 log._write(previous - 1, ())
 """
