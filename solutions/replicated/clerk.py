@@ -40,6 +40,8 @@ class Group:
                 except Unavailable:  # not the leader, so this attempt had no effect
                     pass
                 except RPCError as error:
+                    # A definite error is the state machine's result. After a timeout or `Deposed`,
+                    # the request may be in a log and may still be committed.
                     if error.definite:
                         raise
                     doubts.append(error)
@@ -60,7 +62,7 @@ class Clerk:
     async def get(self, key: str) -> tuple[str, int]:
         """Return the value and version of a key, or raise `KeyDoesNotExist`."""
         # BEGIN SOLUTION
-        entry = await self._group.ask(Get(key), [])
+        entry = await self._group.ask(Get(key), doubts=[])  # a repeated get changes nothing
         return entry.value, entry.version
         # END SOLUTION
 
@@ -76,6 +78,7 @@ class Clerk:
         try:
             await self._group.ask(Put(key, value, version), doubts)
         except (KeyDoesNotExist, PreconditionFailed) as rejection:
+            # An earlier attempt may have succeeded, and so caused this rejection.
             if doubts:
                 raise Maybe(f"a retry was rejected: {rejection}") from None
             raise

@@ -34,14 +34,18 @@ class OnceStore:
         # BEGIN SOLUTION
         kind, key, value, client, number = command
         last = self._last_requests.get(client)
-        if kind == "get":
+        if kind == "get":  # it changes no value, so a duplicate may simply read again
+            # Only a later request shows that the client no longer needs its stored result.
             if last is not None and number > last.number:
                 self._last_requests[client] = _LastRequest(number)
             return self._values.get(key, "")
+        # A client's numbers only grow, so this write was executed or its client has given it up.
         if last is not None and number <= last.number:
+            # The stored result belongs to the latest request, and would be wrong for an older one.
             if number < last.number:
                 raise OldRequest(f"request {number} of {client} is older than its latest one")
             return last.old
+        # A put is an append to the empty string.
         old = self._values.get(key, "") if kind == "append" else ""
         self._values[key] = old + value
         self._last_requests[client] = _LastRequest(number, old)
@@ -57,8 +61,8 @@ class OnceStore:
     def restore(self, snapshot: str) -> None:
         """Replace the whole state with the contents of a snapshot."""
         # BEGIN SOLUTION
-        self._values, done = json.loads(snapshot)
-        self._last_requests = {client: _LastRequest(*each) for client, each in done.items()}
+        self._values, table = json.loads(snapshot)
+        self._last_requests = {client: _LastRequest(*each) for client, each in table.items()}
         # END SOLUTION
 
 
@@ -72,9 +76,8 @@ class OnceServer(Node):
     async def get(self, request: Get) -> GetOk:
         """Return the value of a key, or the empty string if the key doesn't exist."""
         # BEGIN SOLUTION
-        return GetOk(
-            await self._rsm.submit(["get", request.key, "", request.client, request.number])
-        )
+        command = ["get", request.key, "", request.client, request.number]
+        return GetOk(await self._rsm.submit(command))
         # END SOLUTION
 
     @handler
@@ -99,7 +102,9 @@ class OnceClerk:
 
     def __init__(self, node: Node, servers: Sequence[str]) -> None:
         # BEGIN SOLUTION
+        # The store recognizes duplicates, so this clerk can ignore the `doubts` of `Group.ask`.
         self._group = Group(node, servers)
+        # The random part distinguishes the clerks of one node, even across restarts.
         self._name = f"{node.id}-{node.random.getrandbits(64):016x}"
         self._number = 0
         # END SOLUTION
@@ -107,19 +112,22 @@ class OnceClerk:
     async def get(self, key: str) -> str:
         """Return the value of a key, or the empty string if the key doesn't exist."""
         # BEGIN SOLUTION
-        return (await self._group.ask(Get(key, self._name, self._next_number()), [])).value
+        request = Get(key, self._name, self._next_number())
+        return (await self._group.ask(request, doubts=[])).value
         # END SOLUTION
 
     async def put(self, key: str, value: str) -> None:
         """Set a key to a value."""
         # BEGIN SOLUTION
-        await self._group.ask(Put(key, value, self._name, self._next_number()), [])
+        request = Put(key, value, self._name, self._next_number())
+        await self._group.ask(request, doubts=[])
         # END SOLUTION
 
     async def append(self, key: str, value: str) -> str:
         """Append `value` to the value of a key, and return the previous value."""
         # BEGIN SOLUTION
-        return (await self._group.ask(Append(key, value, self._name, self._next_number()), [])).old
+        request = Append(key, value, self._name, self._next_number())
+        return (await self._group.ask(request, doubts=[])).old
         # END SOLUTION
 
     # BEGIN SOLUTION

@@ -2,6 +2,7 @@
 
 # BEGIN SOLUTION
 import asyncio
+from dataclasses import dataclass
 
 # END SOLUTION
 from typing import Any
@@ -12,9 +13,18 @@ from replicated.state import Deposed, StateMachine
 
 # BEGIN SOLUTION
 _POLL_INTERVAL = 0.1  # seconds between leadership checks while a command is pending
+_MIN_GAIN = 0.25  # the fraction of `max_log` that a snapshot must free to be worth its cost
+
+
+@dataclass(frozen=True)
+class _Applied:
+    """The place of an applied command, and a completed future with its result or error."""
+
+    place: Place
+    outcome: asyncio.Future[Any]
+
+
 # END SOLUTION
-
-
 class Rsm:
     """The layer between a service and Raft. The service calls `submit`; Raft sees a `Machine`."""
 
@@ -32,7 +42,7 @@ class Rsm:
         self._max_log = max_log
         self._applied_size = 0  # characters of the commands applied since the last snapshot
         self._waiting: dict[Place, asyncio.Future[Any]] = {}
-        self._last_applied = Place(0, 0), asyncio.Future[Any]()  # its place and result
+        self._last_applied: _Applied | None = None
         self._raft = raft(node, self)
         # END SOLUTION
 
@@ -48,11 +58,14 @@ class Rsm:
         place = self._raft.submit(command)
         if place is None:
             raise Unavailable("this server is not the leader")
-        if self._last_applied[0] == place:  # a group of one applies it during `submit`
-            return self._last_applied[1].result()
+        # In a group of one, Raft may have applied the command before a future could wait for it.
+        if self._last_applied and self._last_applied.place == place:
+            return self._last_applied.outcome.result()
         future = self._waiting[place] = asyncio.Future()
         try:
             while not future.done():
+                # Raft announces no change of leader, so poll. A later term means that another
+                # leader may have replaced the entry, even if this server leads again.
                 if not self._raft.leads or self._raft.term != place.term:
                     raise Deposed("leadership was lost; the command may still be applied")
                 await asyncio.wait([future], timeout=_POLL_INTERVAL)
@@ -66,17 +79,20 @@ class Rsm:
     def apply(self, place: Place, command: Any) -> None:
         """Execute a committed command, and pass its result to the waiting `submit`, if any."""
         # BEGIN SOLUTION: Followers apply commands too. An `RPCError` is also a result.
+        # The term must match too: another leader's command may have taken a waiting one's index.
         future = self._waiting.get(place) or asyncio.Future()
         try:
             future.set_result(self._machine.do(command))
         except RPCError as rejection:
             future.set_exception(rejection)
             future.exception()  # mark it as retrieved: no client may be waiting here
-        self._last_applied = place, future
+        self._last_applied = _Applied(place, future)
         self._applied_size += len(ascii(command))
-        # `log_size` includes uncommitted entries, which a snapshot cannot remove. Counting the
-        # applied commands too prevents a snapshot after every command while many are pending.
-        if 0 < self._max_log < min(self._raft.log_size, 4 * self._applied_size):
+        log_is_full = 0 < self._max_log < self._raft.log_size
+        # A snapshot removes only applied entries. Without this condition, a log that is full of
+        # uncommitted entries would cause a snapshot after every command.
+        frees_enough = self._applied_size > _MIN_GAIN * self._max_log
+        if log_is_full and frees_enough:
             try:
                 self._raft.compact(place.index, self._machine.snapshot())
                 self._applied_size = 0

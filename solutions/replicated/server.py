@@ -16,23 +16,28 @@ class Store:
 
     def __init__(self) -> None:
         # BEGIN SOLUTION
-        self._entries: dict[str, tuple[str, int]] = {}
+        self._entries: dict[str, tuple[str, int]] = {}  # the value and version of each key
         # END SOLUTION
 
     def do(self, command: Any) -> Any:
         """Execute a get or a put, with the same results and errors as in lab `kv`."""
         # BEGIN SOLUTION: You choose the command format. JSON must be able to represent it.
-        kind, key, *change = command
-        if key not in self._entries and (kind == "get" or change[1] != 0):
-            raise KeyDoesNotExist(f"key {key!r:.80} does not exist")
-        entry = self._entries.get(key, ("", 0))
-        if kind == "get":
-            return entry
-        value, version = change
-        if version != entry[1]:
-            raise PreconditionFailed(f"{key!r:.80} has version {entry[1]}")
-        self._entries[key] = value, version + 1
-        return None
+        match command:
+            case ["get", key]:
+                if key not in self._entries:
+                    raise KeyDoesNotExist(f"key {key!r:.80} does not exist")
+                return self._entries[key]
+            case ["put", key, value, version]:
+                if key not in self._entries and version != 0:
+                    raise KeyDoesNotExist(f"key {key!r:.80} does not exist")
+                _, current = self._entries.get(key, ("", 0))
+                # Versions only grow, so a put that is in the log twice succeeds at most once.
+                if version != current:
+                    raise PreconditionFailed(f"{key!r:.80} has version {current}")
+                self._entries[key] = value, version + 1
+                return None
+            case _:
+                raise ValueError(f"unknown command: {command!r:.80}")
         # END SOLUTION
 
     def snapshot(self) -> str:

@@ -103,7 +103,10 @@ def test_stub_is_named(tmp_path: Path, file: str, groups: int, message: str) -> 
 
 def test_clerk_that_gives_up_is_not_a_pass(tmp_path: Path) -> None:
     """Operations that all fail would make a linearizable history."""
-    old, new = "entry = await self._group.ask(Get(key), [])", 'raise Unavailable("no leader")'
+    old, new = (
+        "entry = await self._group.ask(Get(key), doubts=[])",
+        'raise Unavailable("no leader")',
+    )
     result = command(
         "store", "demo", "--root", solution(tmp_path, "replicated/clerk.py", old, new), *SHORT
     )
