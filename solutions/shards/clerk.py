@@ -24,6 +24,7 @@ class Clerk:
         self._store = store
         self._ask = ask
         self._config: Config | None = None
+        # The random part distinguishes the clerks of one node, even across restarts.
         self._name = f"{node.id}-{node.random.getrandbits(64):016x}"
         self._number = 0
         # END SOLUTION
@@ -52,16 +53,29 @@ class Clerk:
         shard = shard_of(key)
         while True:
             config = self._config
-            while config is not None and config.number > 0:
-                try:
-                    return await self._ask(config.groups[config.owners[shard]], request)
-                except RPCError as error:
-                    if error.code not in _RETRY_CODES:
-                        raise
-                if config.before is not None:  # that move may have ended long ago
-                    await self._refresh()
-                config = config.before  # the old group may still serve the shard
+            if reply := await self._ask_owner(config, shard, request):
+                return reply
+            if config and config.before:  # during a move, the old owner may still serve the shard
+                # Reload first. If that move has ended and the shard has since gone back to its old
+                # owner, every later operation would otherwise try the wrong group first.
+                await self._refresh()
+                if reply := await self._ask_owner(config.before, shard, request):
+                    return reply
             await self._refresh_or_wait()
+
+    async def _ask_owner(
+        self, config: Config | None, shard: int, request: Request[ReplyT]
+    ) -> ReplyT | None:
+        """Return the reply of the shard's owner in `config`, or None if the search must go on."""
+        if config is None or config.number == 0:  # no owner is known
+            return None
+        try:
+            return await self._ask(config.groups[config.owners[shard]], request)
+        except RPCError as error:
+            # A put is safe to retry at any group: the deduplication table moves with the shard.
+            if error.code not in _RETRY_CODES:
+                raise
+            return None
 
     async def _refresh_or_wait(self) -> None:
         """Reload the configuration, and sleep briefly if it is unchanged."""
@@ -72,6 +86,7 @@ class Clerk:
 
     async def _refresh(self) -> None:
         with contextlib.suppress(KeyDoesNotExist):  # no group has joined yet
-            self._config = Config.read((await self._store.get(KEY))[0])
+            text, _ = await self._store.get(KEY)
+            self._config = Config.read(text)
 
     # END SOLUTION

@@ -31,13 +31,13 @@ class Mover:
         The first group to join gets all shards, and they are empty.
         """
         # BEGIN SOLUTION
-        await self._change({group: tuple(servers)}, "")
+        await self._change(added={group: tuple(servers)}, removed=set())
         # END SOLUTION
 
     async def leave(self, group: str) -> None:
         """Move all shards away from a group and remove it. The last group never leaves."""
         # BEGIN SOLUTION
-        await self._change({}, group)
+        await self._change(added={}, removed={group})
         # END SOLUTION
 
     async def finish(self) -> None:
@@ -47,13 +47,13 @@ class Mover:
         # END SOLUTION
 
     # BEGIN SOLUTION
-    async def _change(self, added: dict[str, tuple[str, ...]], removed: str) -> None:
-        """Write a configuration with groups added or one removed, then move the shards."""
+    async def _change(self, added: dict[str, tuple[str, ...]], removed: set[str]) -> None:
+        """Write a configuration with groups added or removed, then move the shards."""
         while True:
             prev, version = await self._finish_pending()
-            groups = {
-                name: each for name, each in {**prev.groups, **added}.items() if name != removed
-            }
+            members = {**prev.groups, **added}
+            groups = {name: servers for name, servers in members.items() if name not in removed}
+            # The change may be in place already, for example after a put that raised `Maybe`.
             if groups.keys() == prev.groups.keys():
                 return
             owners = spread(prev.owners, groups)
@@ -62,7 +62,10 @@ class Mover:
                 return  # never redo the change, even if another controller has undone it
 
     async def _write(self, config: Config, version: int) -> bool:
-        """Try to write a configuration. If this returns False, reread the store to find out."""
+        """Try to write a configuration, and return whether the write is known to have succeeded.
+
+        Only one put of `version` can succeed, so controllers never disagree on a configuration.
+        """
         with contextlib.suppress(KeyDoesNotExist, PreconditionFailed, Maybe):
             await self._store.put(KEY, config.text(), version)
             return True
@@ -84,7 +87,11 @@ class Mover:
                 await self._write(dataclasses.replace(config, before=None), version)
 
     async def _move(self, config: Config, version: int, shard: int) -> None:
-        """Freeze, install and delete one shard, unless its owner is unchanged."""
+        """Freeze, install and delete one shard, unless its owner is unchanged.
+
+        In this order, at most one group serves the shard and at least one stores it. Groups ignore
+        duplicates, so any controller may start again from the freeze.
+        """
         assert config.before is not None
         old, new = config.before.owners[shard], config.owners[shard]
         if old == new:
@@ -109,7 +116,8 @@ class Mover:
         while True:
             with contextlib.suppress(CallTimeout):
                 return await self._ask(servers, request)
-            if (await self._store.get(KEY))[1] != version:
+            _, current = await self._store.get(KEY)
+            if current != version:
                 raise PreconditionFailed("another controller has finished this reconfiguration")
 
     # END SOLUTION

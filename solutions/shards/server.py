@@ -27,6 +27,7 @@ from shards.messages import (
 from shards.parts import Log
 
 # BEGIN SOLUTION
+_OK = 0  # takes the place of an error code for a put that succeeded
 
 
 @dataclasses.dataclass
@@ -35,9 +36,18 @@ class _Shard:
 
     config: int = 0  # the configuration number of the latest install or freeze
     is_here: bool = False  # whether this group serves the shard
+    # The value and version of each key. A frozen shard keeps them until it is deleted.
     entries: dict[str, tuple[str, int]] = dataclasses.field(default_factory=dict)
-    # The deduplication table: the number and error code (0 for success) of each client's last put.
+    # The deduplication table: the request number and error code of each client's last put.
     answers: dict[str, tuple[int, int]] = dataclasses.field(default_factory=dict)
+
+    def put(self, key: str, value: str, version: int) -> int:
+        """Set a key if it has this version. Return `_OK`, or the error code of the rejection."""
+        _, current = self.entries.get(key, ("", 0))
+        if version != current:
+            return PreconditionFailed.code if key in self.entries else KeyDoesNotExist.code
+        self.entries[key] = value, version + 1
+        return _OK
 
 
 # END SOLUTION
@@ -52,51 +62,71 @@ class ShardStore:
     def do(self, command: Any) -> Any:
         """Execute a command. A get or put raises `WrongGroup` unless its shard is served here."""
         # BEGIN SOLUTION: Does a freeze take effect when it arrives, or when it is applied?
-        kind, *args = command
-        return getattr(self, f"_{kind}")(*args)
+        match command:
+            case ["get", key]:
+                return self._get(key)
+            case ["put", key, value, version, client, number]:
+                return self._put(key, value, version, client, number)
+            case ["freeze", shard_id, config]:
+                return self._freeze(shard_id, config)
+            case ["install", shard_id, config, state]:
+                return self._install(shard_id, config, state)
+            case ["delete", shard_id, config]:
+                return self._delete(shard_id, config)
+            case _:
+                raise ValueError(f"unknown command: {command!r:.80}")
         # END SOLUTION
 
     # BEGIN SOLUTION
-    def _shard(self, key: str) -> _Shard:
+    def _served_shard(self, key: str) -> _Shard:
+        """Return a key's shard if it is served at this point in the log, or raise `WrongGroup`."""
         shard = self._shards[shard_of(key)]
         if not shard.is_here:
             raise WrongGroup(f"this group does not serve the shard of {key!r:.80}")
         return shard
 
     def _get(self, key: str) -> tuple[str, int]:
-        entry = self._shard(key).entries.get(key)
+        entry = self._served_shard(key).entries.get(key)
         if entry is None:
             raise KeyDoesNotExist(f"key {key!r:.80} does not exist")
         return entry
 
     def _put(self, key: str, value: str, version: int, client: str, number: int) -> None:
-        shard = self._shard(key)
-        last, code = shard.answers.get(client, (0, 0))
-        if number > last:
-            _, current = shard.entries.get(key, ("", 0))
-            code = 0
-            if version == current:
-                shard.entries[key] = value, version + 1
-            else:
-                code = PreconditionFailed.code if current else KeyDoesNotExist.code
+        """Execute a new put. For a duplicate, repeat the outcome of its client's last put."""
+        shard = self._served_shard(key)
+        last_number, code = shard.answers.get(client, (0, _OK))
+        # Never run a put again, even a rejected one: its version may have become the current one.
+        if number > last_number:
+            code = shard.put(key, value, version)
             shard.answers[client] = number, code
-        if code:
+        if code != _OK:
             raise RPCError.from_code(code, f"{key!r:.80} has a different version")
 
-    def _freeze(self, number: int, config: int) -> str:
-        shard = self._shards[number]
+    def _freeze(self, shard_id: int, config: int) -> str:
+        """Stop serving a shard, and return its state.
+
+        After the delete, a duplicate returns the wrong state. That is harmless, because the new
+        owner has installed the shard by then and ignores a second install.
+        """
+        shard = self._shards[shard_id]
+        # A late freeze must not stop a shard that has come back in a later configuration.
         if config > shard.config:
             shard.config, shard.is_here = config, False
         return json.dumps([shard.entries, shard.answers])
 
-    def _install(self, number: int, config: int, state: str) -> None:
-        if config > self._shards[number].config:
-            self._shards[number] = _Shard(config, True, *json.loads(state or "[{}, {}]"))
+    def _install(self, shard_id: int, config: int, state: str) -> None:
+        """Start serving a shard. `state` is empty if the shard has never had an owner."""
+        # A duplicate would undo the puts since the original, or revive a shard that has moved on.
+        if config > self._shards[shard_id].config:
+            entries, answers = json.loads(state) if state else ({}, {})
+            self._shards[shard_id] = _Shard(config, is_here=True, entries=entries, answers=answers)
 
-    def _delete(self, number: int, config: int) -> None:
-        shard = self._shards[number]
+    def _delete(self, shard_id: int, config: int) -> None:
+        """Delete a frozen shard. Keep its configuration number, to recognize a late install."""
+        shard = self._shards[shard_id]
+        # Only the copy that was frozen for this configuration is known to be installed elsewhere.
         if config == shard.config and not shard.is_here:
-            self._shards[number] = _Shard(config)
+            self._shards[shard_id] = _Shard(config)
 
     # END SOLUTION
     def snapshot(self) -> str:

@@ -15,8 +15,10 @@ def spread(owners: Sequence[str], groups: Collection[str]) -> tuple[str, ...]:
     """
     # BEGIN SOLUTION: Which groups should keep one shard more than the others?
     base, extra = divmod(len(owners), len(groups))
+    # The groups that own the most shards get the larger quotas, so that the fewest shards move.
     ranked = sorted(groups, key=lambda group: (-owners.count(group), group))
     quota = {group: base + (rank < extra) for rank, group in enumerate(ranked)}
+    # A shard stays while its owner has quota left. The other shards fill the remaining quotas.
     stays = []
     for owner in owners:
         stays.append(quota.get(owner, 0) > 0)
