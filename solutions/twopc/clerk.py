@@ -21,6 +21,7 @@ class Clerk:
         # BEGIN SOLUTION
         self._ask = ask
         self._config = config
+        # The random part distinguishes the clerks of one node, even across restarts.
         self._name = f"{node.id}-{node.random.getrandbits(64):016x}"
         self._number = 0
         # END SOLUTION
@@ -45,6 +46,7 @@ class Clerk:
         """
         # BEGIN SOLUTION: What does a timeout tell you about the outcome?
         self._number += 1
+        # A transaction may commit despite a timeout, so every attempt must have the same ID.
         request = Transact(self._name, self._number, checks, writes)
         while True:
             try:

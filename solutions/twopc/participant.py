@@ -18,7 +18,7 @@ class LockingStore:
 
     def __init__(self) -> None:
         # BEGIN SOLUTION
-        self._entries: dict[str, tuple[str, int]] = {}
+        self._entries: dict[str, tuple[str, int]] = {}  # the value and version of each key
         # The checks and writes of each prepared transaction, by "client/number". They are its locks.
         self._prepared: dict[str, tuple[dict[str, int], dict[str, str]]] = {}
         # For each client, the highest number that got a no vote or a decision.
@@ -28,13 +28,24 @@ class LockingStore:
     def do(self, command: Any) -> Any:
         """Execute a command. A get raises `TransactionConflict` if its key is write-locked."""
         # BEGIN SOLUTION: After a yes vote, what could still prevent this group from committing?
-        kind, *args = command
-        return getattr(self, f"_{kind}")(*args)
+        match command:
+            case ["get", key]:
+                return self._get(key)
+            case ["prepare", client, number, checks, writes]:
+                return self._prepare(client, number, checks, writes)
+            case ["finish", client, number, commit]:
+                return self._finish(client, number, commit)
+            case _:
+                raise ValueError(f"unknown command: {command!r:.80}")
         # END SOLUTION
 
     # BEGIN SOLUTION
     def _entry(self, key: str) -> tuple[str, int]:
         return self._entries.get(key, ("", 0))
+
+    def _version(self, key: str) -> int:
+        _, version = self._entry(key)
+        return version
 
     def _get(self, key: str) -> tuple[str, int]:
         # The writer may have committed already, and then the stored value is stale.
@@ -45,12 +56,16 @@ class LockingStore:
     def _prepare(
         self, client: str, number: int, checks: dict[str, int], writes: dict[str, str]
     ) -> bool:
+        """Return whether this group votes yes, and if so, take the transaction's locks."""
         name = f"{client}/{number}"
+        # A yes vote is binding, because the coordinator may have counted it already.
         if name in self._prepared:
             return True
+        # A no vote is final too, and locks taken after the decision would never be released.
         if number <= self._finished.get(client, 0):
             return False
-        is_stale = any(self._entry(key)[1] != version for key, version in checks.items())
+        # The versions show that the reads are current; the locks keep them so until the decision.
+        is_stale = any(self._version(key) != version for key, version in checks.items())
         if is_stale or self._conflicts(checks, writes):
             self._finished[client] = number
             return False
@@ -58,6 +73,7 @@ class LockingStore:
         return True
 
     def _conflicts(self, checks: dict[str, int], writes: dict[str, str]) -> bool:
+        """Return whether this transaction and a prepared one share a key that either writes."""
         for read_locks, write_locks in self._prepared.values():
             if write_locks.keys() & {*checks, *writes}:
                 return True
@@ -66,11 +82,13 @@ class LockingStore:
         return False
 
     def _finish(self, client: str, number: int, commit: bool) -> None:
+        """Apply a decision and release the locks. A duplicate finds no writes left to apply."""
         _, writes = self._prepared.pop(f"{client}/{number}", ({}, {}))
+        # Record even an abort that overtook its prepare. A late decision must not lower the number.
         self._finished[client] = max(number, self._finished.get(client, 0))
         if commit:
             for key, value in writes.items():
-                self._entries[key] = value, self._entry(key)[1] + 1
+                self._entries[key] = value, self._version(key) + 1
 
     # END SOLUTION
     def snapshot(self) -> str:
