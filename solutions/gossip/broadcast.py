@@ -17,11 +17,15 @@ from gossip.journal import Journal
 from labs.node import Message, Node, Request, RPCError, handler
 
 # BEGIN SOLUTION
+# Design: flooding with acknowledgments. A node forwards each new message to its neighbors, and
+# retries until they acknowledge it. It journals a message before acknowledging it, so after a
+# restart it can resume every delivery for which it is responsible.
+
 _FIRST_TIMEOUT = 0.4  # seconds to wait for a neighbor's reply
 _MAX_TIMEOUT = 1.6  # seconds; the timeout doubles after each attempt, up to this
 _RETRY_DELAY = 0.1  # seconds between attempts, even if the neighbor replies with an error
 
-_Entry = dict[str, list[Any]]
+_Entry = dict[str, list[Any]]  # a journal entry; `_apply` lists the three kinds
 # END SOLUTION
 
 
@@ -125,8 +129,8 @@ class BroadcastNode(Node):
     async def gossip(self, request: Gossip) -> GossipOk:
         """Store a neighbor's messages, and forward the new ones to the other neighbors."""
         # BEGIN SOLUTION: Once this node acknowledges a message, the sender stops retrying.
-        if news := [each for each in request.messages if each not in self._known]:
-            self._record({"messages": news, "from": [request.from_]})
+        if unseen := [each for each in request.messages if each not in self._known]:
+            self._record({"messages": unseen, "from": [request.from_]})
         return GossipOk()
         # END SOLUTION
 
@@ -140,13 +144,22 @@ class BroadcastNode(Node):
 
     def _apply(self, entry: _Entry) -> None:
         """Apply a journal entry in memory. A new neighbor is sent every known message."""
-        if "neighbours" in entry:
-            self._pending = {each: set(self._known) for each in entry["neighbours"]}
-        news = set(entry.get("messages", ())) - self._known
-        self._known |= news
+        match entry:
+            case {"neighbours": neighbors}:
+                self._pending = {neighbor: set(self._known) for neighbor in neighbors}
+            case {"messages": messages, "from": [sender]}:
+                self._learn(messages, sender)
+            case {"messages": messages}:  # from a client
+                self._learn(messages, sender=None)
+
+    def _learn(self, messages: list[int], sender: str | None) -> None:
+        """Add messages to the known set, and queue them for every neighbor except their sender."""
+        # Forward only new messages, or they would circulate forever in a topology with a cycle.
+        unseen = set(messages) - self._known
+        self._known |= unseen
         for neighbor, pending in self._pending.items():
-            if neighbor not in entry.get("from", ()):
-                pending |= news
+            if neighbor != sender:
+                pending |= unseen
 
     def _start_sender(self, neighbor: str) -> None:
         """Start a sender task for a neighbor that has pending messages, unless one is running."""
@@ -164,6 +177,7 @@ class BroadcastNode(Node):
         while batch := sorted(self._pending.get(neighbor, ())):
             try:
                 await self.call(neighbor, Gossip(self.id, batch), timeout)
+                # The reply acknowledges this batch only. More messages may be pending by now.
                 self._pending.get(neighbor, set()).difference_update(batch)
                 timeout = _FIRST_TIMEOUT
             except RPCError:

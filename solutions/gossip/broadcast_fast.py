@@ -18,6 +18,14 @@ from gossip.journal import Journal
 from labs.node import Message, Node, Request, handler
 
 # BEGIN SOLUTION
+# Design: direct sends for speed, and anti-entropy for reliability.
+#
+# A node appends a client's message to its own log and sends it straight to every other node, which
+# takes one hop. Nodes neither acknowledge nor retry. Instead, each message between them carries the
+# sender's version vector, in which the receiver can see its own gaps. If a gap stays open for a
+# tick, the node sends a digest to a peer that is ahead, and receives the missing segments. A loss
+# that no later message reveals is found by an occasional digest to a random peer.
+
 _TICK = 0.5  # seconds; a message missing for this long is lost, not just in flight
 _DIGEST_AFTER = 2.0  # seconds without a sign that peers are up to date, before sending a digest
 _MAX_SEGMENT = 500  # maximum number of messages per log segment
@@ -96,8 +104,8 @@ class FastBroadcast(Node):
         self._journal = Journal(self.disk)
         self._logs = _Logs()
         self._logs.add({self.id: (0, self._journal.entries())})
-        self._missing: dict[str, _Gap] = {}  # by log, the last peer that was seen to be ahead
-        self._due: list[_Gap] = []  # the gaps at the previous tick
+        self._gaps: dict[str, _Gap] = {}  # by log, the last peer that was seen to be ahead
+        self._old_gaps: list[_Gap] = []  # the gaps that were already open at the previous tick
         self._quiet_time = 0.0  # seconds since a peer was last seen to have all local messages
         # END SOLUTION
 
@@ -107,12 +115,12 @@ class FastBroadcast(Node):
         while self._others:
             await asyncio.sleep(_TICK)
             self._quiet_time += _TICK
-            overdue = self._still_missing(self._due)
+            overdue = self._unfilled(self._old_gaps)
             if overdue:
                 self._send_digest(self.random.choice(overdue).peer)
             elif self._quiet_time >= _DIGEST_AFTER:
                 self._send_digest(self.random.choice(self._others))
-            self._due = self._still_missing(self._missing.values())
+            self._old_gaps = self._unfilled(self._gaps.values())
         await super().main()
         # END SOLUTION
 
@@ -127,6 +135,7 @@ class FastBroadcast(Node):
     async def broadcast(self, request: Broadcast) -> BroadcastOk:
         """Store a message durably, start its delivery, and acknowledge it without waiting."""
         # BEGIN SOLUTION
+        # Journal first, or a restart could give another message an index that peers have seen.
         self._journal.add(request.message)
         part = {self.id: (self._logs.count(self.id), [request.message])}
         self._logs.add(part)
@@ -146,9 +155,9 @@ class FastBroadcast(Node):
     async def news(self, request: News) -> None:
         """Store the new messages, and detect any that are missing."""
         # BEGIN SOLUTION: If this fills a gap, others may have the same gap: send a digest soon.
-        repaired = any(each.log in request.parts for each in self._due)
+        repaired = any(gap.log in request.parts for gap in self._old_gaps)
         self._logs.add(request.parts)
-        self._compare(request.from_, request.counts)
+        self._observe_counts(request.from_, request.counts)
         if repaired:
             self._quiet_time = _DIGEST_AFTER
         # END SOLUTION
@@ -159,7 +168,8 @@ class FastBroadcast(Node):
         # BEGIN SOLUTION
         if parts := self._logs.segments_after(request.counts):
             self.send(request.from_, News(self.id, self._logs.counts(), parts))
-        if self._compare(request.from_, request.counts):
+        self._observe_counts(request.from_, request.counts)
+        if _is_ahead(request.counts, self._logs.counts()):
             self._send_digest(request.from_)
         # END SOLUTION
 
@@ -169,28 +179,33 @@ class FastBroadcast(Node):
         self.send(peer, Digest(self.id, self._logs.counts()))
         self._quiet_time = 0.0
 
-    def _still_missing(self, gaps: Iterable[_Gap]) -> list[_Gap]:
+    def _unfilled(self, gaps: Iterable[_Gap]) -> list[_Gap]:
         """Return the gaps that have not been filled yet."""
-        return [each for each in gaps if each.known > self._logs.count(each.log)]
+        return [gap for gap in gaps if gap.length > self._logs.count(gap.log)]
 
-    def _compare(self, peer: str, counts: Mapping[str, int]) -> bool:
-        """Record the logs in which a peer is ahead, and return whether there are any."""
-        here = self._logs.counts()
-        if all(n <= counts.get(log, 0) for log, n in here.items()):
+    def _observe_counts(self, peer: str, counts: Mapping[str, int]) -> None:
+        """Compare a peer's version vector with ours, and record where the peer is ahead."""
+        own = self._logs.counts()
+        # A peer that is behind must not postpone our digest, or it might never see its gap.
+        if not _is_ahead(own, counts):
             self._quiet_time = 0.0
-        more = [_Gap(log, n, peer) for log, n in counts.items() if n > here.get(log, 0)]
-        self._missing.update((each.log, each) for each in more)
-        return bool(more)
+        gaps = [_Gap(log, n, peer) for log, n in counts.items() if n > own.get(log, 0)]
+        self._gaps.update((gap.log, gap) for gap in gaps)
 
     # END SOLUTION
 
 
 # BEGIN SOLUTION
+def _is_ahead(counts: Mapping[str, int], other: Mapping[str, int]) -> bool:
+    """Return whether a version vector covers a message that `other` lacks. Both can be ahead."""
+    return any(length > other.get(log, 0) for log, length in counts.items())
+
+
 class _Gap(NamedTuple):
-    """A log of which `peer` has `known` messages, more than this node has."""
+    """A log of which `peer` has `length` messages, more than this node has."""
 
     log: str
-    known: int
+    length: int
     peer: str
 
 
@@ -203,7 +218,7 @@ class _Logs:
 
     def __init__(self) -> None:
         self._logs: dict[str, list[int]] = {}
-        self._out_of_order: dict[str, dict[int, int]] = {}  # messages that arrived out of order
+        self._out_of_order: dict[str, dict[int, int]] = {}  # messages after a gap, by log and index
 
     def count(self, log: str) -> int:
         """Return the length of a log's gap-free prefix."""
@@ -220,19 +235,20 @@ class _Logs:
 
     def add(self, parts: Mapping[str, tuple[int, list[int]]]) -> None:
         """Merge log segments, which may be duplicates or arrive out of order."""
-        for name, (begin, messages) in parts.items():
+        for name, (start, messages) in parts.items():
             log = self._logs.setdefault(name, [])
             early = self._out_of_order.setdefault(name, {})
-            early.update((n, each) for n, each in enumerate(messages, begin) if n >= len(log))
+            early.update((n, each) for n, each in enumerate(messages, start) if n >= len(log))
+            # Never skip an index, because a count of n claims all of the first n messages.
             while len(log) in early:
                 log.append(early.pop(len(log)))
 
     def segments_after(self, counts: Mapping[str, int]) -> dict[str, tuple[int, list[int]]]:
         """Return the segments that a node with version vector `counts` lacks, limited in length."""
         return {
-            name: (begin, log[begin : begin + _MAX_SEGMENT])
+            name: (start, log[start : start + _MAX_SEGMENT])
             for name, log in self._logs.items()
-            if (begin := counts.get(name, 0)) < len(log)
+            if (start := counts.get(name, 0)) < len(log)
         }
 
 

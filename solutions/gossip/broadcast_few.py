@@ -18,6 +18,16 @@ from gossip.journal import Journal
 from labs.node import Message, Node, Request, handler
 
 # BEGIN SOLUTION
+# Design: batching at a hub for economy, and anti-entropy for reliability.
+#
+# A node appends a client's message to its own log and sends it to the hub, which sends one batch to
+# every node after `_BATCH_DELAY`. Each message between nodes carries the sender's version vector,
+# so the batch also confirms that the hub has the message. A node that gets no confirmation fails
+# over to the next hub. Nodes need not agree on the hub: a second one only costs extra messages.
+#
+# Losses are repaired as in `broadcast_fast.py`. A node that sees a lasting gap sends a digest to a
+# peer that is ahead, and an occasional digest to a random peer finds the remaining losses.
+
 _BATCH_DELAY = 0.3  # seconds for which a hub collects messages into one batch
 _HUB_TIMEOUT = 1.5  # seconds to wait for a hub to forward messages, before failing over
 _TICK = 0.5  # seconds; a message missing for this long is lost, not just in flight
@@ -101,12 +111,12 @@ class FewBroadcast(Node):
         self._journal = Journal(self.disk)
         self._logs = _Logs()
         self._logs.add({self.id: (0, self._journal.entries())})
-        self._missing: dict[str, _Gap] = {}  # by log, the last peer that was seen to be ahead
-        self._due: list[_Gap] = []  # the gaps at the previous tick
+        self._gaps: dict[str, _Gap] = {}  # by log, the last peer that was seen to be ahead
+        self._old_gaps: list[_Gap] = []  # the gaps that were already open at the previous tick
         self._quiet_time = 0.0  # seconds since a peer was last seen to have all local messages
         self._hub = 0  # index of the current hub in `self.peers`
-        self._forwarded = 0  # length of the prefix of the local log that a hub has forwarded
-        self._waiting = 0.0  # seconds since that prefix last grew or was complete
+        self._confirmed = 0  # length of our log's prefix that a peer has, or that we batched
+        self._hub_wait = 0.0  # seconds spent waiting for the current hub's next confirmation
         # As a hub: for each log, the index at which the next batch starts.
         self._batch: dict[str, int] = {}
         # END SOLUTION
@@ -121,12 +131,12 @@ class FewBroadcast(Node):
             await asyncio.sleep(_TICK)
             self._quiet_time += _TICK
             self._watch_hub()
-            overdue = self._still_missing(self._due)
+            overdue = self._unfilled(self._old_gaps)
             if overdue:
                 self._send_digest(self.random.choice(overdue).peer)
             elif self._quiet_time >= _DIGEST_AFTER:
                 self._send_digest(self.random.choice(self._others))
-            self._due = self._still_missing(self._missing.values())
+            self._old_gaps = self._unfilled(self._gaps.values())
         await super().main()
         # END SOLUTION
 
@@ -141,6 +151,7 @@ class FewBroadcast(Node):
     async def broadcast(self, request: Broadcast) -> BroadcastOk:
         """Store a message durably, start its delivery, and acknowledge it without waiting."""
         # BEGIN SOLUTION
+        # Journal first, or a restart could give another message an index that peers have seen.
         self._journal.add(request.message)
         self._logs.add({self.id: (self._logs.count(self.id), [request.message])})
         self._send_to_hub()
@@ -160,7 +171,7 @@ class FewBroadcast(Node):
         # BEGIN SOLUTION: A hub's batch has gone to every node; other segments need forwarding.
         before = self._logs.counts()
         self._logs.add(request.parts)
-        self._compare(request.from_, request.counts)
+        self._observe_counts(request.from_, request.counts)
         if request.pass_on:
             for log in request.parts:
                 self._add_to_batch(log, before.get(log, 0))
@@ -172,37 +183,50 @@ class FewBroadcast(Node):
         # BEGIN SOLUTION: Other nodes may lack the same messages as the sender.
         if parts := self._logs.segments_after(request.counts):
             self.send(request.from_, News(self.id, self._logs.counts(), parts, pass_on=True))
-        if self._compare(request.from_, request.counts):
+        self._observe_counts(request.from_, request.counts)
+        if _is_ahead(request.counts, self._logs.counts()):
             self._send_digest(request.from_)
         # END SOLUTION
 
     # BEGIN SOLUTION
+    # ---- sending to the hub ----------------------------------------------------------------------
+
     def _send_to_hub(self) -> None:
         """Send the hub all local messages that no peer has confirmed, including any that were lost."""
         hub, counts = self.peers[self._hub], self._logs.counts()
         if hub == self.id:
-            self._add_to_batch(self.id, self._forwarded)
-            self._forwarded = counts[self.id]
+            self._add_to_batch(self.id, self._confirmed)
+            self._confirmed = counts[self.id]
         else:
-            parts = self._logs.segments_after({**counts, self.id: self._forwarded})
+            parts = self._logs.segments_after({**counts, self.id: self._confirmed})
             self.send(hub, News(self.id, counts, parts, pass_on=True))
+
+    def _record_confirmation(self, peer: str, count: int) -> None:
+        """Record that a peer has the first `count` messages of this node's log."""
+        if count > self._confirmed:
+            self._confirmed, self._hub_wait = count, 0.0
+        if self._confirmed == self._logs.count(self.id):
+            # Prefer the first node that is up, so that all nodes return to one hub after a fault.
+            self._hub = min(self._hub, self.peers.index(peer))
 
     def _watch_hub(self) -> None:
         """Fail over to the next hub if the current one has stopped forwarding."""
-        if self._forwarded == self._logs.count(self.id):
+        if self._confirmed == self._logs.count(self.id):
             return
-        self._waiting += _TICK
-        if self._waiting >= _HUB_TIMEOUT:
-            self._hub, self._waiting = (self._hub + 1) % len(self.peers), 0.0
+        self._hub_wait += _TICK
+        if self._hub_wait >= _HUB_TIMEOUT:
+            self._hub, self._hub_wait = (self._hub + 1) % len(self.peers), 0.0
             self._send_to_hub()
 
-    def _add_to_batch(self, log: str, begin: int) -> None:
-        """As the hub, add a log's new messages to the next batch."""
-        if begin == self._logs.count(log):
+    # ---- acting as the hub -----------------------------------------------------------------------
+
+    def _add_to_batch(self, log: str, start: int) -> None:
+        """Add a log's messages from `start` on to the next batch. A new batch starts a timer."""
+        if start == self._logs.count(log):
             return
         if not self._batch:
             self.spawn(self._flush_batch())
-        self._batch.setdefault(log, begin)
+        self._batch.setdefault(log, start)
 
     async def _flush_batch(self) -> None:
         """Wait for the batch to fill, then send it to all nodes."""
@@ -212,39 +236,43 @@ class FewBroadcast(Node):
         for other in self._others:
             self.send(other, News(self.id, self._logs.counts(), parts))
 
+    # ---- anti-entropy ----------------------------------------------------------------------------
+
     def _send_digest(self, peer: str) -> None:
         """Send this node's version vector; a peer that has more messages will send them."""
         self.send(peer, Digest(self.id, self._logs.counts()))
         self._quiet_time = 0.0
 
-    def _still_missing(self, gaps: Iterable[_Gap]) -> list[_Gap]:
+    def _unfilled(self, gaps: Iterable[_Gap]) -> list[_Gap]:
         """Return the gaps that have not been filled yet."""
-        return [each for each in gaps if each.known > self._logs.count(each.log)]
+        return [gap for gap in gaps if gap.length > self._logs.count(gap.log)]
 
-    def _compare(self, peer: str, counts: Mapping[str, int]) -> bool:
-        """Record the logs in which a peer is ahead, and return whether there are any."""
-        here = self._logs.counts()
-        if all(n <= counts.get(log, 0) for log, n in here.items()):
+    def _observe_counts(self, peer: str, counts: Mapping[str, int]) -> None:
+        """Compare a peer's version vector with ours, and record where the peer is ahead."""
+        own = self._logs.counts()
+        # A peer that is behind must not postpone our digest, or it might never see its gap.
+        if not _is_ahead(own, counts):
             self._quiet_time = 0.0
-        more = [_Gap(log, n, peer) for log, n in counts.items() if n > here.get(log, 0)]
+        gaps = [_Gap(log, n, peer) for log, n in counts.items() if n > own.get(log, 0)]
         # Discard the peer's earlier counts, because it may have lost messages in a crash.
-        before = (each for each in self._missing.values() if each.peer != peer)
-        self._missing = {each.log: each for each in (*before, *more)}
-        if counts.get(self.id, 0) > self._forwarded:
-            self._forwarded, self._waiting = counts[self.id], 0.0
-        if self._forwarded == self._logs.count(self.id):
-            self._hub = min(self._hub, self.peers.index(peer))
-        return bool(more)
+        kept = [gap for gap in self._gaps.values() if gap.peer != peer]
+        self._gaps = {gap.log: gap for gap in kept + gaps}
+        self._record_confirmation(peer, counts.get(self.id, 0))
 
     # END SOLUTION
 
 
 # BEGIN SOLUTION
+def _is_ahead(counts: Mapping[str, int], other: Mapping[str, int]) -> bool:
+    """Return whether a version vector covers a message that `other` lacks. Both can be ahead."""
+    return any(length > other.get(log, 0) for log, length in counts.items())
+
+
 class _Gap(NamedTuple):
-    """A log of which `peer` has `known` messages, more than this node has."""
+    """A log of which `peer` has `length` messages, more than this node has."""
 
     log: str
-    known: int
+    length: int
     peer: str
 
 
@@ -257,7 +285,7 @@ class _Logs:
 
     def __init__(self) -> None:
         self._logs: dict[str, list[int]] = {}
-        self._out_of_order: dict[str, dict[int, int]] = {}  # messages that arrived out of order
+        self._out_of_order: dict[str, dict[int, int]] = {}  # messages after a gap, by log and index
 
     def count(self, log: str) -> int:
         """Return the length of a log's gap-free prefix."""
@@ -274,19 +302,20 @@ class _Logs:
 
     def add(self, parts: Mapping[str, tuple[int, list[int]]]) -> None:
         """Merge log segments, which may be duplicates or arrive out of order."""
-        for name, (begin, messages) in parts.items():
+        for name, (start, messages) in parts.items():
             log = self._logs.setdefault(name, [])
             early = self._out_of_order.setdefault(name, {})
-            early.update((n, each) for n, each in enumerate(messages, begin) if n >= len(log))
+            early.update((n, each) for n, each in enumerate(messages, start) if n >= len(log))
+            # Never skip an index, because a count of n claims all of the first n messages.
             while len(log) in early:
                 log.append(early.pop(len(log)))
 
     def segments_after(self, counts: Mapping[str, int]) -> dict[str, tuple[int, list[int]]]:
         """Return the segments that a node with version vector `counts` lacks, limited in length."""
         return {
-            name: (begin, log[begin : begin + _MAX_SEGMENT])
+            name: (start, log[start : start + _MAX_SEGMENT])
             for name, log in self._logs.items()
-            if (begin := counts.get(name, 0)) < len(log)
+            if (start := counts.get(name, 0)) < len(log)
         }
 
 

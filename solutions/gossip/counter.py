@@ -49,11 +49,12 @@ class Counter(Node):
 
     def __init__(self) -> None:
         # BEGIN SOLUTION: If all nodes write their sums to one key, which updates can be lost?
+        # Each node writes its total to a key of its own, and a read adds up all the keys.
         self._kv = KV(self, "seq-kv")
         self._storing = asyncio.Lock()
         self._requested = 0  # the sum of the additions since the last start
         self._stored = 0  # the part of that sum that is in the store
-        self._baseline = -1  # the total stored before the last start, or -1 if not read yet
+        self._baseline: int | None = None  # the total from before the last start, once it is read
         # END SOLUTION
 
     @handler
@@ -61,9 +62,10 @@ class Counter(Node):
         """Apply an addition, and acknowledge it once it is durable."""
         # BEGIN SOLUTION: More additions arrive during a write. Does each need its own write?
         self._requested += request.delta
-        wanted = self._requested
+        target = self._requested
         async with self._storing:
-            while self._stored < wanted:
+            # Group commit: a write covers all waiting additions, so ours may be stored already.
+            while self._stored < target:
                 await self._store(self._requested)
         return AddOk()
         # END SOLUTION
@@ -72,6 +74,7 @@ class Counter(Node):
     async def read(self, request: Read) -> ReadOk:
         """Return the sum of all nodes' additions, from the store's latest state."""
         # BEGIN SOLUTION: How can this node make sure that it does not read a stale state?
+        # Only a write that changes the store brings our view up to date, hence the random value.
         await self._kv.write(f"{self.id} reads", self.random.getrandbits(64))
         nodes = sorted({*self.peers, self.id})
         return ReadOk(sum(await asyncio.gather(*map(self._count_of, nodes))))
@@ -93,13 +96,14 @@ class Counter(Node):
         ensures that it is never applied twice or after a newer one. The same request is retried
         until its outcome is known.
         """
-        if self._baseline < 0:
+        if self._baseline is None:
             self._baseline = await _retry(lambda: self._count_of(self.id))
         old, new = self._baseline + self._stored, self._baseline + total
         try:
             await _retry(lambda: self._kv.cas(self.id, old, new, create=True))
         except PreconditionFailed:
             found = await _retry(lambda: self._count_of(self.id))
+            # Only this node writes the key, so if it holds `new`, the total is already correct.
             if found != new:  # a delayed request from before the crash was applied
                 self._baseline = found - self._stored
                 return

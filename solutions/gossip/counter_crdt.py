@@ -55,8 +55,9 @@ class GrowOnlyCounter(Node):
         # BEGIN SOLUTION
         self._counts = dict.fromkeys((*self.peers, self.id), 0)
         self._journal = Journal(self.disk)
-        for sums in self._journal.entries()[-1:]:
-            self._counts[self.id] = sums
+        # Only this node's own total is journaled. Gossip restores the others.
+        if totals := self._journal.entries():
+            self._counts[self.id] = totals[-1]
         # END SOLUTION
 
     @handler
@@ -64,6 +65,7 @@ class GrowOnlyCounter(Node):
         """Apply an addition, and acknowledge it once it is durable."""
         # BEGIN SOLUTION
         self._counts[self.id] += request.delta
+        # Journal before any `await`: a total that peers saw and we lost would mask new additions.
         self._journal.add(self._counts[self.id])
         return AddOk()
         # END SOLUTION

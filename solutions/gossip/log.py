@@ -85,14 +85,14 @@ class LogNode(Node):
             self.disk.open(FILE, "wb")
             self.disk.sync()
         for record in self._records():
-            self._apply(*record)
+            self._apply(record)
         # END SOLUTION
 
     @handler
     async def append_message(self, request: Send) -> SendOk:
         """Append a message to a key's log and return its offset."""
         # BEGIN SOLUTION: Make the message durable before any client can see it.
-        self._write("send", request.key, request.msg)
+        self._write(("send", request.key, request.msg))
         return SendOk(len(self._logs[request.key]) - 1)
         # END SOLUTION
 
@@ -113,8 +113,9 @@ class LogNode(Node):
         """
         # BEGIN SOLUTION
         for key, offset in request.offsets.items():
+            # A late commit must not lower the offset. The default is -1 because 0 is an offset.
             if offset > self._committed.get(key, -1):
-                self._write("commit", key, offset)
+                self._write(("commit", key, offset))
         return CommitOffsetsOk()
         # END SOLUTION
 
@@ -131,20 +132,21 @@ class LogNode(Node):
         """Return a limited number of messages, starting at `offset`."""
         return [*enumerate(self._logs.get(key, [])[offset : offset + MOST], offset)]
 
-    def _apply(self, kind: str, key: str, value: Any) -> None:
-        """Apply a record to the state in memory."""
-        if kind == "send":
-            self._logs.setdefault(key, []).append(value)
-        else:
-            self._committed[key] = value
+    def _apply(self, record: tuple[str, str, Any]) -> None:
+        """Apply a record to the state in memory. A message's offset is its index in the log."""
+        match record:
+            case ("send", key, message):
+                self._logs.setdefault(key, []).append(message)
+            case ("commit", key, offset):
+                self._committed[key] = offset
 
-    def _write(self, kind: str, key: str, value: Any) -> None:
+    def _write(self, record: tuple[str, str, Any]) -> None:
         """Write a record to disk, then apply it."""
         with self.disk.open(FILE, "ab") as file:
             # The newline comes first, so that a torn record cannot corrupt the next one.
-            file.write(b"\n" + msgspec.json.encode((kind, key, value)))
+            file.write(b"\n" + msgspec.json.encode(record))
             file.fsync()
-        self._apply(kind, key, value)
+        self._apply(record)
 
     def _records(self) -> Iterator[tuple[str, str, Any]]:
         """Yield the stored records. Torn records are skipped: they were never acknowledged."""

@@ -21,11 +21,23 @@ from labs.node import CallTimeout, Message, Node, Request, RPCError, Unavailable
 
 PATIENCE = 4.0  # seconds before an operation is abandoned; clients wait for 5
 # BEGIN SOLUTION: Define any other constants here, with their units.
+# Design: partitioning by key, with asynchronous replication.
+#
+# A hash assigns each key to one owner, which alone assigns the key's offsets and stores its log and
+# its committed offset on disk. Ownership never moves, so no consensus is needed, but a key accepts
+# no updates while its owner is unreachable. Other nodes forward every request except polls, which
+# may lag. They serve those from in-memory copies, which they extend by fetching periodically.
+
 _FILE = "log"
 _MAX_POLL = 100  # maximum number of messages per key in a poll or a fetch
 _TIMEOUT = 0.4  # seconds to wait for another node's reply
-_PERIOD = 0.1  # seconds between fetches
+_FETCH_INTERVAL = 0.1  # seconds between fetches
 _MAX_FAILURES = 3  # failed fetches in a row after which a node counts as unreachable
+_TAG_BITS = 53  # a JSON parser that uses floats still reads such an integer exactly
+_NO_OFFSET = -1  # lower than every offset
+_NO_TAG = 0  # a commit is idempotent, so it needs no deduplication
+
+_Record = tuple[str, str, Any, int]  # a line of the file; `_apply` lists the two kinds
 # END SOLUTION
 
 
@@ -122,17 +134,16 @@ class EfficientLog(Node):
 
     def __init__(self) -> None:
         # BEGIN SOLUTION: Each key has one owner, which assigns and commits its offsets.
-        # Other nodes fetch its messages periodically and serve polls from their copies.
         self._nodes = sorted({*self.peers, self.id})
         self._logs: dict[str, list[Any]] = defaultdict(list)
-        self._offsets: dict[int, int] = {}  # deduplication table: offsets by tag
+        self._offset_by_tag: dict[int, int] = {}  # the deduplication table
         self._committed: dict[str, int] = {}
         self._failures = dict.fromkeys(self._nodes, 0)  # failed fetches in a row, by node
         if not self.disk.exists(_FILE):
             self.disk.open(_FILE, "wb")
             self.disk.sync()
         for record in self._records():
-            self._apply(*record)
+            self._apply(record)
         # END SOLUTION
 
     async def main(self) -> None:
@@ -151,7 +162,7 @@ class EfficientLog(Node):
             CallTimeout: The message may be in the log, or may be appended later.
         """
         # BEGIN SOLUTION: If another node owns the key, forward the request, with retries.
-        append = Append(request.key, request.msg, self.random.getrandbits(53))
+        append = Append(request.key, request.msg, self.random.getrandbits(_TAG_BITS))
         owner = self._owner(request.key)
         if owner == self.id:
             return SendOk((await self.append_as_owner(append)).offset)
@@ -181,16 +192,17 @@ class EfficientLog(Node):
         # BEGIN SOLUTION: Each owner stores the committed offsets of its keys.
         by_owner = self._by_owner(request.offsets)
         self._require_reachable(by_owner)
-        mine = by_owner.pop(self.id, [])
+        own_keys = by_owner.pop(self.id, [])
         await asyncio.gather(
             *(
                 self._call_owner(owner, CommitOffsets({key: request.offsets[key] for key in keys}))
                 for owner, keys in by_owner.items()
             )
         )
-        for key in mine:
-            if request.offsets[key] > self._committed.get(key, -1):
-                self._write("commit", key, request.offsets[key])
+        for key in own_keys:
+            # Compare after the `await`, during which a higher offset may have been committed.
+            if request.offsets[key] > self._committed.get(key, _NO_OFFSET):
+                self._write(("commit", key, request.offsets[key], _NO_TAG))
         return CommitOffsetsOk()
         # END SOLUTION
 
@@ -204,8 +216,8 @@ class EfficientLog(Node):
         # BEGIN SOLUTION: A cached offset might be too low.
         by_owner = self._by_owner(request.keys)
         self._require_reachable(by_owner)
-        mine = by_owner.pop(self.id, [])
-        found = {key: self._committed[key] for key in mine if key in self._committed}
+        own_keys = by_owner.pop(self.id, [])
+        found = {key: self._committed[key] for key in own_keys if key in self._committed}
         calls = (self._call_owner(node, ListCommittedOffsets(k)) for node, k in by_owner.items())
         for reply in await asyncio.gather(*calls):
             found |= reply.offsets
@@ -216,9 +228,10 @@ class EfficientLog(Node):
     async def append_as_owner(self, request: Append) -> AppendOk:
         """Append a message that another node forwarded, unless it is a duplicate."""
         # BEGIN SOLUTION: Store the tag on disk together with the message.
-        if request.tag not in self._offsets:
-            self._write("send", request.key, request.msg, request.tag)
-        return AppendOk(self._offsets[request.tag])
+        # A retry has the same tag, so it gets the original offset instead of a second one.
+        if request.tag not in self._offset_by_tag:
+            self._write(("send", request.key, request.msg, request.tag))
+        return AppendOk(self._offset_by_tag[request.tag])
         # END SOLUTION
 
     @handler
@@ -235,7 +248,7 @@ class EfficientLog(Node):
         # END SOLUTION
 
     # BEGIN SOLUTION: Your helper methods.
-    # Communication with other nodes.
+    # ---- other nodes -----------------------------------------------------------------------------
 
     def _owner(self, key: str) -> str:
         """Return the node that assigns a key's offsets. `hash()` would differ between processes."""
@@ -249,7 +262,10 @@ class EfficientLog(Node):
         return by_owner
 
     def _require_reachable(self, owners: Iterable[str]) -> None:
-        """Raise `Unavailable`, before any request is sent, if an owner seems unreachable."""
+        """Raise `Unavailable` if an owner seems unreachable.
+
+        That error is definite, so it is true only as long as no request has been sent.
+        """
         for owner in owners:
             if self._failures[owner] >= _MAX_FAILURES:
                 raise Unavailable(f"{owner} is unreachable")
@@ -273,39 +289,42 @@ class EfficientLog(Node):
             except RPCError:
                 news = {}
                 self._failures[owner] += 1
+            # Only this loop extends these copies, so the reply starts exactly where they end.
             for key, messages in news.items():
                 self._logs[key] += messages
+            # After a full batch, the owner may have more messages: fetch again without a pause.
             if all(len(messages) < _MAX_POLL for messages in news.values()):
-                await asyncio.sleep(_PERIOD)
+                await asyncio.sleep(_FETCH_INTERVAL)
 
-    # Local state.
+    # ---- local state -----------------------------------------------------------------------------
 
     def _messages_from(self, key: str, offset: int) -> list[tuple[int, Any]]:
         """Return a limited number of messages, starting at `offset`."""
         log = self._logs.get(key, [])
         return [*enumerate(log[offset : offset + _MAX_POLL], offset)]
 
-    def _apply(self, kind: str, key: str, value: Any, tag: int) -> None:
-        """Apply a record to the state in memory."""
-        if kind == "commit":
-            self._committed[key] = value
-        else:
-            self._offsets[tag] = len(self._logs[key])
-            self._logs[key].append(value)
+    def _apply(self, record: _Record) -> None:
+        """Apply a record to the state in memory. A message's offset is its index in the log."""
+        match record:
+            case ("send", key, message, tag):
+                self._offset_by_tag[tag] = len(self._logs[key])
+                self._logs[key].append(message)
+            case ("commit", key, offset, _):
+                self._committed[key] = offset
 
-    def _write(self, kind: str, key: str, value: Any, tag: int = 0) -> None:
+    def _write(self, record: _Record) -> None:
         """Write a record to disk, then apply it."""
         with self.disk.open(_FILE, "ab") as file:
             # The newline comes first, so that a torn record cannot corrupt the next one.
-            file.write(b"\n" + msgspec.json.encode((kind, key, value, tag)))
+            file.write(b"\n" + msgspec.json.encode(record))
             file.fsync()
-        self._apply(kind, key, value, tag)
+        self._apply(record)
 
-    def _records(self) -> Iterator[tuple[str, str, Any, int]]:
+    def _records(self) -> Iterator[_Record]:
         """Yield the stored records. Torn records are skipped: they were never acknowledged."""
         for line in self.disk.open(_FILE).read().split(b"\n"):
             try:
-                yield msgspec.json.decode(line, type=tuple[str, str, Any, int])
+                yield msgspec.json.decode(line, type=_Record)
             except msgspec.MsgspecError:
                 continue
 

@@ -27,11 +27,20 @@ from labs.node import (
 
 PATIENCE = 4.0  # seconds before an operation is abandoned; clients wait for 5
 # BEGIN SOLUTION: Define any other constants here, with their units.
+# Design: optimistic concurrency control, with compare-and-set (cas) as the only kind of write.
+#
+# A log is a sequence of blocks, each a list of entries under one lin-kv key. A node appends with a
+# cas on the last block, which stores the entry and assigns its offset in one atomic step, so a
+# crash leaves no hole. If another node was first, it fetches the new entries and tries again.
+# Entries never change, so polls can use a cache. Listing committed offsets always reads the store.
+
 _TIMEOUT = 0.5  # seconds to wait for a reply from the store
 _CACHE_TTL = 0.1  # seconds for which polls are served from the cache
-_BLOCK_SIZE = 32  # entries per block
+_BLOCK_SIZE = 32  # entries per block, which bounds the size of a cas
 _MAX_POLL = 100  # maximum number of messages per key in a poll
 _COMMITTED = "committed"  # the lin-kv key that holds all committed offsets
+_TAG_BITS = 53  # a JSON parser that uses floats still reads such an integer exactly
+_NO_OFFSET = -1  # lower than every offset
 # END SOLUTION
 
 
@@ -91,7 +100,7 @@ class ListCommittedOffsets(Request[ListCommittedOffsetsOk]):
 
 
 # BEGIN SOLUTION: A class for this node's cached copy of a key's log.
-_Entry = list[Any]  # a unique tag and the message
+_Entry = list[Any]  # [tag, message]; the random tag distinguishes equal messages
 
 
 @dataclass
@@ -100,16 +109,20 @@ class _Log:
 
     entries: list[_Entry] = field(default_factory=list)
     fetched_at: float = -_CACHE_TTL  # time of the last fetch
-    sending: asyncio.Lock = field(default_factory=asyncio.Lock)
+    # Concurrent appends of one node would only make each other's cas fail.
+    append_lock: asyncio.Lock = field(default_factory=asyncio.Lock)
 
-    def learn(self, block: int, entries: list[_Entry]) -> None:
+    def merge(self, block: int, entries: list[_Entry]) -> None:
         """Append a block's entries that are not cached yet."""
-        self.entries.extend(entries[len(self.entries) - block * _BLOCK_SIZE :])
+        cached = len(self.entries) - block * _BLOCK_SIZE
+        self.entries.extend(entries[cached:])
 
     def find(self, tag: int, start: int) -> int | None:
         """Return the offset of the entry with this tag, searching from `start`."""
-        tags = (entry[0] for entry in self.entries[start:])
-        return next((offset for offset, each in enumerate(tags, start) if each == tag), None)
+        for offset, (entry_tag, _) in enumerate(self.entries[start:], start):
+            if entry_tag == tag:
+                return offset
+        return None
 
 
 # END SOLUTION
@@ -120,7 +133,6 @@ class LogOnLinKV(Node):
 
     def __init__(self) -> None:
         # BEGIN SOLUTION: Store each log as a sequence of blocks, one lin-kv value per block.
-        # One cas on the last block both stores an entry and assigns its offset.
         self._kv = KV(self, "lin-kv", _TIMEOUT)
         self._logs: dict[str, _Log] = defaultdict(_Log)
         self._committed: dict[str, int] = {}  # cached from lin-kv
@@ -135,14 +147,13 @@ class LogOnLinKV(Node):
             CallTimeout: The message may be in the log, or may be appended later.
         """
         # BEGIN SOLUTION: Up to which point is it certain that the message is not in the log?
-        log, tried = self._logs[request.key], False
+        log, maybe_stored = self._logs[request.key], False
         try:
-            async with asyncio.timeout(PATIENCE), log.sending:
-                tried = True
-                entry = [self.random.getrandbits(53), request.msg]
-                return SendOk(await self._append(request.key, entry))
+            async with asyncio.timeout(PATIENCE), log.append_lock:
+                maybe_stored = True
+                return SendOk(await self._append(request.key, request.msg))
         except TimeoutError:
-            if tried:
+            if maybe_stored:
                 raise CallTimeout("lin-kv did not reply; the message may be stored") from None
             raise Unavailable("lin-kv did not reply") from None
         # END SOLUTION
@@ -193,27 +204,30 @@ class LogOnLinKV(Node):
         # END SOLUTION
 
     # BEGIN SOLUTION
-    async def _append(self, key: str, entry: _Entry) -> int:
-        """Append an entry and return its offset.
+    # ---- messages --------------------------------------------------------------------------------
+
+    async def _append(self, key: str, message: Any) -> int:
+        """Append a message and return its offset.
 
         A cas that timed out may have been applied, or may be applied later. Retrying is safe: once
         the block has grown, it never again has the value that the old cas expects. If the old cas
         did succeed, the tag identifies its entry.
         """
+        tag = self.random.getrandbits(_TAG_BITS)
+        entry = [tag, message]
         log = self._logs[key]
         start = len(log.entries)
-        while (found := log.find(entry[0], start)) is None:
-            offset = len(log.entries)
-            block = offset // _BLOCK_SIZE
+        while (offset := log.find(tag, start)) is None:
+            block = len(log.entries) // _BLOCK_SIZE
             old = log.entries[block * _BLOCK_SIZE :]
             try:
                 await self._kv.cas(_block_key(key, block), old, [*old, entry], create=not old)
-                log.learn(block, [*old, entry])
+                log.merge(block, [*old, entry])
             except (PreconditionFailed, CallTimeout):
-                await self._read(key)
-        return found
+                await self._fetch_entries(key)
+        return offset
 
-    async def _read(self, key: str) -> None:
+    async def _fetch_entries(self, key: str) -> None:
         """Fetch the new entries of a key's log, unless the store times out."""
         log, full = self._logs[key], True
         log.fetched_at = asyncio.get_running_loop().time()
@@ -221,7 +235,8 @@ class LogOnLinKV(Node):
             while full:
                 block = len(log.entries) // _BLOCK_SIZE
                 entries = await self._kv.read(_block_key(key, block))
-                log.learn(block, entries)
+                log.merge(block, entries)
+                # The next block can exist only if this one is full.
                 full = len(entries) == _BLOCK_SIZE
         except (KeyDoesNotExist, CallTimeout):
             return
@@ -229,16 +244,19 @@ class LogOnLinKV(Node):
     async def _refresh(self, key: str) -> None:
         """Fetch new entries if the cache has expired."""
         if self._logs[key].fetched_at + _CACHE_TTL <= asyncio.get_running_loop().time():
-            await self._read(key)
+            await self._fetch_entries(key)
 
     def _messages_from(self, key: str, offset: int) -> list[tuple[int, Any]]:
         """Return a limited number of messages, starting at `offset`."""
         entries = self._logs[key].entries[offset : offset + _MAX_POLL]
         return [(index, message) for index, (_, message) in enumerate(entries, offset)]
 
+    # ---- committed offsets -----------------------------------------------------------------------
+
     async def _commit(self, offsets: dict[str, int]) -> None:
-        """Increase the committed offsets. The stored offsets are at least as high as the cached ones."""
-        while new := {k: v for k, v in offsets.items() if v > self._committed.get(k, -1)}:
+        """Increase the committed offsets in the store, retrying until none is below `offsets`."""
+        # Stored offsets never decrease, so an offset that the cache has reached needs no write.
+        while new := self._higher_than_cached(offsets):
             old = self._committed
             try:
                 await self._kv.cas(_COMMITTED, old, {**old, **new}, create=not old)
@@ -261,9 +279,15 @@ class LogOnLinKV(Node):
 
     def _merge_committed(self, committed: dict[str, int]) -> None:
         """Merge offsets into the cache, keeping the maximum because replies may be reordered."""
-        known = self._committed
-        higher = {k: v for k, v in committed.items() if v > known.get(k, -1)}
-        self._committed = {**known, **higher}
+        # Build a new dict, because `_commit` keeps the old one across an `await`.
+        self._committed = self._committed | self._higher_than_cached(committed)
+
+    def _higher_than_cached(self, offsets: dict[str, int]) -> dict[str, int]:
+        return {
+            key: offset
+            for key, offset in offsets.items()
+            if offset > self._committed.get(key, _NO_OFFSET)
+        }
 
     # END SOLUTION
 

@@ -55,8 +55,10 @@ class PNCounter(Node):
         # BEGIN SOLUTION
         self._counts = dict.fromkeys((*self.peers, self.id), (0, 0))
         self._journal = Journal(self.disk)
-        for sums in self._journal.entries()[-1:]:
-            self._counts[self.id] = tuple(sums)
+        # Only this node's own totals are journaled. Gossip restores the others.
+        if totals := self._journal.entries():
+            up, down = totals[-1]
+            self._counts[self.id] = up, down
         # END SOLUTION
 
     @handler
@@ -83,6 +85,7 @@ class PNCounter(Node):
         # BEGIN SOLUTION
         for node, (up, down) in message.counts.items():
             known_up, known_down = self._counts.get(node, (0, 0))
+            # Unlike their difference, both totals only grow, so the greater value is the newer one.
             self._counts[node] = max(up, known_up), max(down, known_down)
         # END SOLUTION
 

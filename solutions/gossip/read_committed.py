@@ -11,9 +11,16 @@ from labs.node import MalformedRequest, Message, Node, Request, RPCError, handle
 
 Micro = tuple[str, int, int | None]  # ("r", key, None) or ("w", key, value)
 # BEGIN SOLUTION
+# Design: last-write-wins registers, ordered by Lamport timestamps, with buffered writes.
+#
+# A node commits a transaction locally and replicates it in the background. Only the final writes of
+# a committed transaction leave its buffer, which rules out aborted and intermediate reads (G1a,
+# G1b). A transaction has a greater timestamp than every value that it reads or overwrites, so these
+# dependencies cannot form a cycle (G0, G1c).
+
 _TIMEOUT = 0.4  # seconds to wait for a peer's acknowledgment
 _RETRY_DELAY = 0.1  # seconds between attempts
-_BATCH = 50  # maximum number of transactions per message
+_MAX_BATCH = 50  # maximum number of transactions per message
 # END SOLUTION
 
 
@@ -59,7 +66,7 @@ class CommittedStore(Node):
 
     def __init__(self) -> None:
         # BEGIN SOLUTION
-        self._clock = 0
+        self._clock = 0  # a Lamport clock: the highest logical time seen so far
         self._values: dict[int, int | None] = {}
         self._stamps: dict[int, tuple[int, str]] = {}  # the timestamp of each key's value
         self._outboxes = {peer: _Outbox() for peer in self.peers if peer != self.id}
@@ -90,6 +97,7 @@ class CommittedStore(Node):
         if unknown := [verb for verb, _, _ in request.txn if verb not in ("r", "w")]:
             raise MalformedRequest(f"{unknown[0]!r:.80} is neither a read nor a write")
         written: dict[int, int | None] = {}
+        # A ChainMap writes only to `written`, and reads from there first.
         values = ChainMap(written, self._values)
         results: list[Micro] = []
         for verb, key, value in request.txn:
@@ -125,18 +133,22 @@ class CommittedStore(Node):
         self._make_visible(commit)
 
     def _make_visible(self, commit: Commit) -> None:
-        self._clock = max(self._clock, commit.stamp[0])
+        time, _ = commit.stamp
+        # Later local transactions must outrank this one, because they may read or overwrite it.
+        self._clock = max(self._clock, time)
         for key, value in commit.values:
             if self._is_newer(key, commit.stamp):
                 self._values[key], self._stamps[key] = value, commit.stamp
 
     def _is_newer(self, key: int, stamp: tuple[int, str]) -> bool:
+        # The node id breaks ties between equal times, so every replica picks the same winner.
         return key not in self._stamps or self._stamps[key] < stamp
 
     def _recover(self, commit: Commit) -> None:
         """Replay a journal entry. Local writes are resent, because acknowledgments are not stored."""
         self._make_visible(commit)
-        if commit.stamp[1] == self.id:
+        _, origin = commit.stamp
+        if origin == self.id:
             for outbox in self._outboxes.values():
                 outbox.add(commit)
 
@@ -169,10 +181,11 @@ class _Outbox:
     async def next_batch(self) -> list[Commit]:
         """Wait until the outbox is not empty, then return the oldest batch."""
         await self._filled.wait()
-        return self._commits[:_BATCH]
+        return self._commits[:_MAX_BATCH]
 
-    def remove(self, number: int) -> None:
-        del self._commits[:number]
+    def remove(self, count: int) -> None:
+        """Remove an acknowledged batch, but nothing that was added while it was in flight."""
+        del self._commits[:count]
         if not self._commits:
             self._filled.clear()
 

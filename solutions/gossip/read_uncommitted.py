@@ -10,9 +10,15 @@ from labs.node import MalformedRequest, Message, Node, Request, RPCError, handle
 
 Micro = tuple[str, int, int | None]  # ("r", key, None) or ("w", key, value)
 # BEGIN SOLUTION
+# Design: last-write-wins registers, ordered by Lamport timestamps.
+#
+# A node commits a transaction locally and replicates its writes in the background. All writes of a
+# transaction share one timestamp, so two transactions are ordered the same way on every key and at
+# every node, in whatever order their writes arrive. That rules out dirty writes (G0).
+
 _TIMEOUT = 0.4  # seconds to wait for a peer's acknowledgment
 _RETRY_DELAY = 0.1  # seconds between attempts
-_BATCH = 100  # maximum number of writes per message
+_MAX_BATCH = 100  # maximum number of writes per message
 # END SOLUTION
 
 
@@ -59,7 +65,7 @@ class UncommittedStore(Node):
 
     def __init__(self) -> None:
         # BEGIN SOLUTION
-        self._clock = 0
+        self._clock = 0  # a Lamport clock: the highest logical time seen so far
         self._latest: dict[int, Write] = {}
         self._outboxes = {peer: _Outbox() for peer in self.peers if peer != self.id}
         self._journal = Journal(self.disk)
@@ -85,6 +91,7 @@ class UncommittedStore(Node):
             MalformedRequest: An operation is not a read or a write. The transaction has no effect.
         """
         # BEGIN SOLUTION
+        # Validate first, because the loop below writes in place and cannot be undone.
         if unknown := [verb for verb, _, _ in request.txn if verb not in ("r", "w")]:
             raise MalformedRequest(f"{unknown[0]!r:.80} is neither a read nor a write")
         self._clock += 1
@@ -126,20 +133,27 @@ class UncommittedStore(Node):
 
     def _merge(self, writes: list[Write]) -> None:
         for write in writes:
-            self._clock = max(self._clock, write.stamp[0])
+            time, _ = write.stamp
+            # Later local writes must outrank this one, or peers would discard them.
+            self._clock = max(self._clock, time)
             if self._is_newer(write):
                 self._latest[write.key] = write
 
     def _is_newer(self, write: Write) -> bool:
         latest = self._latest.get(write.key)
+        # The node id breaks ties between equal times, so every replica picks the same winner.
         return latest is None or latest.stamp < write.stamp
+
+    def _is_local(self, write: Write) -> bool:
+        _, origin = write.stamp
+        return origin == self.id
 
     def _recover(self, writes: list[Write]) -> None:
         """Replay a journal entry. Local writes are resent, because acknowledgments are not stored."""
         self._merge(writes)
-        mine = [write for write in writes if write.stamp[1] == self.id]
+        local = [write for write in writes if self._is_local(write)]
         for outbox in self._outboxes.values():
-            outbox.add(mine)
+            outbox.add(local)
 
     async def _replicate_to(self, peer: str) -> None:
         outbox = self._outboxes[peer]
@@ -171,10 +185,11 @@ class _Outbox:
     async def next_batch(self) -> list[Write]:
         """Wait until the outbox is not empty, then return the oldest batch."""
         await self._filled.wait()
-        return self._writes[:_BATCH]
+        return self._writes[:_MAX_BATCH]
 
-    def remove(self, number: int) -> None:
-        del self._writes[:number]
+    def remove(self, count: int) -> None:
+        """Remove an acknowledged batch, but nothing that was added while it was in flight."""
+        del self._writes[:count]
         if not self._writes:
             self._filled.clear()
 

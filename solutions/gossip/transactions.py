@@ -47,10 +47,13 @@ class TransactionStore(Node):
                 transaction has no effect.
         """
         # BEGIN SOLUTION: Expose no write until the transaction is valid and durable.
+        # This handler never awaits, so transactions run one at a time and need no locks.
         changed: dict[int, Any] = {}
+        # A ChainMap writes only to `changed`, and reads from there first.
         values = ChainMap(changed, self._values)
         results = [_execute(values, micro) for micro in request.txn]
         if changed:
+            # One entry holds all the writes, so a crash keeps all of them or none.
             self._journal.add(list(changed.items()))
         self._values.update(changed)
         return TxnOk(results)
@@ -61,14 +64,16 @@ class TransactionStore(Node):
 def _execute(values: MutableMapping[int, Any], micro: Micro) -> Micro:
     """Execute one operation and return it as it appears in the reply."""
     verb, key, value = micro
-    if verb == "r":
-        return verb, key, values.get(key)
-    if verb == "w":
-        values[key] = value
-    elif verb == "append" and isinstance(before := values.get(key, []), list):
-        values[key] = [*before, value]
-    else:
-        raise MalformedRequest(f"cannot apply {verb!r:.80} to key {key}")
+    match verb:
+        case "r":
+            return verb, key, values.get(key)
+        case "w":
+            values[key] = value
+        case "append" if isinstance(before := values.get(key, []), list):
+            # Copy the list, because the committed state or an earlier read may share it.
+            values[key] = [*before, value]
+        case _:
+            raise MalformedRequest(f"cannot apply {verb!r:.80} to key {key}")
     return micro
 
 
