@@ -39,6 +39,7 @@ class Server(Node):
         """Return the key's current value. Reads are safe to repeat, so duplicates run again."""
         # BEGIN SOLUTION: A get also counts as the client's next request (rule 6).
         last = self._sessions.get(request.client)
+        # Only a later request proves that the client no longer needs the saved result.
         if last is not None and request.number > last.number:
             self._sessions[request.client] = _Session(request.number)
         return GetOk(self._values.get(request.key, ""))
@@ -80,8 +81,10 @@ class Server(Node):
     def _saved_result(self, request: Put | Append) -> str | None:
         """Return the saved result for a duplicate of the latest request, or None for a new one."""
         last = self._sessions.get(request.client)
+        # A client's numbers only increase, so a higher one cannot have been applied yet.
         if last is None or request.number > last.number:
             return None
+        # The client has moved on. Applying this late copy could repeat or undo a write.
         if request.number < last.number:
             raise OldRequest(f"request {request.number} of {request.client} is not its latest")
         return last.old

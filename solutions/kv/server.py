@@ -36,6 +36,7 @@ class KVServer(Node):
         if entry is None and request.version != 0:
             raise KeyDoesNotExist(f"key {request.key!r:.80} does not exist")
         version = entry.version if entry else 0
+        # Every applied put increments the version, so this check also rejects its duplicates.
         if request.version != version:
             raise PreconditionFailed(f"{request.key!r:.80} has version {version}")
         self._entries[request.key] = GetOk(request.value, version + 1)

@@ -67,14 +67,17 @@ class Lease:
         """
         # BEGIN SOLUTION: A lease has expired once you have seen it unchanged for `seconds`.
         holder_id = uuid4().hex  # new each time, so an expired lease never looks like ours
-        seen_version, seen_at = -1, 0.0
+        seen_version, seen_at = None, 0.0
         while True:
             holder, version = await self._read()
             if holder == holder_id:
+                # Every put increments the version, so it exceeds the token of every earlier holder.
                 self._token = version
                 return version
+            # A new version is a new lease or a release, so the time waited so far does not count.
             if version != seen_version:
                 seen_version, seen_at = version, _now()
+            # The lease began before we first saw it, so timing it from then cannot cut it short.
             if holder == _FREE or _now() >= seen_at + self._seconds:
                 await self._try_put(holder_id, version)
             else:

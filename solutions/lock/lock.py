@@ -55,10 +55,12 @@ class Lock:
         # BEGIN SOLUTION: Whatever the outcome of a put, the store records who holds the lock.
         while True:
             holder, version = await self._read()
+            # Only this object writes its ID, so finding it proves that one of our puts succeeded.
             if holder == self._holder_id:
                 self._held = version
                 return
             if holder == _FREE:
+                # Of all the clients that read this version, at most one can replace it.
                 await self._try_put(self._holder_id, version)
             else:
                 await asyncio.sleep(POLL)

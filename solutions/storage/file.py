@@ -11,6 +11,10 @@ from storage.storage import Entry, StorageDamaged, StorageFailed, require_versio
 
 FILE = "store.json"
 # BEGIN SOLUTION: the names of your other files
+# Design: a put writes the whole store to a temporary file, syncs it, renames it over `FILE`, and
+# syncs the directory. The rename is atomic, so a crash leaves the old store or the new one. The
+# first sync makes the data durable before `FILE` refers to it; the second makes the rename durable.
+
 _NEW = "store.json.new"
 _LOCK = "store.lock"
 # END SOLUTION
@@ -41,7 +45,7 @@ class FileStorage:
         # BEGIN SOLUTION
         self._disk = disk
         self._entries: dict[str, Entry] = {}
-        self._failure = ""
+        self._failure: str | None = None  # the error message, once a put's outcome is unknown
         self._lock()
         try:
             # The last process may have been killed between the rename and the directory sync.
@@ -165,6 +169,7 @@ def _reject_duplicates(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
 def _entry(key: str, found: Any) -> Entry:
     match found:
         case {"value": str(value), "version": int(version), **others} if not others:
+            # The first put writes version 1. JSON's `true` gets here because a bool is an int.
             if version > 0 and not isinstance(version, bool):
                 return Entry(value, version)
     raise StorageDamaged(f"{FILE} has an invalid entry for the key {key!r:.80}")
