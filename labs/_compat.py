@@ -9,6 +9,8 @@ Modules in the tables are relative to the package, except for those in `book`:
 - `NAMES` lists, by released module, its renamed functions, classes and constants.
 - `MEMBERS` lists, by current `module:Class`, its renamed methods, attributes and fields.
 - `PARAMETERS` lists, by released `module:function`, the renamed parameters of a renamed function.
+  A routine that kept its name is listed by current `module:function` or `module:Class.method`, and a
+  constructor as `Class.__init__`. A `msgspec.Struct` has no constructor that could take an alias.
 
 A list holds `old=new` pairs. `_name` is short for `name=_name`, and a name that moved to another
 module is written `old=full.module:new`.
@@ -153,14 +155,18 @@ class Aliases:
         def absolute(module: str) -> str:
             return module if module.startswith("book.") else f"{package}.{module}".rstrip(".")
 
+        def by_module(table: Mapping[str, str]) -> dict[str, dict[str, str]]:
+            grouped: dict[str, dict[str, str]] = {}
+            for place, pairs in table.items():
+                module, _, name = place.partition(":")
+                grouped.setdefault(absolute(module), {})[name] = pairs
+            return grouped
+
         self.package = package
         self.modules = {absolute(old): absolute(new) for old, new in modules.items()}
         self.names = {absolute(module): pairs for module, pairs in names.items()}
-        self.members: dict[str, dict[str, str]] = {}
-        for place, pairs in members.items():
-            module, _, cls = place.partition(":")
-            self.members.setdefault(absolute(module), {})[cls] = pairs
-        self.parameters = {absolute(function): pairs for function, pairs in parameters.items()}
+        self.members = by_module(members)
+        self.parameters = by_module(parameters)
         self._patched: set[ModuleType] = set()
 
     def install(self) -> None:
@@ -196,7 +202,7 @@ class Aliases:
             return importlib.import_module(f"{module}.{name}")
         if new not in vars(holder):
             raise AttributeError(f"module {module!r} has no attribute {name!r}", name=name)
-        pairs = self.parameters.get(f"{module}:{name}")
+        pairs = self.parameters.get(module, {}).get(name)
         return _accept_former_keywords(value, parse(pairs)) if pairs else value
 
     def _patch(self, module: ModuleType) -> None:
@@ -210,6 +216,8 @@ class Aliases:
             vars(module).setdefault("__getattr__", functools.partial(self.resolve, name))
         for cls, pairs in self.members.get(name, {}).items():
             _alias_members(getattr(module, cls), parse(pairs))
+        for routine, pairs in self.parameters.get(name, {}).items():
+            _alias_parameters(module, routine, parse(pairs))
         if is_package:
             self._watch(module)
         elif any(old.startswith(f"{name}.") for old in self.modules):
@@ -286,6 +294,17 @@ def _alias_members(cls: Any, renamed: Mapping[str, str]) -> None:
     declared = getattr(cls, "__dataclass_fields__", {})
     if fields := {old: new for old, new in renamed.items() if new in declared}:
         cls.__init__ = _accept_former_keywords(cls.__init__, fields)
+
+
+def _alias_parameters(module: ModuleType, routine: str, renamed: Mapping[str, str]) -> None:
+    """Give a function or a `Class.method` that kept its name its released keyword arguments."""
+    cls, _, name = routine.rpartition(".")
+    owner = getattr(module, cls) if cls else module
+    function = vars(owner).get(name)
+    if isinstance(function, classmethod | staticmethod):
+        setattr(owner, name, type(function)(_accept_former_keywords(function.__func__, renamed)))
+    elif function is not None:  # otherwise it was renamed, and `resolve` wraps it
+        setattr(owner, name, _accept_former_keywords(function, renamed))
 
 
 def _accept_former_keywords(function: Any, renamed: Mapping[str, str]) -> Any:

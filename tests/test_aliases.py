@@ -8,6 +8,7 @@ import inspect
 import subprocess
 import sys
 from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 
 import pytest
@@ -46,10 +47,11 @@ def test_every_former_name_leads_to_the_renamed_object(aliases: Aliases) -> None
 
 @TABLES
 def test_every_former_parameter_leads_to_a_current_one(aliases: Aliases) -> None:
-    for function, pairs in aliases.parameters.items():
-        module, _, name = function.partition(":")
-        wrapper = getattr(importlib.import_module(module), name)
-        assert {*parse(pairs).values()} <= {*inspect.signature(wrapper.__wrapped__).parameters}
+    for module, routines in aliases.parameters.items():
+        for name, pairs in routines.items():
+            wrapper = attrgetter(name)(importlib.import_module(module))
+            current = inspect.signature(wrapper.__wrapped__).parameters
+            assert {*parse(pairs).values()} <= {*current}, (module, name)
 
 
 @TABLES
@@ -93,6 +95,12 @@ def sample(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
         "class Profile:\n"
         "    loss: float = 0\n"
         "    def describe(self): return (self.loss, _LIMIT)\n"
+        "def halve(value): return value / 2\n"
+        "class Clerk:\n"
+        "    def __init__(self, timeout): self.timeout = timeout\n"
+        "    def wait(self, factor): return factor * self.timeout\n"
+        "    @classmethod\n"
+        "    def create(cls, timeout): return cls(timeout)\n"
     )
     write_root(tmp_path, {"sample/__init__.py": "", "sample/profiles.py": source})
     monkeypatch.syspath_prepend(tmp_path)
@@ -100,9 +108,14 @@ def sample(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     importlib.import_module("sample")
     names = {"weather": "Weather=Profile _LIMIT _double"}
     members = {"profiles:Profile": "lost=loss tell=describe"}
-    Aliases(
-        "sample", {"weather": "profiles"}, names, members, {"weather:double": "it=value"}
-    ).install()
+    parameters = {
+        "weather:double": "it=value",
+        "profiles:halve": "it=value",
+        "profiles:Clerk.__init__": "patience=timeout",
+        "profiles:Clerk.create": "patience=timeout",
+        "profiles:Clerk.wait": "times=factor",
+    }
+    Aliases("sample", {"weather": "profiles"}, names, members, parameters).install()
     yield
     for name in [name for name in sys.modules if name.partition(".")[0] == "sample"]:
         del sys.modules[name]
@@ -124,6 +137,16 @@ def test_a_former_function_accepts_its_former_keywords() -> None:
     from sample.weather import double
 
     assert (double(it=2), double(3)) == (4, 6)
+
+
+@pytest.mark.usefixtures("sample")
+@pytest.mark.parametrize("path", ["sample.profiles", "sample.weather"])
+def test_a_routine_that_kept_its_name_accepts_its_former_keywords(path: str) -> None:
+    module = importlib.import_module(path)
+
+    assert module.halve(it=4) == module.halve(value=4) == module.halve(4) == 2
+    assert module.Clerk(patience=2).wait(times=3) == module.Clerk(timeout=2).wait(factor=3) == 6
+    assert module.Clerk.create(patience=2).timeout == 2
 
 
 @pytest.mark.usefixtures("sample")
