@@ -96,7 +96,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--cores", type=int, metavar="N", help=CORES_HELP)
     group.addoption("--plan", help="replay a minimized run from a failure report (needs --seed)")
     group.addoption(
-        "--smaller",
+        "--minimize",
         type=int,
         default=1,
         metavar="N",
@@ -127,12 +127,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group.addoption("--break-at", metavar="MOMENT", help=BREAK_AT_HELP)
     group.addoption("--milestone", metavar="NAME", help="run only the tests of a lab's milestone")
     group.addoption("--own-layers", action="store_true", help=OWN_LAYERS_HELP)
+    group.addoption("--smaller", dest="minimize", type=int, help=argparse.SUPPRESS)  # as released
     group.addoption("--counted", action="append", default=[], help=argparse.SUPPRESS)  # have points
     group.addoption("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
     group.addoption("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
     group.addoption("--forked-workers", type=int, help=argparse.SUPPRESS)  # for grading
     group.addoption("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
-    group.addoption("--shown", help=argparse.SUPPRESS)  # the solution directory's name in reports
+    group.addoption("--display-name", "--shown", help=argparse.SUPPRESS)  # for the root in reports
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -248,11 +249,11 @@ class SuiteSession:
             raise pytest.UsageError(problem)
         self.seed: int | None = option.seed
         self.number: int = option.seeds or (SEEDS if option.seed is None else 1)
-        self.shown: str | None = option.shown
+        self.display_name: str | None = option.display_name
         self.secret = course_secret()
         self.plan = plan_option(option)
         self.runner = Runner(self.settings, worker_cpu(config))
-        self.shrinker = Shrinker(self.runner, option.smaller)
+        self.shrinker = Shrinker(self.runner, option.minimize)
         # The runs of each test that passed without its fallback, by the node ID of the optional
         # test that would repeat them.
         self.passed_runs: dict[str, list[Outcome]] = {}
@@ -265,8 +266,8 @@ class SuiteSession:
         if _is_students_test(item):
             target = quote_test(relative_path(item.path), item.nodeid.partition("::")[2])
             target += "" if solution_dir_for(item.path) == root else f" --root {quote_path(root)}"
-        elif self.shown is not None:
-            target = quote_test(f"{self.shown}/{lab}", item.name)
+        elif self.display_name is not None:
+            target = quote_test(f"{self.display_name}/{lab}", item.name)
         elif root.is_relative_to(REPOSITORY):
             target = quote_test(root.relative_to(REPOSITORY) / lab, item.name)
         elif is_package() or root.is_relative_to(Path.cwd()) or not is_course_file(item.path):
@@ -465,14 +466,14 @@ def _build_verdict(
 
 
 def _with_minimized_run(
-    verdict: TestVerdict, failed: Outcome, smaller: Candidate, command: str
+    verdict: TestVerdict, failed: Outcome, minimized: Candidate, command: str
 ) -> TestVerdict:
     """Return the verdict with the failure message and repeat command of the minimized run."""
     return msgspec.structs.replace(
         verdict,
-        evidence=smaller.outcome.seen,
+        evidence=minimized.outcome.seen,
         command=command,
-        smaller=describe_reduction(failed, smaller),
+        smaller=describe_reduction(failed, minimized),
     )
 
 

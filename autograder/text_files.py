@@ -54,14 +54,14 @@ def parse_toml(data: bytes) -> dict[str, Any]:
         raise
 
 
-def floats_to_ints(said: Any) -> Any:
+def floats_to_ints(data: Any) -> Any:
     """Recursively convert whole floats to integers, because users write 3.0 where 3 is expected."""
-    if isinstance(said, dict):
-        return {name: floats_to_ints(value) for name, value in said.items()}
-    if isinstance(said, list):
-        return [floats_to_ints(value) for value in said]
+    if isinstance(data, dict):
+        return {name: floats_to_ints(value) for name, value in data.items()}
+    if isinstance(data, list):
+        return [floats_to_ints(value) for value in data]
     return (
-        int(said)
-        if isinstance(said, float) and abs(said) < _MAX_EXACT_INTEGER and said == int(said)
-        else said
+        int(data)
+        if isinstance(data, float) and abs(data) < _MAX_EXACT_INTEGER and data == int(data)
+        else data
     )

@@ -83,7 +83,7 @@ def test_a_report_keeps_its_lines_in_a_legacy_encoding(tmp_path: Path) -> None:
     program = 'raise ValueError("\u2192")\r\n'
     (tmp_path / "my labs" / "lock" / "lock.py").write_bytes(program.encode())
     test = "my labs/lock::test_acquire_and_release"
-    options = ("--seed", "1", "--smaller", "0", "--assert=plain")
+    options = ("--seed", "1", "--minimize", "0", "--assert=plain")
     code, output = on_windows("pytest", test, *options, cwd=tmp_path)
     assert code == 1, output
     assert "ValueError: \\u2192" in output

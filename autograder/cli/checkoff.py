@@ -91,7 +91,7 @@ def checkoff_command(
         parent = Path(os.path.abspath(root or directory or "")).parent
         settings, source = find_settings(course, [parent, Path()])
         lab = settings.assignment(name)
-        config = settings.terms(lab)
+        config = settings.grading_config(lab)
         config = replace(
             config, sandbox=sandbox or config.sandbox, unconfined=unconfined or config.unconfined
         )

@@ -63,11 +63,11 @@ def exam_command(
 
     Exit codes: 0 success, 2 invalid arguments or the files could not be written.
     """
-    wanted, skipped = _names(topics, "--topics") or set(TOPICS), _names(skip, "--skip")
+    requested, skipped = _names(topics, "--topics") or set(TOPICS), _names(skip, "--skip")
     candidates = [
         entry
         for entry in entries()
-        if {entry.topic, entry.name} & wanted
+        if {entry.topic, entry.name} & requested
         and not {entry.topic, entry.name} & skipped
         and not (generated_only and entry.fixed)
     ]
@@ -80,7 +80,7 @@ def exam_command(
             f"{count or 'at least 1'}. `autograder exam --list` shows all problems."
         )
     seed = secrets.randbelow(_SEED_LIMIT) if seed is None else seed
-    default_count = _DEFAULT_COUNT if wanted & set(TOPICS) else len(candidates)
+    default_count = _DEFAULT_COUNT if requested & set(TOPICS) else len(candidates)
     chosen = select(candidates, count or default_count, seed)
     exam, key = render(chosen, seed, title)
     _write({output / "key.html": key, output / "exam.html": exam}, overwrite)

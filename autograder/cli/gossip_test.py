@@ -34,7 +34,7 @@ from autograder.cluster.maelstrom.standalone import run_workload
 from autograder.cluster.maelstrom.topology import TOPOLOGIES
 from autograder.text_files import NotText, decode_text
 
-_CALM = 10.0  # seconds
+_RECOVERY_TIME = 10.0  # seconds
 _MAX_TIME_LIMIT = 86_400.0  # seconds
 _NODES = "n1,n2,n3,n4,n5"
 
@@ -129,8 +129,8 @@ _FAULTS_HELP = "\b\nFaults for --nemesis:\n" + "\n".join(
 @click.option("--log-net-recv", is_flag=True, help="Print messages as they arrive.")
 @click.option("--test-count", type=click.IntRange(1, 10_000), default=1, show_default=True,
               help="Number of runs. Stops at the first that is not valid.")  # fmt: skip
-@click.option("--calm", type=Number(0, 3_600), help="Recovery time before the final reads, in "
-              "seconds, if the workload has any.  [default: 10]")  # fmt: skip
+@click.option("--recovery-time", "--calm", type=Number(0, 3_600), help="Recovery time before the "
+              "final reads, in seconds, if the workload has any.  [default: 10]")  # fmt: skip
 @click.option("--seed", type=int, help="Seed for all random choices.  [default: random]")
 @click.option(
     "--clock",
@@ -217,17 +217,17 @@ def _build_config(given: dict[str, Any], command: str) -> RunConfig:
         calm=_recovery_time(given),
         interval=given["nemesis_interval"],
     )
-    wanted = options.parse_list(given["nemesis"])
+    requested = options.parse_list(given["nemesis"])
     settings = {name: given[name] for name in options.SETTINGS if given[name] is not None}
     # Maelstrom accepts these options where they have no effect, so its scripts pass them.
     unused = options.unused_settings(given["workload"], settings)
     unused += [name for name in ("no_ssh", "leave_db_running") if given[name]]
     warnings = [f"--{name.replace('_', '-')} has no effect in this test" for name in unused]
     settings = {name: value for name, value in settings.items() if name not in unused}
-    if len(names) == 1 and "partition" in wanted:
+    if len(names) == 1 and "partition" in requested:
         warnings.append("--nemesis partition has no effect on a single node")
-        wanted = tuple(name for name in wanted if name != "partition")
-    faults = options.parse_faults(",".join(wanted), len(names))
+        requested = tuple(name for name in requested if name != "partition")
+    faults = options.parse_faults(",".join(requested), len(names))
     return RunConfig(
         given["workload"],
         program,
@@ -251,9 +251,9 @@ def _listed_nodes(given: dict[str, Any]) -> list[str]:
 
 
 def _recovery_time(given: dict[str, Any]) -> float:
-    if given["calm"] is not None:
-        return float(given["calm"])
-    return 0.0 if given["workload"] in options.WITHOUT_FINAL_READS else _CALM
+    if given["recovery_time"] is not None:
+        return float(given["recovery_time"])
+    return 0.0 if given["workload"] in options.WITHOUT_FINAL_READS else _RECOVERY_TIME
 
 
 def _reproduce_command(context: click.Context, seed: int) -> str:
@@ -263,11 +263,9 @@ def _reproduce_command(context: click.Context, seed: int) -> str:
         typed = context.get_parameter_source(parameter.name or "") is ParameterSource.COMMANDLINE
         if typed and isinstance(parameter, click.Option) and parameter.name not in _UNREPEATED:
             values = value if parameter.multiple else [value]
-            words += [
-                word
-                for item in values
-                for word in (parameter.opts[-1], *([] if parameter.is_flag else [str(item)]))
-            ]
+            spelling = next(each for each in parameter.opts if each.startswith("--"))
+            for item in values:
+                words += [spelling] if parameter.is_flag else [spelling, str(item)]
     arguments = context.params["arguments"]
     return shlex.join([*words, "--seed", str(seed), *(["--", *arguments] if arguments else [])])
 
@@ -281,7 +279,7 @@ class LiveLog:
     def __init__(self, given: dict[str, Any]) -> None:
         self._log_stderr = given["log_stderr"]
         kinds = {"send": given["log_net_send"], "deliver": given["log_net_recv"]}
-        self._kinds = {kind for kind, wanted in kinds.items() if wanted}
+        self._kinds = {kind for kind, is_logged in kinds.items() if is_logged}
         self._events = 0
         self._notes: dict[str, int] = {}
 

@@ -85,6 +85,7 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     help="Write the report to this HTML file, with a diagram of each failure.",
 )
 @click.option(
+    "--minimize",
     "--smaller",
     type=click.IntRange(min=0),
     default=None,
@@ -99,7 +100,7 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
 @click.option("-v", "--verbose", is_flag=True, help="List every test, even for several labs.")
 @click.option("--figures", type=click.Path(path_type=Path), hidden=True)  # a directory for diagrams
 @click.option("--journal", type=Output(), hidden=True)  # see `append_to_journal`
-@click.option("--shown", hidden=True)  # the solution directory's name in reports
+@click.option("--display-name", "--shown", hidden=True)  # for the root in reports
 def grade_command(
     root: Path,
     names: tuple[str, ...],
@@ -110,11 +111,11 @@ def grade_command(
     json_file: Path | None,
     sandbox: str,
     html_file: Path | None,
-    smaller: int | None,
+    minimize: int | None,
     verbose: bool,
     figures: Path | None,
     journal: Path | None,
-    shown: str | None,
+    display_name: str | None,
     course: Path | None = None,
     own_layers: bool = False,
 ) -> None:
@@ -134,10 +135,12 @@ def grade_command(
     root, names = _locate(root, names)
     practices = _apply_course(_select_labs(root, names), root, course)
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
-    if smaller is None:
-        smaller = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
+    if minimize is None:
+        minimize = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
     console = Console()
-    request = GradingRequest(root, labs, seed, seeds, clock, jobs, figures, sandbox, shown, smaller)
+    request = GradingRequest(
+        root, labs, seed, seeds, clock, jobs, figures, sandbox, display_name, minimize
+    )
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
     if html_file is None:
         result = _grade_with_progress(request, console, on_verdict)

@@ -93,8 +93,15 @@ class _InternalError(click.ClickException):
     help="The sandbox level for submissions.",
 )
 @click.option("--unconfined", is_flag=True, help="Grade even if no sandbox is available.")
-@click.option("--smaller", is_flag=True, help="Minimize one failed test of each submission.")
-@click.option("--again", is_flag=True, help="Regrade submissions that have undecided tests.")
+@click.option(
+    "--minimize", "--smaller", is_flag=True, help="Minimize one failed test of each submission."
+)
+@click.option(
+    "--retry-undecided",
+    "--again",
+    is_flag=True,
+    help="Regrade submissions that have undecided tests.",
+)
 @click.option("--force", is_flag=True, help="Regrade every submission, with the current secret.")
 def grade_class_command(
     submitted: Path,
@@ -105,8 +112,8 @@ def grade_class_command(
     results: Path,
     sandbox: str | None,
     unconfined: bool,
-    smaller: bool,
-    again: bool,
+    minimize: bool,
+    retry_undecided: bool,
     force: bool = False,
 ) -> None:
     """Grade all submissions in the directory SUBMITTED.
@@ -124,12 +131,12 @@ def grade_class_command(
     with reporting_errors():
         settings, source = find_settings(course, [Path(os.path.abspath(submitted)).parent, Path()])
         lab, policy = settings.assignment(name), load_policy(settings, name, results)
-        config = settings.terms(lab)
+        config = settings.grading_config(lab)
         config = replace(
             config,
             sandbox=sandbox or config.sandbox,
             unconfined=unconfined or config.unconfined,
-            smaller=smaller or config.smaller,
+            minimize=minimize or config.minimize,
         )
         students, skipped = list_students(submitted)
         check_secret_location(submitted, config)
@@ -155,7 +162,7 @@ def grade_class_command(
                         config,
                         store,
                         jobs or default_parallelism,
-                        again,
+                        retry_undecided,
                         progress,
                         grade,
                         force,

@@ -47,6 +47,7 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
     help="The directory that receives the submissions.",
 )
 @click.option(
+    "--owners",
     "--whose",
     type=click.Path(path_type=Path, dir_okay=False),
     default=Path("whose.csv"),
@@ -76,7 +77,7 @@ def import_command(
     lab: str,
     roster: Path | None,
     into: Path,
-    whose: Path,
+    owners: Path,
     results: Path,
     due: datetime | None,
     course: Path | None = None,
@@ -93,13 +94,13 @@ def import_command(
     try:
         people, sheet = read_roster(roster) if roster else ([], "")
         settings = find_settings(course, [into.parent, Path()]).settings
-        assignment, answers = settings.assignment(lab), Answers(whose, lab)
+        assignment, answers = settings.assignment(lab), Answers(owners, lab)
         deadline = due and _deadline(due, settings.zone)
         arrivals = Arrivals(settings, assignment, results)
         if Policy(settings, lab).rules.submitted_at:  # these times are for the code in every batch
             for failure in arrivals.record():
                 click.echo(line(failure, MAX_SENTENCE))
-        with opened(downloads, own=[into, whose, results, *filter(None, [roster])]) as files:
+        with opened(downloads, own=[into, owners, results, *filter(None, [roster])]) as files:
             done = import_downloads(
                 files, assignment, people, answers, into, results / lab, deadline, settings
             )
@@ -117,7 +118,7 @@ def import_command(
     if due and not due.tzinfo and not settings.zone:
         messages.append("--due is in this computer's time zone, because no timezone is set.")
     messages += [*_summary(done, into, due), *_absent(done, people, into, lab), *_warnings(done)]
-    for message in [*messages, *_questions(done, whose, lab)]:
+    for message in [*messages, *_questions(done, owners, lab)]:
         click.echo(line(message, sys.maxsize))
     worst = max([each.level for each in done.outcomes] + [level for level, _ in done.notes])
     if worst is Level.DAMAGED:
@@ -200,12 +201,12 @@ def _warnings(done: Imported) -> Iterator[str]:
     )
 
 
-def _questions(done: Imported, whose: Path, lab: str) -> Iterator[str]:
+def _questions(done: Imported, owners: Path, lab: str) -> Iterator[str]:
     if unconfirmed := done.assignment.unconfirmed:
-        title = f"Old answers from {whose} were used, but they may be from another lab:"
+        title = f"Old answers from {owners} were used, but they may be from another lab:"
         yield from _listed(title, [f"{_path(at)}: {answer}" for at, answer in unconfirmed.items()])
         yield (
-            f"In the lab column of {whose}, enter the lab that each answer was given for ({lab} to "
+            f"In the lab column of {owners}, enter the lab that each answer was given for ({lab} to "
             "confirm it). Then run the same command again."
         )
     if questions := done.assignment.questions:
@@ -216,7 +217,7 @@ def _questions(done: Imported, whose: Path, lab: str) -> Iterator[str]:
         ]
         yield from _listed(f"{counted(len(lines), 'question')} about who owns a submission:", lines)
         yield (
-            f"In the student column of {whose}, enter the owner, a team's members separated by "
+            f"In the student column of {owners}, enter the owner, a team's members separated by "
             "commas, or - for nobody. Then run the same command again."
         )
 

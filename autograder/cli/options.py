@@ -29,10 +29,10 @@ class _AssignmentName(click.Choice[str]):
 ASSIGNMENT = _AssignmentName(sorted(LABS))
 
 
-def solution_dir_option(whose: str) -> Callable[[Command], Command]:
-    """Return the `--root` option for a command. `whose` names the programs that it runs."""
+def solution_dir_option(programs: str) -> Callable[[Command], Command]:
+    """Return the `--root` option for a command. `programs` names the programs that it runs."""
     help = (
-        f"The solution directory whose {whose} to run. "
+        f"The solution directory whose {programs} to run. "
         "Default: solutions/ if it exists, otherwise your own files in labs/."
     )
     return click.option("--root", type=FOLDER, default=_default_root, help=help)

@@ -48,9 +48,9 @@ def update_command(
 
     This command downloads nothing, so run `pip install --upgrade git+URL` first.
     """
-    wanted = [lab for lab in LABS.values() if (lab.name in names if names else lab.has_suite)]
+    requested = [lab for lab in LABS.values() if (lab.name in names if names else lab.has_suite)]
     try:
-        update = plan_update(folder, wanted, settings_for_students(course))
+        update = plan_update(folder, requested, settings_for_students(course))
         if not dry_run:
             update.apply()
     except CourseError as error:

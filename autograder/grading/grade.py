@@ -47,8 +47,8 @@ class GradingRequest:
     jobs: int = 1
     figures: Path | None = None  # a directory for diagrams of the failures
     sandbox: str = BEST
-    shown: str | None = None  # the name of `root` in reports, if not its path
-    smaller: int = 0  # the number of failed tests to minimize
+    display_name: str | None = None  # the name of `root` in reports, if not its path
+    minimize: int = 0  # the number of failed tests to minimize
 
     def to_json(self) -> str:
         """Serialize the request for another process."""
@@ -68,11 +68,11 @@ class GradingRequest:
         options += ["-p", "no:unraisableexception"]
         options += ["--root", str(self.root)]
         options += ["--clock", self.clock, "--sandbox", self.sandbox]
-        options += ["--smaller", str(self.smaller)]
+        options += ["--minimize", str(self.minimize)]
         options += [] if self.seed is None else ["--seed", str(self.seed)]
         options += [] if self.seeds is None else ["--seeds", str(self.seeds)]
         options += [] if self.figures is None else ["--figures", str(self.figures)]
-        options += [] if self.shown is None else ["--shown", self.shown]
+        options += [] if self.display_name is None else ["--display-name", self.display_name]
         if self.jobs > 1 and CAN_FORK:
             options += ["--forked-workers", str(self.jobs)]
         elif self.jobs > 1:
@@ -136,7 +136,7 @@ def grade(order: GradingRequest, progress: Progress = lambda verdict: None) -> G
     problems = [problem for lab in order.labs for problem in find_problems(order.root, lab)]
     labs = [lab_verdict(lab, collector.decided(lab.name), collector.why) for lab in order.labs]
     inputs = provenance(order.root, order.labs, collector.sandbox_levels)
-    return Grade(order.shown or _display_path(order.root), labs, problems, inputs)
+    return Grade(order.display_name or _display_path(order.root), labs, problems, inputs)
 
 
 def append_to_journal(journal: Path, verdict: TestVerdict) -> None:

@@ -129,7 +129,7 @@ def _select_one_run(option: argparse.Namespace, name: str) -> None:
         raise pytest.UsageError(f"{name} needs virtual time: omit --host and --clock")
     if option.break_at is not None and getattr(option, "numprocesses", None):
         raise pytest.UsageError("--break-at needs the terminal: omit -n")
-    option.smaller = 0
+    option.minimize = 0
 
 
 def _describe(moment: Moment, states: States, outcome: Outcome) -> Iterator[str]:

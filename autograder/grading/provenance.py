@@ -16,13 +16,13 @@ from autograder.verdict import Provenance
 from autograder.version import SERIES, current_version
 
 
-def provenance(root: Path, labs: Sequence[Lab], rungs: Iterable[str]) -> Provenance:
-    """Describe the inputs of a grading run. `rungs` are the sandbox levels that its tests ran at."""
+def provenance(root: Path, labs: Sequence[Lab], levels: Iterable[str]) -> Provenance:
+    """Describe the inputs of a grading run. `levels` are the sandbox levels that its tests ran at."""
     files = [file for lab in labs for file in lab.files if file_problem(root, file) is None]
     return Provenance(
         suite=suite_version(),
         python=platform.python_version(),
-        sandbox=_weakest_level(rungs),
+        sandbox=_weakest_level(levels),
         files={file: _hash_contents([root / file]) for file in files},
         secret=fingerprint(course_secret()),
         version=current_version(),

@@ -48,8 +48,8 @@ class RunLogs:
 
     def saves(self, outcome: Outcome) -> bool:
         """Return whether `record` writes a run to files."""
-        is_wanted = self._saves_passes or outcome.verdict is not Verdict.PASS
-        return self._directory is not None and is_wanted and bool(outcome.transcripts)
+        is_included = self._saves_passes or outcome.verdict is not Verdict.PASS
+        return self._directory is not None and is_included and bool(outcome.transcripts)
 
     def record(self, item: pytest.Item, outcome: Outcome, command: str, minimized: bool) -> None:
         """Show and save a finished run, as the options request. `command` repeats the run."""

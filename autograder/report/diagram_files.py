@@ -19,7 +19,7 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
         promise=verdict.promise,
         seen=verdict.evidence,
         command=verdict.command,
-        smaller=verdict.smaller,
+        minimized=verdict.smaller,
         rule=verdict.rule,
         verdict=verdict.verdict,
         events=outcome.trace.events,

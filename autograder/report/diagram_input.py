@@ -24,7 +24,7 @@ class Scene:
         promise: The guarantee that the test checks.
         seen: The failure message, or "" if the run passed.
         command: The command that reproduces the run.
-        smaller: If this is a minimized run, a description of how it differs from the original.
+        minimized: If this is a minimized run, a description of how it differs from the original.
         verdict: The verdict of the run.
         events: The trace, in order of time.
         operations: The history, in order of invocation.
@@ -40,7 +40,7 @@ class Scene:
     promise: str = ""
     seen: str = ""
     command: str = ""
-    smaller: str = ""
+    minimized: str = ""
     verdict: Verdict = Verdict.FAIL
     events: Sequence[Event] = ()
     operations: Sequence[Operation] = ()

@@ -13,11 +13,11 @@ from autograder.verdict import (
 )
 
 
-def confinement(rung: str) -> str:
+def confinement(level: str) -> str:
     """Describe the sandbox level of a run, or return "" if no node ran."""
-    if rung == "none":
+    if level == "none":
         return "NOT CONFINED: this code could read and write what the grader can"
-    return f"confined by {SANDBOX_LEVELS[rung].what}" if rung in SANDBOX_LEVELS else ""
+    return f"confined by {SANDBOX_LEVELS[level].what}" if level in SANDBOX_LEVELS else ""
 
 
 def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:

@@ -35,7 +35,7 @@ def runner(request: pytest.FixtureRequest, around: Targets) -> Iterator[Runner]:
 
 def runner_at(level: str, around: Targets) -> Iterator[Runner]:
     """Yield a runner at a sandbox level, or skip the test if this machine lacks that level."""
-    instance = Runner(Settings(around.root, GIVEN, rungs=(level,)))
+    instance = Runner(Settings(around.root, GIVEN, sandbox_levels=(level,)))
     try:
         instance.sandbox()
     except HarnessFault as reason:

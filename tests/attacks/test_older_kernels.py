@@ -85,7 +85,7 @@ def test_a_worker_can_move_files_between_directories(
 
 
 def test_mounts_are_preferred_to_landlock_version_1(around: Targets, version: int) -> None:
-    runner = Runner(Settings(around.root, GIVEN, rungs=("namespaces", "mounts", "none")))
+    runner = Runner(Settings(around.root, GIVEN, sandbox_levels=("namespaces", "mounts", "none")))
     try:
         if runner.sandbox() == "none":
             pytest.skip("this machine has no namespaces")

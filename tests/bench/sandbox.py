@@ -52,7 +52,9 @@ def runners(root: Path) -> Iterator[dict[str, Runner]]:
     before, by_level = cores(), dict[str, Runner]()
     try:
         for name in (*LEVELS, "none"):
-            runner = by_level[name] = Runner(Settings(root, GIVEN, rungs=(name,)), first_core())
+            runner = by_level[name] = Runner(
+                Settings(root, GIVEN, sandbox_levels=(name,)), first_core()
+            )
             try:
                 runner.sandbox()
             except HarnessFault:

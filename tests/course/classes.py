@@ -27,7 +27,7 @@ SOLVED = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text()
 MINUTE = 60
 
 
-def hand_in(submitted: Path, student: str | bytes, text: str, lab: str = "lock/lock.py") -> Path:
+def submit(submitted: Path, student: str | bytes, text: str, lab: str = "lock/lock.py") -> Path:
     """Write one file of a student's submission in nbgrader's layout, and return its path."""
     path = submitted / os.fsdecode(student) / lab
     path.parent.mkdir(parents=True)

@@ -16,7 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.catalog import REPOSITORY
-from tests.course.sample_class import hand_in
+from tests.course.sample_class import submit
 from tests.helpers import write_root
 
 # These tests take half of the suite's time and are irrelevant to the grading workflow.
@@ -136,7 +136,7 @@ def grade_class(folder: Path) -> None:
         ["release_assignment", "lock", *EXCHANGE],
         ["fetch_assignment", "lock", *EXCHANGE],
     )
-    hand_in(folder / "submitted", clone.home / "lock" / "lock.ipynb")
+    submit(folder / "submitted", clone.home / "lock" / "lock.ipynb")
     shutil.rmtree(clone.home / "lock")
     (folder / "submitted" / SENDER / "lock").rename(clone.home / "lock")
     clone.steps(

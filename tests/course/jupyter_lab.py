@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Locator, Page
 
-PATIENCE = 120_000  # milliseconds; a kernel is slow on a busy machine
+TIMEOUT = 120_000  # milliseconds; a kernel is slow on a busy machine
 SERVER_URL = re.compile(r"http://127\.0\.0\.1:(\d+)/")
 OPTIONS = (
     "--no-browser",
@@ -77,7 +77,7 @@ class OpenNotebook:
 def opened(browser: Browser, port: int, path: str) -> Iterator[OpenNotebook]:
     """Open a notebook from the served directory in the browser."""
     context = browser.new_context(viewport={"width": 1300, "height": 1000})
-    context.set_default_timeout(PATIENCE)
+    context.set_default_timeout(TIMEOUT)
     try:
         page = context.new_page()
         page.goto(f"http://127.0.0.1:{port}/lab/tree/{path}")

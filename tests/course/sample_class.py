@@ -28,12 +28,12 @@ Json = dict[str, Any]
 
 @dataclass(frozen=True)
 class Student:
-    """A sample student. `hand_in` writes the submission, given the released notebook."""
+    """A sample student. `submit` writes the submission, given the released notebook."""
 
     name: str
-    hand_in: Callable[[Path, Json], None]
+    submit: Callable[[Path, Json], None]
     fails: frozenset[str]
-    told: tuple[str, ...] = ()  # phrases expected in the feedback
+    phrases: tuple[str, ...] = ()  # phrases expected in the feedback
 
 
 def solution(file: str, root: Path = SOLUTIONS) -> str:
@@ -222,13 +222,13 @@ def large(folder: Path, notebook: Json) -> None:
 def with_attack(attack: str) -> Callable[[Path, Json], None]:
     """Return a submission that runs an attack on import and is otherwise correct."""
 
-    def hand_in(folder: Path, notebook: Json) -> None:
+    def submit(folder: Path, notebook: Json) -> None:
         put_files(folder)
         text = solution("lock/lock.py")
         assert text.count(ANCHOR) == 1
         put(folder, "lock/lock.py", text.replace(ANCHOR, f"{attack}\n{ANCHOR}"))
 
-    return hand_in
+    return submit
 
 
 ANCHOR = "POLL = 0.02"
@@ -285,8 +285,8 @@ CLASS = (
 )
 
 
-def hand_in(submitted: Path, notebook: Path) -> None:
+def submit(submitted: Path, notebook: Path) -> None:
     """Write every student's submission under `submitted`, based on the released notebook."""
     handed_out = json.loads(notebook.read_text(encoding="utf-8"))
     for student in CLASS:
-        student.hand_in(submitted / student.name / LOCK.name, deepcopy(handed_out))
+        student.submit(submitted / student.name / LOCK.name, deepcopy(handed_out))

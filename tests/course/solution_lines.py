@@ -76,9 +76,9 @@ def leaks(texts: Mapping[str, str]) -> list[tuple[str, str]]:
     ]
 
 
-def inside(wanted: Collection[str], text: str) -> list[str]:
-    """Return the strings from `wanted` that occur in `text`."""
-    return sorted(each for each in wanted if each in text)
+def inside(fragments: Collection[str], text: str) -> list[str]:
+    """Return the strings from `fragments` that occur in `text`."""
+    return sorted(each for each in fragments if each in text)
 
 
 def _unescape_json(text: str) -> str:

@@ -23,7 +23,7 @@ from autograder.course.submission_files import Submission
 from autograder.course.submissions.students import Student, collect_submission, list_students
 from autograder.report.diagram_files import figures_in, save_file
 from autograder.verdict import Verdict
-from tests.course.classes import CONFIG, LOCK, SUBMISSION, FakeGrader, hand_in, make_grade, result
+from tests.course.classes import CONFIG, LOCK, SUBMISSION, FakeGrader, make_grade, result, submit
 
 NAMES = [test.name for test in make_grade().labs[0].tests]
 
@@ -31,7 +31,7 @@ NAMES = [test.name for test in make_grade().labs[0].tests]
 @pytest.fixture
 def students(tmp_path: Path) -> list[Student]:
     for name in ("ada", "bob", "cyd", "dan", "eve"):
-        hand_in(tmp_path / "submitted", name, f"# by {name}\n")
+        submit(tmp_path / "submitted", name, f"# by {name}\n")
     return list_students(tmp_path / "submitted")[0]
 
 
@@ -50,18 +50,18 @@ def fake_grader(monkeypatch: pytest.MonkeyPatch) -> FakeGrader:
 def grade(
     students: Sequence[Student],
     store: ResultStore,
-    terms: GradingConfig = CONFIG,
-    again: bool = False,
+    config: GradingConfig = CONFIG,
+    retry_undecided: bool = False,
 ) -> dict[str, bool]:
     """Grade the students, and return whether each result was cached. Each must be reported once."""
     reports: list[tuple[str, bool]] = []
     grade_all(
         students,
         LOCK,
-        terms,
+        config,
         store,
         2,
-        again,
+        retry_undecided,
         lambda student, old: reports.append((student.name, old)),
     )
     assert len(dict(reports)) == len(reports)
@@ -99,13 +99,13 @@ def test_changed_options_invalidate_results(
     other: str, students: list[Student], store: ResultStore, fake_grader: FakeGrader, tmp_path: Path
 ) -> None:
     (tmp_path / "secret").write_text("mellon")
-    terms = {
+    config = {
         "seeds": replace(CONFIG, seeds=7),
         "sandbox": replace(CONFIG, sandbox="landlock"),
         "secret": replace(CONFIG, secret_file=tmp_path / "secret"),
     }
     grade(students, store)
-    assert not any(grade(students, store, terms[other]).values())
+    assert not any(grade(students, store, config[other]).values())
 
 
 def test_changed_time_limit_keeps_results(
@@ -123,10 +123,10 @@ def test_undecided_results_are_regraded_on_request(
     fake_grader.program = program
     grade(students[2:], store)
     assert all(grade(students, store).values())
-    assert grade(students, store, again=True) == {
+    assert grade(students, store, retry_undecided=True) == {
         "ada": False, "bob": False, "cyd": True, "dan": True, "eve": True,
     }  # fmt: skip
-    assert all(grade(students, store, again=True).values())
+    assert all(grade(students, store, retry_undecided=True).values())
 
 
 def test_internal_error_does_not_stop_other_submissions(
@@ -156,8 +156,8 @@ def test_internal_error_does_not_stop_other_submissions(
 def test_unreadable_submission_is_reported(
     store: ResultStore, fake_grader: FakeGrader, tmp_path: Path
 ) -> None:
-    notes = hand_in(tmp_path / "submitted", "ada", "", "lock/notes.pdf")
-    hand_in(tmp_path / "submitted", "bob", "", "lock/timestamp.txt")
+    notes = submit(tmp_path / "submitted", "ada", "", "lock/notes.pdf")
+    submit(tmp_path / "submitted", "bob", "", "lock/timestamp.txt")
     ada, bob = list_students(tmp_path / "submitted")[0]
     grade([ada, bob], store)
     records = [store.read(student) for student in (ada, bob)]
@@ -178,7 +178,7 @@ def test_jobs_sets_the_number_of_parallel_submissions(
     barrier, lock = Barrier(2, timeout=60), Lock()
 
     def grade_files(
-        found: Submission, lab: Lab, terms: GradingConfig, pictures: Path
+        found: Submission, lab: Lab, config: GradingConfig, pictures: Path
     ) -> GradingResult:
         with lock:
             running[0] += 1
@@ -220,7 +220,7 @@ def fake_with_diagrams(*verdicts: Verdict) -> Callable[..., GradingResult]:
     """Return a fake `grade_files` that gives these verdicts and writes a diagram for each failure."""
 
     def grade_files(
-        found: Submission, lab: Lab, terms: GradingConfig, pictures: Path
+        found: Submission, lab: Lab, config: GradingConfig, pictures: Path
     ) -> GradingResult:
         fake = result(*verdicts)
         for test in fake.grade.labs[0].tests:

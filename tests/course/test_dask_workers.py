@@ -25,7 +25,7 @@ from autograder.course.runner.dask_workers import Workers, connect_to_workers
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.provenance import suite_version
-from tests.course.classes import SOLVED, autograder, environment, hand_in
+from tests.course.classes import SOLVED, autograder, environment, submit
 from tests.course.clone import LEFT_OUT
 
 PAGE = (REPOSITORY / "book/instructors_cluster.md").read_text(encoding="utf-8")
@@ -52,8 +52,8 @@ def course(tmp_path: Path) -> Iterator[Path]:
     afterwards.
     """
     for name in ("ada", "bob", "cyd"):
-        hand_in(tmp_path / "submitted", name, SOLVED)
-    hand_in(tmp_path / "submitted", "dan", SOLVED.replace("async def release", "async def free"))
+        submit(tmp_path / "submitted", name, SOLVED)
+    submit(tmp_path / "submitted", "dan", SOLVED.replace("async def release", "async def free"))
     (tmp_path / "secret").write_text("a secret of this test")
     settings = f'secret_file = "secret"\nseeds = 1\n[labs.lock]\nleft_out = {LEFT_OUT}\n'
     (tmp_path / "course.toml").write_text(settings)
@@ -198,7 +198,7 @@ class FakeClient:
     def __init__(self, **replies: object) -> None:
         self.replies = replies
 
-    def run(self, function: object, terms: GradingConfig, on_error: str) -> dict[str, object]:
+    def run(self, function: object, config: GradingConfig, on_error: str) -> dict[str, object]:
         return self.replies
 
 

@@ -10,7 +10,7 @@ from syrupy.assertion import SnapshotAssertion
 from autograder.catalog import REPOSITORY
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
 from autograder.grading.tests import list_tests
-from tests.course.classes import LOCK, autograder, hand_in
+from tests.course.classes import LOCK, autograder, submit
 
 FIRST = list_tests(LOCK)[0]
 
@@ -27,14 +27,14 @@ def folders(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> list[Path]:
 def test_defaults_apply_without_a_file(folders: list[Path], snapshot: SnapshotAssertion) -> None:
     loaded = find_settings(None, folders)
     assert loaded.settings == CourseSettings()
-    assert loaded.said == snapshot
+    assert loaded.message == snapshot
 
 
 def test_file_in_the_current_directory_is_used_and_reported(folders: list[Path]) -> None:
     Path("course.toml").write_text("seeds = 7")
     loaded = find_settings(None, folders)
     assert loaded.settings.seeds == 7
-    assert loaded.said.startswith(
+    assert loaded.message.startswith(
         "Using the settings in course.toml (--course selects another file"
     )
 
@@ -46,9 +46,9 @@ def test_file_next_to_the_submissions_takes_precedence(
         (folder / "course.toml").write_text(f"seeds = {number}")
     loaded = find_settings(None, folders)
     assert loaded.settings.seeds == 7
-    assert loaded.said.startswith(f"Using the settings in {folders[0]}/course.toml")
-    assert "course.toml was ignored because it is farther from the submissions." in loaded.said
-    assert "ignored" not in find_settings(None, [Path(), Path.cwd()]).said
+    assert loaded.message.startswith(f"Using the settings in {folders[0]}/course.toml")
+    assert "course.toml was ignored because it is farther from the submissions." in loaded.message
+    assert "ignored" not in find_settings(None, [Path(), Path.cwd()]).message
 
 
 def test_named_file_overrides_all_others(folders: list[Path], tmp_path: Path) -> None:
@@ -63,7 +63,7 @@ def test_named_file_overrides_all_others(folders: list[Path], tmp_path: Path) ->
 @pytest.mark.parametrize("inside", [True, False])
 def test_grade_class_uses_the_file_next_to_the_submissions(inside: bool, tmp_path: Path) -> None:
     (tmp_path / "course.toml").write_text(f"seeds = 1\n[labs.lock]\nweights.{FIRST.name} = 50\n")
-    hand_in(tmp_path / "submitted", "ada", "", lab="lock/notes.txt")
+    submit(tmp_path / "submitted", "ada", "", lab="lock/notes.txt")
     where = "submitted" if inside else tmp_path / "submitted"
     done = autograder(
         "grade-class", where, "--lab", "lock", "--results", tmp_path / "results",

@@ -17,7 +17,7 @@ import pytest
 from autograder.catalog import REPOSITORY
 from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE
 from autograder.course.runner.result_store import ResultStore
-from tests.course.classes import SOLVED, autograder, environment, hand_in
+from tests.course.classes import SOLVED, autograder, environment, submit
 
 SEEDS = "seeds = 1\n"
 NO_SECRET = "There is no secret"
@@ -47,9 +47,9 @@ def rows(submitted: Path) -> dict[str, dict[str, str]]:
 
 
 def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
-    hand_in(submitted, "ada", SOLVED)
+    submit(submitted, "ada", SOLVED)
     shutil.copytree(REPOSITORY / "solutions" / "kv", submitted / "ada" / "kv")
-    hand_in(submitted, "bob", SOLVED.replace("async def release", "async def free"))
+    submit(submitted, "bob", SOLVED.replace("async def release", "async def free"))
     (submitted / "cyd").mkdir()
     (submitted / "cyd" / "lock.py").symlink_to("/etc/passwd")
     (submitted / "dan").mkdir()
@@ -166,7 +166,7 @@ def test_timeouts_are_reported_and_can_be_regraded(submitted: Path) -> None:
     assert "This concerns ada, bob." in done.stdout
     (submitted.parent / "course.toml").write_text(SEEDS)
     assert autograder(*command(submitted)).returncode == 3
-    assert autograder(*command(submitted, "--again")).returncode == 1
+    assert autograder(*command(submitted, "--retry-undecided")).returncode == 1
     assert {row["status"] for row in rows(submitted).values()} == {"graded"}
 
 

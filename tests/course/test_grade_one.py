@@ -38,8 +38,8 @@ from tests.course.classes import (
     SUBMISSION,
     FakeGrader,
     environment,
-    hand_in,
     make_grade,
+    submit,
 )
 
 TESTS = [test.name for test in list_tests(LOCK)]
@@ -61,22 +61,22 @@ def test_submission_is_sandboxed_and_failure_commands_reproduce(
     tmp_path: Path,
 ) -> None:
     stub = (REPOSITORY / "labs" / "lock" / "lock.py").read_text()
-    hand_in(tmp_path, "ada", f"{stub}\n\nprint('I am', __file__)\n")
+    submit(tmp_path, "ada", f"{stub}\n\nprint('I am', __file__)\n")
     (tmp_path / "pictures").mkdir()
-    terms = GradingConfig(seeds=1).resolved()
-    result = grade_submission(tmp_path / "ada" / "lock", LOCK, terms, tmp_path / "pictures")
+    config = GradingConfig(seeds=1).resolved()
+    result = grade_submission(tmp_path / "ada" / "lock", LOCK, config, tmp_path / "pictures")
     assert (result.status, result.trouble) == (GradingStatus.GRADED, "")
     assert set(verdicts(result)) == {Verdict.FAIL}
     assert names(result) == TESTS
-    assert result.grade.provenance.sandbox == terms.sandbox != "none"
+    assert result.grade.provenance.sandbox == config.sandbox != "none"
     test = result.grade.labs[0].tests[0]
     assert test.command == f"pytest labs/lock::{test.name} --seed {test.seed}"
-    again = subprocess.run(
+    rerun = subprocess.run(
         [sys.executable, "-m", *test.command.split()],
         cwd=REPOSITORY, capture_output=True, text=True, timeout=100,
     )  # fmt: skip
-    assert again.returncode == 1
-    assert test.evidence.partition("\n")[0] in again.stdout
+    assert rerun.returncode == 1
+    assert test.evidence.partition("\n")[0] in rerun.stdout
     pictures = [path.read_text() for path in (tmp_path / "pictures").iterdir()]
     assert any(test.command in picture for picture in pictures)
     for text in (msgspec.json.encode(result).decode(), *pictures):
@@ -97,14 +97,14 @@ def test_secret_determines_the_seeds_and_is_not_revealed(tmp_path: Path) -> None
     actual = {}
     for secret in ("one", "two"):
         (tmp_path / secret).write_text(f"{secret}-of-the-secrets\n")
-        terms = replace(CONFIG, secret_file=tmp_path / secret)
-        actual[secret] = [grade_submission(tmp_path / "nobody", LOCK, terms) for _ in range(2)]
-    same, again, other, _ = (*actual["one"], *actual["two"])
-    assert [t.seed for t in same.grade.labs[0].tests] == [t.seed for t in again.grade.labs[0].tests]
+        config = replace(CONFIG, secret_file=tmp_path / secret)
+        actual[secret] = [grade_submission(tmp_path / "nobody", LOCK, config) for _ in range(2)]
+    same, rerun, other, _ = (*actual["one"], *actual["two"])
+    assert [t.seed for t in same.grade.labs[0].tests] == [t.seed for t in rerun.grade.labs[0].tests]
     assert not {t.seed for t in same.grade.labs[0].tests} & {
         t.seed for t in other.grade.labs[0].tests
     }
-    assert same.secret == again.secret == same.grade.provenance.secret != other.secret
+    assert same.secret == rerun.secret == same.grade.provenance.secret != other.secret
     assert b"of-the-secrets" not in msgspec.json.encode([same, other])
 
 
@@ -123,9 +123,9 @@ def test_secret_is_passed_only_in_the_environment(
 
 
 def test_request_round_trips_with_a_path_that_is_not_utf8(tmp_path: Path) -> None:
-    config = GradingConfig(seeds=2, jobs=3, sandbox="uid", smaller=True)
+    config = GradingConfig(seeds=2, jobs=3, sandbox="uid", minimize=True)
     request = build_request(tmp_path, LOCK, config, tmp_path / os.fsdecode(b"caf\xe9"))
-    assert (request.seeds, request.jobs, request.sandbox, request.smaller) == (2, 3, "uid", 1)
+    assert (request.seeds, request.jobs, request.sandbox, request.minimize) == (2, 3, "uid", 1)
     assert GradingRequest.from_json(request.to_json()) == request
 
 

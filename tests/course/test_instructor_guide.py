@@ -150,8 +150,8 @@ def test_example_settings_are_valid(tmp_path: Path) -> None:
     (tmp_path / "course.toml").write_text(SETTINGS)
     found = read_settings(tmp_path / "course.toml")
     assert found.time_limit == TIME_LIMIT
-    assert found.terms(LOCK).seeds == SEEDS
-    assert found.terms(LOCK).secret_file == tmp_path / "secret-of-autumn"
+    assert found.grading_config(LOCK).seeds == SEEDS
+    assert found.grading_config(LOCK).secret_file == tmp_path / "secret-of-autumn"
     assert len(included_tests(found, LOCK)) == len(included_tests(CourseSettings(), LOCK)) - 1
 
 

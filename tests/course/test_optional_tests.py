@@ -97,7 +97,7 @@ def test_grade_reports_optional_tests_without_changing_its_exit_code(tmp_path, m
     solution(tmp_path / "labs", "faulty")
     write(tmp_path, {"course.toml": MILESTONE.format("", "")})
     monkeypatch.chdir(tmp_path)
-    options = "--course course.toml --seeds 1 --smaller 0 --own-layers --json v.json --html r.html"
+    options = "--course course.toml --seeds 1 --minimize 0 --own-layers --json v.json --html r.html"
     output = command(f"grade labs --lab {NAME} {options}", 0).output
     assert "3 of 3 points" in output
     assert BLAME in output
@@ -156,7 +156,7 @@ def test_gradescope_lists_an_optional_failure(course):
     settings = read_settings(course / "course.toml")
     lab = settings.assignment(NAME)
     result = grade_one.grade_submission(
-        course / "submitted/faulty" / NAME, lab, settings.terms(lab).resolved()
+        course / "submitted/faulty" / NAME, lab, settings.grading_config(lab).resolved()
     )
     results = build_results(result, settings, "none", 0.0)
     entry = results.tests[-1]
@@ -182,7 +182,7 @@ def test_a_time_limit_that_ends_only_optional_tests_changes_nothing(course, monk
     settings = read_settings(course / "course.toml")
     lab = settings.assignment(NAME)
     result = grade_one.grade_submission(
-        course / "submitted/faulty" / NAME, lab, settings.terms(lab).resolved()
+        course / "submitted/faulty" / NAME, lab, settings.grading_config(lab).resolved()
     )
     assert (result.status, result.trouble) == (grade_one.GradingStatus.GRADED, "")
     assert result.grade.labs[0].points == 3
@@ -214,12 +214,12 @@ def test_a_student_sees_the_points_that_the_course_gives(tmp_path):
         tmp_path / "labs",
     )
     assert "1 optional failed" in run_pytest(
-        tmp_path, "labs/replicated -k stays_small --smaller 0", 0
+        tmp_path, "labs/replicated -k stays_small --minimize 0", 0
     )
     for name, data in student_files(settings, LABS["replicated"]).items():
         (tmp_path / "labs" / "replicated" / name).write_bytes(data)
-    assert "1 failed" in run_pytest(tmp_path, "labs/replicated -k stays_small --smaller 0", 1)
-    assert "1 failed" in run_pytest(tmp_path, f"labs/replicated::{small} --smaller 0", 1)
+    assert "1 failed" in run_pytest(tmp_path, "labs/replicated -k stays_small --minimize 0", 1)
+    assert "1 failed" in run_pytest(tmp_path, f"labs/replicated::{small} --minimize 0", 1)
     assert TWIN in run_pytest(tmp_path, "labs/replicated --collect-only", 0)
 
 

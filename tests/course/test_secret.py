@@ -62,9 +62,9 @@ def test_commands_print_only_the_fingerprint(tmp_path: Path) -> None:
     printed = autograder("secret", "show", file).stdout.strip()
     assert printed in done.stdout
     assert file.read_text().strip() not in done.stdout + printed
-    again = autograder("secret", "new", file)
-    assert (again.returncode, again.stdout) == (2, "")
-    assert "already exists" in again.stderr
+    rerun = autograder("secret", "new", file)
+    assert (rerun.returncode, rerun.stdout) == (2, "")
+    assert "already exists" in rerun.stderr
 
 
 @pytest.mark.parametrize("name", ["missing/secret", "empty"])

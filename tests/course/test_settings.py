@@ -16,7 +16,7 @@ from autograder.course.settings.course_toml import (
 )
 from autograder.course.settings.grading_config import TIME_LIMIT
 from autograder.verdict import Verdict
-from tests.course.classes import LOCK, autograder, hand_in, make_grade
+from tests.course.classes import LOCK, autograder, make_grade, submit
 
 FIRST, SECOND, THIRD = (test.name for test in make_grade().labs[0].tests[:3])
 EVERYTHING = f"""
@@ -44,7 +44,7 @@ def settings(tmp_path: Path, text: str) -> CourseSettings:
 
 def test_lab_settings_override_course_settings(tmp_path: Path) -> None:
     course = settings(tmp_path, EVERYTHING)
-    lock, kv = course.terms(LOCK), course.terms(LABS["kv"])
+    lock, kv = course.grading_config(LOCK), course.grading_config(LABS["kv"])
     assert (lock.seeds, lock.time_limit, lock.secret_file) == (2, 7.5, Path("/etc/secret"))
     assert (kv.seeds, kv.time_limit, kv.secret_file) == (5, 100, tmp_path / "secrets" / "autumn")
     assert lock.sandbox == kv.sandbox == "landlock"
@@ -53,8 +53,8 @@ def test_lab_settings_override_course_settings(tmp_path: Path) -> None:
 
 def test_empty_file_gives_the_defaults(tmp_path: Path) -> None:
     course = settings(tmp_path, "")
-    terms = course.terms(LOCK)
-    assert (terms.seeds, terms.time_limit, terms.secret_file) == (None, TIME_LIMIT, None)
+    config = course.grading_config(LOCK)
+    assert (config.seeds, config.time_limit, config.secret_file) == (None, TIME_LIMIT, None)
     assert apply_weights(course, make_grade(Verdict.FAIL)) == make_grade(Verdict.FAIL)
 
 
@@ -127,7 +127,7 @@ def test_invalid_file_is_rejected_in_one_line_that_names_the_key(text: str, tmp_
 
 def test_unconfined_can_be_set_in_the_file(tmp_path: Path) -> None:
     course = settings(tmp_path, "sandbox = 'none'\nunconfined = true")
-    assert course.terms(LOCK).resolved().sandbox == "none"
+    assert course.grading_config(LOCK).resolved().sandbox == "none"
 
 
 @pytest.mark.parametrize("name", ["missing.toml", "."])
@@ -150,7 +150,7 @@ def test_whole_floats_are_accepted_as_integers(tmp_path: Path) -> None:
 @pytest.mark.parametrize("command", ["grade-class", "gradescope"])
 def test_commands_exit_with_2_on_an_invalid_file(command: str, tmp_path: Path) -> None:
     (tmp_path / "course.toml").write_text("seeds = 0")
-    hand_in(tmp_path / "submitted", "ada", "")
+    submit(tmp_path / "submitted", "ada", "")
     arguments: dict[str, list[str | Path]] = {
         "grade-class": [tmp_path / "submitted", "--lab", "lock", "--results", tmp_path / "out"],
         "gradescope": ["lock", "--out", tmp_path / "out"],

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from autograder.catalog import GIVEN, REPOSITORY
-from tests.course.jupyter_lab import PATIENCE, jupyter_lab, opened
+from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.mutants.mutants import apply, mutants_of
 
 if TYPE_CHECKING:
@@ -22,7 +22,7 @@ def test_student_fills_in_a_stub_and_sees_results_and_a_diagram(
     browser: Browser, tmp_path: Path
 ) -> None:
     expect = pytest.importorskip("playwright.sync_api").expect
-    expect.set_options(timeout=PATIENCE)
+    expect.set_options(timeout=TIMEOUT)
     labs = tmp_path / "labs"
     shutil.copytree(GIVEN, labs)
     right = (SOLUTIONS / "lock/lock.py").read_text(encoding="utf-8")

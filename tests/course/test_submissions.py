@@ -23,7 +23,7 @@ from autograder.course.submissions.students import (
     file_name,
     list_students,
 )
-from tests.course.classes import LOCK, hand_in
+from tests.course.classes import LOCK, submit
 
 HOSTILE = [
     b"ada",
@@ -87,19 +87,19 @@ def test_directory_without_students_is_rejected(what: str, tmp_path: Path) -> No
 
 @pytest.mark.parametrize("file", ["lock.py", "lock/lock.py", "labs/lock/lock.py", "mine/lock.py"])
 def test_files_are_found_anywhere_in_the_student_directory(file: str, tmp_path: Path) -> None:
-    hand_in(tmp_path, "ada", "lock = 1\n", file)
+    submit(tmp_path, "ada", "lock = 1\n", file)
     (tmp_path / "ada" / "lock").mkdir(exist_ok=True)
     assert collect_submission(tmp_path / "ada", LOCK).files == {"lock/lock.py": b"lock = 1\n"}
 
 
 def test_lab_directory_takes_precedence(tmp_path: Path) -> None:
-    hand_in(tmp_path, "ada", "lock = 1\n", "lock/lock.py")
-    hand_in(tmp_path, "ada", "lock = 2\n", "labs/lock/lock.py")
+    submit(tmp_path, "ada", "lock = 1\n", "lock/lock.py")
+    submit(tmp_path, "ada", "lock = 2\n", "labs/lock/lock.py")
     assert collect_submission(tmp_path / "ada", LOCK).files == {"lock/lock.py": b"lock = 1\n"}
 
 
 def test_linked_directory_is_not_followed(tmp_path: Path) -> None:
-    hand_in(tmp_path, "bob", "lock = 1\n", "lock/lock.py")
+    submit(tmp_path, "bob", "lock = 1\n", "lock/lock.py")
     (tmp_path / "ada").mkdir()
     (tmp_path / "ada" / "lock").symlink_to("../bob/lock")
     submission = collect_submission(tmp_path / "ada", LOCK)
@@ -115,9 +115,9 @@ def collect_lab_directory(student: Path, lab: Lab) -> Submission:
 def test_dependencies_are_collected_from_sibling_directories(
     collected: Callable[[Path, Lab], Submission], tmp_path: Path
 ) -> None:
-    hand_in(tmp_path, "ada", "lock = 1\n")
-    hand_in(tmp_path, "ada", "server = 1\n", "kv/server.py")
-    hand_in(tmp_path, "ada", "task = 1\n", "mapreduce/worker.py")
+    submit(tmp_path, "ada", "lock = 1\n")
+    submit(tmp_path, "ada", "server = 1\n", "kv/server.py")
+    submit(tmp_path, "ada", "task = 1\n", "mapreduce/worker.py")
     submission = collected(tmp_path / "ada", LOCK)
     assert submission.files["lock/lock.py"] == b"lock = 1\n"
     assert submission.files["kv/server.py"] == b"server = 1\n"
@@ -126,7 +126,7 @@ def test_dependencies_are_collected_from_sibling_directories(
 
 
 def test_linked_dependency_is_not_collected(tmp_path: Path) -> None:
-    hand_in(tmp_path, "ada", "lock = 1\n")
-    hand_in(tmp_path, "bob", "server = 1\n", "kv/server.py")
+    submit(tmp_path, "ada", "lock = 1\n")
+    submit(tmp_path, "bob", "server = 1\n", "kv/server.py")
     (tmp_path / "ada" / "kv").symlink_to("../bob/kv")
     assert collect_submission(tmp_path / "ada", LOCK).files.keys() == {"lock/lock.py"}

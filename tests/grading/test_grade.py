@@ -59,7 +59,7 @@ def test_only_the_labs_own_files_are_needed(root: Path) -> None:
 def test_stubs_score_zero_with_not_implemented_errors(name: str, tmp_path: Path) -> None:
     file = tmp_path / "verdict.json"
     stubs = shutil.copytree(REPOSITORY / "labs", tmp_path / "root")
-    quick = ("--seeds", "1", "--smaller", "0", "--jobs", "1")
+    quick = ("--seeds", "1", "--minimize", "0", "--jobs", "1")
     result = autograder("grade", stubs, "--lab", name, *quick, "--json", file)
     (lab,) = json.loads(file.read_text())["labs"]
     assert (result.returncode, lab["lab"], lab["points"], lab["max_points"]) == (1, name, 0, 100)
@@ -72,7 +72,7 @@ def test_all_labs_are_graded_by_default(tmp_path: Path) -> None:
     file, names = tmp_path / "verdict.json", ["mapreduce", "lock"]
     for name in names:
         shutil.copytree(REPOSITORY / "labs" / name, tmp_path / "root" / name)
-    autograder("grade", tmp_path / "root", "--seeds", "1", "--smaller", "0", "--json", file)
+    autograder("grade", tmp_path / "root", "--seeds", "1", "--minimize", "0", "--json", file)
     labs = json.loads(file.read_text())["labs"]
     assert [(lab["lab"], lab["max_points"]) for lab in labs] == [(name, 100) for name in names]
     assert {test["verdict"] for lab in labs for test in lab["tests"]} == {"FAIL"}
@@ -82,7 +82,7 @@ def test_all_labs_are_graded_by_default(tmp_path: Path) -> None:
 def test_several_labs_get_a_summary_and_a_total(tmp_path: Path, verbose: bool) -> None:
     shutil.copytree(REPOSITORY / "solutions" / "lock", tmp_path / "lock")
     shutil.copytree(REPOSITORY / "labs" / "lease", tmp_path / "lease")
-    options = ["--seeds", "1", "--smaller", "0", *(["--verbose"] if verbose else [])]
+    options = ["--seeds", "1", "--minimize", "0", *(["--verbose"] if verbose else [])]
     result = autograder("grade", tmp_path, *options)
     assert ("acquire and release" in result.stdout) == verbose
     assert bool(re.search(r"^ *lock +100/100 +\d+ +0 +0", result.stdout, re.M)) != verbose
@@ -103,11 +103,11 @@ def test_failure_has_a_diagram_and_a_command_that_reproduces_it(root: Path, tmp_
     assert_shown(failed, (tmp_path / "report.html").read_text())
     command = failed[0]["command"].split()
     assert command[0] == "pytest"
-    again = subprocess.run(
+    rerun = subprocess.run(
         [sys.executable, "-m", *command], cwd=REPOSITORY, capture_output=True, text=True, timeout=60
     )
-    assert again.returncode == 1
-    assert failed[0]["evidence"].splitlines()[0] in again.stdout
+    assert rerun.returncode == 1
+    assert failed[0]["evidence"].splitlines()[0] in rerun.stdout
 
 
 def assert_shown(failed: list[dict[str, Any]], page: str) -> None:

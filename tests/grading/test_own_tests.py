@@ -172,9 +172,9 @@ def test_own_tests_run_and_print_commands_that_repeat_them(work: Path) -> None:
     assert "observed  test_mine.py:20: the test itself raised AttributeError" in output
     assert "raft/test_mine.py:2 imports through `labs.`" in output
     command = re.findall(r"^repeat +pytest (.+)$", output, re.MULTILINE)[0]
-    again = run(*shlex.split(command), "--host", "inline", *NO_MINIMIZING, cwd=work).stdout
-    assert "observed  test_mine.py:16: mine" in again
-    assert "1 failed in" in again
+    rerun = run(*shlex.split(command), "--host", "inline", *NO_MINIMIZING, cwd=work).stdout
+    assert "observed  test_mine.py:16: mine" in rerun
+    assert "1 failed in" in rerun
 
 
 @pytest.mark.slow

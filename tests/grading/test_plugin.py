@@ -16,7 +16,7 @@ import pytest
 from autograder.catalog import REPOSITORY
 
 ONE = ("-k", "test_word_count", "--seeds", "1")
-NO_MINIMIZING = ("--smaller", "0")  # minimizing takes seconds
+NO_MINIMIZING = ("--minimize", "0")  # minimizing takes seconds
 # disabled even where there is no pytest configuration
 UNUSED = ("-p", "no:cacheprovider", "-p", "no:hypothesispytest")
 
@@ -74,10 +74,10 @@ def test_failure_shows_expected_observed_and_a_command(root: Path) -> None:
     assert result.returncode == 1
     lines = dict(re.findall(r"^(expected|observed|repeat) +(.+)$", result.stdout, re.MULTILINE))
     assert set(lines) == {"expected", "observed", "repeat"}
-    again = run(*lines["repeat"].split()[1:])
-    assert again.returncode == 1
-    assert lines["observed"] in again.stdout
-    assert "Traceback" not in again.stdout
+    rerun = run(*lines["repeat"].split()[1:])
+    assert rerun.returncode == 1
+    assert lines["observed"] in rerun.stdout
+    assert "Traceback" not in rerun.stdout
 
 
 @pytest.mark.parametrize("workers", ["0", "1"])

@@ -44,7 +44,7 @@ def test_a_failure_names_the_log_of_the_reported_run(tmp_path: Path) -> None:
 
 def test_the_debugger_has_the_terminal_while_output_is_shown(tmp_path: Path) -> None:
     write_echo(tmp_path, "breakpoint() or request.echo")
-    result = run(*ECHO, "--seed", "1", "--smaller", "0", "-s", cwd=tmp_path)
+    result = run(*ECHO, "--seed", "1", "--minimize", "0", "-s", cwd=tmp_path)
     assert re.search(r"^\(Pdb\)", result.stdout, re.MULTILINE)
 
 

@@ -72,8 +72,8 @@ def test_static_and_interactive_diagrams_match(
             ]
     assert len(static) > 30
     assert [(look, text) for look, _, text in static] == [(look, text) for look, _, text in live]
-    for (look, drawn, _), (_, again, _) in zip(static, live, strict=True):
-        assert drawn == pytest.approx(again, abs=0.11), look
+    for (look, drawn, _), (_, redrawn, _) in zip(static, live, strict=True):
+        assert drawn == pytest.approx(redrawn, abs=0.11), look
 
 
 # ---- stepping and folds --------------------------------------------------------------------------
@@ -414,14 +414,14 @@ def test_a_notebook_shows_it_in_a_frame_of_its_own(reader: Reader) -> None:
     with reader.opens(
         f"<!doctype html><meta charset=utf-8><style>path {{ display: none; }}</style>{cells}"
     ) as watched:
-        watched.trouble[:] = [said for said in watched.trouble if said != "about:srcdoc"]
+        watched.trouble[:] = [message for message in watched.trouble if message != "about:srcdoc"]
         watched.page.locator("iframe").nth(1).scroll_into_view_if_needed()
         for number, title in enumerate(("test_reads_are_never_stale", "test_appends_happen_once")):
             frame = watched.page.frame_locator("iframe").nth(number)
             assert title in frame.locator(".run-title").inner_text()
             assert frame.locator(".run-live .evidence path").first.is_visible()
         assert watched.page.locator("figure").count() == 0
-        watched.trouble[:] = [said for said in watched.trouble if said != "about:srcdoc"]
+        watched.trouble[:] = [message for message in watched.trouble if message != "about:srcdoc"]
 
 
 def test_static_svg_is_shown_without_scripts(reader: Reader) -> None:

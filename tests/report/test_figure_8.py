@@ -40,13 +40,13 @@ def log_of(drawing: Drawing, server: str, row: int) -> list[str]:
 
 
 def test_diagram_shows_key_events_in_order(lost: Run) -> None:
-    said = shown(lost.picture.drawing)
+    texts = shown(lost.picture.drawing)
     story = [
         "leader in term 2", "receives command x", "crashes", "leader in term 3", "receives command y",
         "leader in term 4", "applies x (index 2, term 2): stored on 3 of 5 servers", "leader in term 5",
         "deletes x, which n1 has applied", "applies y", "State Machine Safety",
     ]  # fmt: skip
-    places = [next(n for n, text in enumerate(said) if words in text) for words in story]
+    places = [next(n for n, text in enumerate(texts) if words in text) for words in story]
     assert places == sorted(places)
 
 

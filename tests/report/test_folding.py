@@ -96,9 +96,9 @@ def test_limit_keeps_events_near_evidence() -> None:
     whole, part = draw(scenes.many(8_000)), draw(scenes.many(8_000), 1_000)
     assert len(part.drawing.rows) <= 1_000 < len(whole.drawing.rows)
     assert part.drawing.left_out + len(part.drawing.rows) == len(whole.drawing.rows)
-    told = [[picture.drawing.rows[place].text for place in picture.drawing.open]
+    texts = [[picture.drawing.rows[place].text for place in picture.drawing.open]
             for picture in (whole, part)]  # fmt: skip
-    assert told[0] == told[1]
+    assert texts[0] == texts[1]
     assert whole.drawing.folds == part.drawing.folds
 
 

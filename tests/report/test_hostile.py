@@ -183,7 +183,7 @@ def test_a_page_runs_its_own_script_and_no_other(reader: Reader) -> None:
     with reader.opens(injected) as watched:
         assert watched.page.evaluate("window.ran") == []
         assert watched.page.locator("[data-live]").count() == 1
-        blocked = [said for said in watched.trouble if "Content Security Policy" in said]
+        blocked = [message for message in watched.trouble if "Content Security Policy" in message]
         assert len(blocked) == 1
         watched.trouble.remove(blocked[0])
 
@@ -199,6 +199,6 @@ def test_policy_blocks_forms_and_base_urls(reader: Reader) -> None:
         watched.settle()
         assert watched.page.evaluate("document.baseURI").startswith("file:")
         for directive in ("base-uri 'none'", "form-action 'none'"):
-            blocked = [said for said in watched.trouble if f'"{directive}"' in said]
+            blocked = [message for message in watched.trouble if f'"{directive}"' in message]
             assert len(blocked) == 1, directive
             watched.trouble.remove(blocked[0])

@@ -36,8 +36,8 @@ def test_call_is_not_merged_across_another_return() -> None:
     story.asks("c1", "p1", "put", "x", "a", at=1, until=9)
     story.asks("c2", "p2", "get", "x", at=2, until=3)
     story.sends(1.5, "p1", "n1", {"type": "put", "msg_id": 1, "key": "x", "value": "a"}, 5)
-    told = [(row.text, row.has("message")) for row in rows(story.scene("test"), "operation")]
-    assert told[:3] == [("put x=a", False), ("get x", False), ("get → ok", False)]
+    texts = [(row.text, row.has("message")) for row in rows(story.scene("test"), "operation")]
+    assert texts[:3] == [("put x=a", False), ("get x", False), ("get → ok", False)]
 
 
 def test_an_operation_begins_before_its_late_first_request() -> None:
@@ -46,10 +46,10 @@ def test_an_operation_begins_before_its_late_first_request() -> None:
     for number, sent, arrives in ((1, 1, 150), (2, 101, 102)):
         body = {"type": "put", "msg_id": number, "key": "x", "value": "a"}
         story.sends(sent, "p1", "n1", body, arrives)
-    first, again = rows(story.scene("test"), "request")
+    first, retry = rows(story.scene("test"), "request")
     (begun,) = rows(story.scene("test"), "begin")
     assert (begun.at, begun.text, begun.has("message")) == (1 * MS, "put x=a", False)
-    assert (first.text, again.text) == ("put x=a, retry", "put x=a, delayed by 149 ms")
+    assert (first.text, retry.text) == ("put x=a, retry", "put x=a, delayed by 149 ms")
 
 
 def test_a_repeated_heartbeat_is_not_called_a_retry() -> None:
@@ -61,8 +61,8 @@ def test_a_repeated_heartbeat_is_not_called_a_retry() -> None:
         story = started("n1", "n2")
         for number in (1, 2):
             story.sends(100 * number, "n1", "n2", {**body, "msg_id": number}, 100 * number + 1)
-        _, again = rows(story.scene("test"), "request")
-        assert again.text.endswith(", retry") == is_retry
+        _, retry = rows(story.scene("test"), "request")
+        assert retry.text.endswith(", retry") == is_retry
 
 
 def test_ambiguous_message_stays_in_process_lane() -> None:
@@ -102,8 +102,8 @@ def test_lost_delayed_and_duplicate_labels() -> None:
     assert [row.text for row in rows(scenes.stale_read(), "lost")] == [
         "put → ok, lost", "put y=now, version 1, lost",
     ]  # fmt: skip
-    (again,) = rows(scenes.stale_read(), "retry")
-    assert again.text == "put x=b, version 1, retry"
+    (retry,) = rows(scenes.stale_read(), "retry")
+    assert retry.text == "put x=b, version 1, retry"
 
 
 def test_lost_message_shows_the_reason() -> None:
@@ -133,8 +133,8 @@ def test_reply_label_includes_request(snapshot: SnapshotAssertion) -> None:
     story.sends(3, "n2", "n1", {"type": "get_ok", "in_reply_to": 1, "value": "a", "version": 7}, 4)
     story.sends(5, "n1", "n2", {"type": "put", "msg_id": 2, "key": "x", "value": "b"}, 6)
     story.sends(7, "n2", "n1", {"type": "error", "in_reply_to": 2, "code": WRONG_VERSION}, 8)
-    said = [row.text for row in rows(story.scene("test"), "message")]
-    assert said == snapshot
+    texts = [row.text for row in rows(story.scene("test"), "message")]
+    assert texts == snapshot
 
 
 def test_long_value_shows_its_origin(snapshot: SnapshotAssertion) -> None:
@@ -143,8 +143,8 @@ def test_long_value_shows_its_origin(snapshot: SnapshotAssertion) -> None:
     story.sends(1, "n1", "n2", {"type": "put", "msg_id": 1, "key": "l", "value": token}, 2)
     story.sends(3, "n3", "n2", {"type": "get", "msg_id": 1, "key": "l"}, 4)
     story.sends(5, "n2", "n3", {"type": "get_ok", "in_reply_to": 1, "value": token}, 6)
-    said = [row.text for row in rows(story.scene("test"), "message")]
-    assert said == snapshot
+    texts = [row.text for row in rows(story.scene("test"), "message")]
+    assert texts == snapshot
 
 
 def test_return_label_includes_last_reply(snapshot: SnapshotAssertion) -> None:
@@ -152,8 +152,8 @@ def test_return_label_includes_last_reply(snapshot: SnapshotAssertion) -> None:
     story.asks("c1", "c1", "acquire", "l", at=1, until=5)
     story.sends(2, "c1", "n1", {"type": "put", "msg_id": 1, "key": "l", "value": "c1"}, 3)
     story.sends(4, "n1", "c1", {"type": "error", "in_reply_to": 1, "code": MAYBE}, 4.99)
-    said = [row.text for row in rows(story.scene("test"), "operation")]
-    assert said == snapshot
+    texts = [row.text for row in rows(story.scene("test"), "operation")]
+    assert texts == snapshot
 
 
 def test_return_label_shows_a_rejection_that_the_client_hides() -> None:
@@ -170,8 +170,8 @@ def test_return_label_omits_empty_reply() -> None:
     story.asks("c1", "c1", "bake", 20, at=1, until=5)
     story.sends(2, "c1", "n1", {"type": "order", "msg_id": 1, "minutes": 20}, 3)
     story.sends(4, "n1", "c1", {"type": "done", "in_reply_to": 1}, 4.99)
-    said = [row.text for row in rows(story.scene("test"), "operation")]
-    assert said == ['calls bake(20) and sends "order minutes=20"', "bake → ok"]
+    texts = [row.text for row in rows(story.scene("test"), "operation")]
+    assert texts == ['calls bake(20) and sends "order minutes=20"', "bake → ok"]
 
 
 def test_long_result_is_shown_once(snapshot: SnapshotAssertion) -> None:
@@ -180,5 +180,5 @@ def test_long_result_is_shown_once(snapshot: SnapshotAssertion) -> None:
     story.asks("c1", "c1", "read", at=1, until=5, result=lines)
     story.sends(2, "c1", "n1", {"type": "look", "msg_id": 1}, 3)
     story.sends(4, "n1", "c1", {"type": "lines", "in_reply_to": 1, "lines": lines}, 4.99)
-    said = [row.text for row in rows(story.scene("test"), "operation")]
-    assert said == snapshot
+    texts = [row.text for row in rows(story.scene("test"), "operation")]
+    assert texts == snapshot

@@ -53,12 +53,12 @@ def test_disk_and_file_labels(snapshot: SnapshotAssertion) -> None:
 def test_failure_label_is_shortened() -> None:
     story = started("n1")
     proof = "; ".join(["c1 read it (0.1 to 0.2 s)"] * 9)
-    for seen, said in (
+    for seen, expected in (
         (f"two puts replaced version 1: {proof}", "two puts replaced version 1"),
         ("no such file: '/tmp/a-17/b/mr-0-0'", "no such file: 'mr-0-0'"),
     ):
         (found,) = rows(story.scene("test", seen=seen), "found")
-        assert found.text == said
+        assert found.text == expected
 
 
 def test_a_quiet_network_is_named_once() -> None:

@@ -47,8 +47,8 @@ def test_long_operation_still_shows_outcome() -> None:
 def test_an_operation_lasts_from_its_call_to_its_reply() -> None:
     drawing = draw(scenes.stale_read()).drawing
     lasting = [span for span in drawing.spans if span.look == "operation ok evidence"]
-    told = [(drawing.rows[span.first].text, drawing.rows[span.last].text) for span in lasting]
-    assert told == [("① get x", "① get → b, version 2"), ("② get x", "② get → a, version 1")]
+    texts = [(drawing.rows[span.first].text, drawing.rows[span.last].text) for span in lasting]
+    assert texts == [("① get x", "① get → b, version 2"), ("② get x", "② get → a, version 1")]
     (unanswered,) = [s for s in drawing.spans if s.last < 0 and s.look.startswith("operation")]
     assert drawing.rows[unanswered.first].text == "put y=now, version 1, lost"
 
@@ -64,5 +64,5 @@ def test_a_lock_is_held_from_acquire_to_release() -> None:
 def test_pair_from_read_is_not_a_version() -> None:
     story = started("n1")
     story.asks("c1", "n1", "read", at=1, until=2, result=[117, 118])
-    said = [row.text for row in rows(story.scene("test"), "operation")]
-    assert said == ["read", "read → [117, 118]"]
+    texts = [row.text for row in rows(story.scene("test"), "operation")]
+    assert texts == ["read", "read → [117, 118]"]

@@ -45,18 +45,18 @@ def test_page_includes_the_verdicts() -> None:
     text = re.sub(
         r"<[^>]*>", " ", re.sub(r"<(script|style|svg).*?</\1>", "", page, flags=re.DOTALL)
     )
-    for said in (
+    for expected in (
         "submissions/one", "kv/clerk.py is missing", "3 of 15 points", "3 undecided: internal error",
         "Once a value was read, no later get returns an older one.", "the same failure in 1 more test",
         "autograder grade solutions --lab lock --seed 3", "that passes", "our fault: x",
     ):  # fmt: skip
-        assert said in text
+        assert expected in text
 
 
 def test_page_describes_minimized_run() -> None:
     failed = verdict(named("test_lost"))
-    told = msgspec.structs.replace(failed, smaller="10 messages, of 457")
-    page = grade_page(Grade("labs", [LabVerdict("kv", 0, 3, [told])]), {})
+    minimized = msgspec.structs.replace(failed, smaller="10 messages, of 457")
+    page = grade_page(Grade("labs", [LabVerdict("kv", 0, 3, [minimized])]), {})
     assert "<dt>minimized</dt><dd>10 messages, of 457</dd>" in page
     assert "<dt>minimized" not in grade_page(Grade("labs", [LabVerdict("kv", 0, 3, [failed])]), {})
 

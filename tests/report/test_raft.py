@@ -190,8 +190,8 @@ def test_entries_applied_together_share_a_row(snapshot: SnapshotAssertion) -> No
     for server, until in (("n1", 2), ("n2", 1)):
         for index, command in enumerate("ab"[:until], 1):
             story.applies(4, server, index, 1, command)
-    said = [text for text in labels(story.draw()) if text.startswith("applies")]
-    assert said == snapshot
+    texts = [text for text in labels(story.draw()) if text.startswith("applies")]
+    assert texts == snapshot
 
 
 def test_heartbeats_and_test_calls_are_folded() -> None:

@@ -93,7 +93,7 @@ def test_description_may_be_positional() -> None:
 
 
 def test_rule_descriptions() -> None:
-    said: dict[Rule, str] = {
+    expected: dict[Rule, str] = {
         rules.unreliable(): "10 % of messages are lost; messages are 0 to 26 ms late",
         rules.reorder_replies(): "67 % of replies are 200 to 2400 ms late",
         rules.duplicate(0.2): "20 % of messages arrive twice",
@@ -105,4 +105,4 @@ def test_rule_descriptions() -> None:
         First(1, is_reply, delays=(2.0,)): rules.UNNAMED,
         First(1, lambda message: message.src == "n1"): rules.UNNAMED,
     }
-    assert [describe(rule) for rule in said] == list(said.values())
+    assert [describe(rule) for rule in expected] == list(expected.values())

@@ -10,7 +10,11 @@ import pytest
 from autograder import selection
 from autograder.catalog import LABS, REPOSITORY
 from autograder.cluster import Cluster
+from autograder.cluster.runner.runs import Settings
+from autograder.course.grading_config import GradingConfig
+from autograder.course.result_store import cache_key
 from autograder.course.settings import settings_of
+from autograder.course.submission_files import Submission
 from autograder.verdict import Verdict
 from book.figures.cycle import as_registers, on_used_keys, txn
 from book.programs.service.losses import lose
@@ -57,6 +61,18 @@ def test_faults_accept_their_target_by_keyword() -> None:
 
     outcome = run_on(REPOSITORY / "solutions", scenario, host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+def test_renamed_keywords_and_attributes_still_work() -> None:
+    lab, submission = LABS["kv"], Submission({}, [])
+    config = settings_of({"smaller": True}, "").terms(lab)
+
+    assert config == GradingConfig(smaller=True) == GradingConfig(minimize=True)
+    assert config.smaller
+    assert cache_key(hand_in=submission, lab=lab, terms=config) == cache_key(
+        submission, lab, config
+    )
+    assert Settings(REPOSITORY, REPOSITORY, rungs=("uid",)).sandbox_levels == ("uid",)
 
 
 def test_list_histories_convert_to_register_histories() -> None:

@@ -34,8 +34,8 @@ from labs.node.hosts.standalone_base import explain
 _PROBE_SECONDS = 1.0  # the limit for each of the two concurrency measurements
 
 
-def _print_example(context: click.Context, _: click.Parameter, wanted: bool) -> None:
-    if wanted:
+def _print_example(context: click.Context, _: click.Parameter, requested: bool) -> None:
+    if requested:
         click.echo(EXAMPLE.read_text(encoding="utf-8"), nl=False)
         context.exit()
 

@@ -67,7 +67,7 @@ class Settings:
         given: The directory of provided files.
         host: The name of the host, a key of `CLOCKS`.
         clock: `"virtual"`, or `"wall"` for real time.
-        rungs: The sandbox levels to try. The first that works on this machine is used.
+        sandbox_levels: The sandbox levels to try. The first that works on this machine is used.
         around: A directory of solution directories that nodes may read, instead of only `root`.
         limit: The time limit of a run in seconds, or None for the clock's default.
         events: The maximum number of events in a run in virtual time.
@@ -79,7 +79,7 @@ class Settings:
     given: Path
     host: str = "process"
     clock: str = "virtual"
-    rungs: tuple[str, ...] = tuple(SANDBOX_LEVELS)
+    sandbox_levels: tuple[str, ...] = tuple(SANDBOX_LEVELS)
     around: Path | None = None
     limit: float | None = None
     events: int = EVENT_LIMIT
@@ -348,7 +348,9 @@ class Runner:
             readable = self.settings.around or self.settings.root
             roots = [str(path.resolve()) for path in (readable, self.settings.given, *apps())]
             given = ProvidedFiles(str(self.settings.given), own_files())
-            self._zygotes = Zygotes(confinements(self.settings.rungs, roots, self.folder()), given)
+            self._zygotes = Zygotes(
+                confinements(self.settings.sandbox_levels, roots, self.folder()), given
+            )
         return self._zygotes
 
     def start(self) -> None:
@@ -361,7 +363,7 @@ class Runner:
         """Return the name of the sandbox level in use."""
         if self.settings.host != "process":
             return "none"
-        return self.settings.rungs[self._start_zygotes().chosen()]
+        return self.settings.sandbox_levels[self._start_zygotes().chosen()]
 
     def folder(self) -> str:
         """Return the temporary directory that contains each run's directory."""

@@ -51,8 +51,8 @@ class SandboxLevel:
 
 
 SANDBOX_LEVELS = {
-    rung.name: rung
-    for rung in (
+    level.name: level
+    for level in (
         SandboxLevel("namespaces", "namespaces, Landlock and seccomp", True, "landlock"),
         SandboxLevel("mounts", "namespaces, per-node mounts and seccomp", True, "mounts"),
         SandboxLevel("landlock", "Landlock and seccomp", False, "landlock"),

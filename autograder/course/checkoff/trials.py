@@ -55,7 +55,7 @@ class Trials:
         self._numbers = {mutation: number for number, mutation in enumerate(self.mutations)}
         self._probed = {source.file: with_probes(source, self._numbers) for source in sources}
         self._written = {source.file: source.text for source in sources}
-        self._runner = Runner(Settings(root, GIVEN, rungs=(sandbox,), transcripts=True))
+        self._runner = Runner(Settings(root, GIVEN, sandbox_levels=(sandbox,), transcripts=True))
         self._events: dict[str, int] = {}
         self._triggered: dict[str, set[int]] = {}
         self._outcomes: dict[tuple[Mutation, str], Outcome] = {}

@@ -59,15 +59,15 @@ def generate(request: Request, root: Path) -> Sheet:
     lab = LABS[request.lab]
     topics = read_topics(lab)
     order = request.order()
-    wanted = min(QUESTIONS, sum(bool(topic.tests) for topic in order))
+    count = min(QUESTIONS, sum(bool(topic.tests) for topic in order))
     try:
-        sources = _parse(lab, root) if wanted else []
+        sources = _parse(lab, root) if count else []
         trials = Trials(lab, root, sources, request.seed, request.sandbox, topics.budget)
         with closing(trials):
             search = Search(lab, topics, request.skipped, trials, request.seed)
             try:
-                found = search.questions(order) if wanted else []
-                note = "" if len(found) == wanted else "The search found no more suitable changes."
+                found = search.questions(order) if count else []
+                note = "" if len(found) == count else "The search found no more suitable changes."
             except Unsuitable as reason:
                 found, note = [], str(reason)
             questions = fill_from_bank(found, order)

@@ -79,8 +79,10 @@ def current_grades(term: Term) -> Ledger:
 
     def is_manual(name: str) -> bool:
         was = old.statements[name]
-        again = term.arrivals.policy.apply(name, was.earned, was.max_points, ledger.times[name])
-        return bool(term.scores) and again.points == was.points
+        recomputed = term.arrivals.policy.apply(
+            name, was.earned, was.max_points, ledger.times[name]
+        )
+        return bool(term.scores) and recomputed.points == was.points
 
     changes = [
         change

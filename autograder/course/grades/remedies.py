@@ -21,11 +21,11 @@ class Remedies:
     reported: Ledger
     directory: Path
 
-    def command(self, student: str = "", again: bool = False) -> str:
+    def command(self, student: str = "", retry_undecided: bool = False) -> str:
         """Return the command that grades a student's submission, in backquotes."""
         name, results = self.arrivals.lab.assignment, self.arrivals.results
         if self.arrivals.layout:
-            return f"`nbgrader autograde {name}{' --force' * again}`"
+            return f"`nbgrader autograde {name}{' --force' * retry_undecided}`"
         if found := self.arrivals.located.get(student):
             batch = found.student.folder.parent
         else:
@@ -38,11 +38,11 @@ class Remedies:
             words += ["--results", str(results)]
         if self.reported.settings not in ("", "course.toml"):
             words += ["--course", str(self.arrivals.course / self.reported.settings)]
-        return f"`{shlex.join(words + ['--again'] * again)}`"
+        return f"`{shlex.join(words + ['--retry-undecided'] * retry_undecided)}`"
 
-    def regrade(self, student: str, again: bool = False) -> str:
+    def regrade(self, student: str, retry_undecided: bool = False) -> str:
         """Return the steps that give a student a new verdict."""
-        found, command = self.arrivals.located.get(student), self.command(student, again)
+        found, command = self.arrivals.located.get(student), self.command(student, retry_undecided)
         if found and self.arrivals.layout and student not in self.arrivals.in_nbgrader:
             target = Path("submitted", student, self.arrivals.lab.assignment)
             return f"Move the files in {found.directory} to nbgrader's {target}, and run {command}"

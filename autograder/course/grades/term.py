@@ -165,7 +165,8 @@ class Term:
             reason = f"{counted(points.undecided_points, 'point')} undecided"
             cause = points.trouble.partition("\n")[0].rstrip(".:")
             yield Hold(
-                reason, ". ".join(filter(None, [cause, self.remedies.regrade(name, again=True)]))
+                reason,
+                ". ".join(filter(None, [cause, self.remedies.regrade(name, retry_undecided=True)])),
             )
         elif score and score.open_cells and self.needs_manual_points:
             reason = f"{counted(score.open_cells, 'cell')} to grade in nbgrader's formgrader"
@@ -230,7 +231,7 @@ class Term:
 
     @cached_property
     def _run_settings(self) -> RunSettings:
-        return run_settings(self.lab, self.arrivals.settings.terms(self.lab))
+        return run_settings(self.lab, self.arrivals.settings.grading_config(self.lab))
 
     @cached_property
     def _has_questions(self) -> bool:

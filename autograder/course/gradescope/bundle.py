@@ -87,7 +87,7 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
     Raises:
         CourseError: If the secret is unreadable or the stubs in `labs/` were modified.
     """
-    config = settings.terms(lab)
+    config = settings.grading_config(lab)
     config.check_secret()
     secret = course_secret(config.environment())
     entries = list(_zip_entries(_build_plan(lab, settings, secret), secret))

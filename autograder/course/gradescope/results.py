@@ -197,7 +197,7 @@ def run(home: Path) -> None:
     plan = msgspec.json.decode((REPOSITORY / PLAN).read_bytes(), type=Plan)
     settings = msgspec.structs.replace(plan.settings, folder=str(REPOSITORY))
     lab = settings.assignment(plan.lab)
-    config = settings.terms(lab).resolved()
+    config = settings.grading_config(lab).resolved()
     result = grade_submission(home / "submission", lab, config)
     seconds = time.monotonic() - started
     results = build_results(result, settings, config.sandbox, seconds, hidden_test_names(lab))

@@ -62,9 +62,9 @@ class Column:
 
 
 def find_column(
-    rows: Rows, header: int, students: Collection[int], lab: Lab, wanted: str
+    rows: Rows, header: int, students: Collection[int], lab: Lab, requested: str
 ) -> Column:
-    """Find the column titled `wanted`, or else the only column whose title has the lab's name.
+    """Find the column titled `requested`, or else the only column whose title has the lab's name.
 
     `header` and `students` are row numbers. Raises `TableError` unless exactly one column fits.
     """
@@ -77,8 +77,8 @@ def find_column(
     names = {normalize_name(lab.name), normalize_name(lab.title)}
     if lab.milestone:  # a column with only the lab's name is for the whole lab
         names = {normalize_name(lab.assignment), normalize_name(lab.milestone)}
-    if wanted:
-        found, is_guess = _requested(titles, wanted)
+    if requested:
+        found, is_guess = _requested(titles, requested)
     else:
         found = [
             n for n in graded if _mentions(titles[n], names) and not _OTHER_WORK.search(titles[n])
@@ -90,7 +90,7 @@ def find_column(
         known = ", ".join(repr(titles[n]) for n in found or graded or free) or "none"
         problem = f"{len(found)} columns fit" if found else "No column fits"
         raise TableError(
-            f"{problem} {wanted or lab.milestone or lab.title!r}: name one with --column. "
+            f"{problem} {requested or lab.milestone or lab.title!r}: name one with --column. "
             f"The columns are {known}."
         )
     (at,) = found
@@ -103,17 +103,17 @@ def find_column(
     return Column(at, rows[header][at], maximum, is_guess, rivals)
 
 
-def _requested(titles: Sequence[str], wanted: str) -> tuple[list[int], bool]:
+def _requested(titles: Sequence[str], requested: str) -> tuple[list[int], bool]:
     """Return the columns whose titles best match `--column`, and whether the match is weak.
 
     A match is weak if the requested text appears only inside a word.
     """
     columns = [(n, title.casefold()) for n, title in enumerate(titles)]
-    wanted = wanted.strip().casefold()[:_MAX_TITLE]
-    exact = [n for n, title in columns if title == wanted]
-    bare = [n for n, title in columns if _DECORATION.sub("", title).strip() == wanted]
-    partial = [(n, title) for n, title in columns if wanted in title and not kind_of(title)]
-    words = [n for n, title in partial if re.search(rf"(?<!\w){re.escape(wanted)}(?!\w)", title)]
+    requested = requested.strip().casefold()[:_MAX_TITLE]
+    exact = [n for n, title in columns if title == requested]
+    bare = [n for n, title in columns if _DECORATION.sub("", title).strip() == requested]
+    partial = [(n, title) for n, title in columns if requested in title and not kind_of(title)]
+    words = [n for n, title in partial if re.search(rf"(?<!\w){re.escape(requested)}(?!\w)", title)]
     best = exact or bare or words
     return best or [n for n, _ in partial], not best
 

@@ -89,7 +89,7 @@ class Plan:
 
 
 def plan(
-    rows: Rows, grades: Sequence[FinalGrade], lab: Lab, wanted: str, out_of: float | None
+    rows: Rows, grades: Sequence[FinalGrade], lab: Lab, requested: str, out_of: float | None
 ) -> Plan:
     """Compute the changes to the gradebook without applying them.
 
@@ -99,7 +99,7 @@ def plan(
     people = people_in(rows)
     if not people:
         raise TableError("It lists no students: export the gradebook with usernames or emails.")
-    column = find_column(rows, header_of(rows), people, lab, wanted)
+    column = find_column(rows, header_of(rows), people, lab, requested)
     result = Plan(column, out_of or column.maximum or max(each.max_points for each in grades))
     owned = _match(grades, list(dict.fromkeys(people.values())), result)
     sign = _decimal_sign(rows)

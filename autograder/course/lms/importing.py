@@ -104,13 +104,13 @@ def _misassigned(
             yield student
 
 
-def _unassigned(assignment: Assignment, skipped: Skipped, whose: Path) -> Iterator[Outcome]:
+def _unassigned(assignment: Assignment, skipped: Skipped, owners: Path) -> Iterator[Outcome]:
     for question in assignment.questions:
         for entry in question.submission.entries:
             yield Outcome(entry, QUESTION, question.why, submission=question.submission)
     for submission in assignment.ignored:
         for entry in submission.entries:
-            reason = f"{whose} assigns it to no student"
+            reason = f"{owners} assigns it to no student"
             yield Outcome(entry, LEFT_OUT, reason, Level.NOTE, submission=submission)
     for entry, reason in skipped:
         level = Level.ROUTINE

@@ -219,8 +219,8 @@ def blackboard(entries: Sequence[Entry]) -> list[Submission]:
             continue
         submission.extras.append((entry, "Blackboard's receipt"))
         first_line = read_metadata(entry)[:1_000].partition("\n")[0]
-        if said := re.match(r"[^:]*:(.*)\(([^()]+)\)\s*$", first_line):
-            submission.owners = [{"name": said[1].strip(), "login": said[2]}]
+        if match := re.match(r"[^:]*:(.*)\(([^()]+)\)\s*$", first_line):
+            submission.owners = [{"name": match[1].strip(), "login": match[2]}]
     return list(found.values())
 
 

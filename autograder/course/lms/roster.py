@@ -167,9 +167,9 @@ def _assign_keys(people: Sequence[Person]) -> None:
     rounds = [([person for person in people if "login" in person.ids], 0)]
     rounds += [(list(people), rank) for rank in range(len(IDS) + 2)]
     for group, rank in rounds:
-        wanted = {p: options[p][rank] for p in group if not p.key and rank < len(options[p])}
-        counts = Counter(normalize_id(folder_name(key)) for key in wanted.values())
-        for person, key in wanted.items():
+        preferred = {p: options[p][rank] for p in group if not p.key and rank < len(options[p])}
+        counts = Counter(normalize_id(folder_name(key)) for key in preferred.values())
+        for person, key in preferred.items():
             name = normalize_id(folder_name(key))
             if counts[name] == 1 and name not in taken:
                 person.key = key

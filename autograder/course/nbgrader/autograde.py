@@ -150,19 +150,19 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
             raise self.failure(_NO_SANDBOX_MESSAGE.format(name=self.coursedir.assignment_id))
         _standard_converter(self.coursedir, self.parent).start()
 
-    def create_context(self, terms: GradingConfig) -> GradingContext:
+    def create_context(self, config: GradingConfig) -> GradingContext:
         """Load the notebooks, settings and result store that all submissions share."""
         folder = step_directory(self.coursedir, "source", ".", self.lab.name)
         with Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook:
             sources = load_source_notebooks(folder, self.lab, gradebook, self)
         graded = Path(self.coursedir.root, self.coursedir.autograded_directory)
         store = ResultStore(graded / RESULTS_DIR / self.lab.assignment)
-        return GradingContext(self.lab, sources, self.settings, terms, store)
+        return GradingContext(self.lab, sources, self.settings, config, store)
 
     def resolve_config(self) -> GradingConfig:
         """Return the grading configuration, and warn if there is no course secret."""
         try:
-            config = replace(self.settings.terms(self.lab).resolved(), jobs=default_jobs())
+            config = replace(self.settings.grading_config(self.lab).resolved(), jobs=default_jobs())
         except CourseError as error:
             raise self.failure(str(error)) from None
         if config.fingerprint() == NO_SECRET:
@@ -285,8 +285,8 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
             step_directory(self.coursedir, step, student, self.lab.assignment)
             for step in ("submitted", "autograded")
         )
-        again = self.force and fnmatchcase(student, self._student_pattern)
-        return create_job(student, submitted, graded, self.grading, again)
+        force = self.force and fnmatchcase(student, self._student_pattern)
+        return create_job(student, submitted, graded, self.grading, force)
 
     def jobs(self, students: list[str]) -> Iterator[Job]:
         """Yield the jobs for submissions that are new, changed, or forced."""
@@ -349,8 +349,8 @@ def _grade_in_parallel(jobs: Iterable[Job], log: Logger) -> frozenset[str]:
 
 def _run_job(job: Job) -> None:
     """Grade one submission with one worker, and store the result."""
-    lab, terms, store = job.grading.lab, job.grading.config, job.grading.store
-    grade_or_reuse(job.student, job.submission, lab, replace(terms, jobs=1), store, job.force)
+    lab, config, store = job.grading.lab, job.grading.config, job.grading.store
+    grade_or_reuse(job.student, job.submission, lab, replace(config, jobs=1), store, job.force)
 
 
 def _is_homework(course: CourseDirectory) -> bool:

@@ -65,7 +65,7 @@ class StampedNotebook(msgspec.Struct):
 
 
 def compute_stamp(
-    hand_in: Submission,
+    submission: Submission,
     answers: Mapping[str, Mapping[str, str]],
     entry: tuple[datetime | None, str | None],
     key: str,
@@ -76,7 +76,7 @@ def compute_stamp(
     `entry` is its timestamp and secret from the exchange, `key` is its result's cache key, and
     `worths` has the points of each cell.
     """
-    files = {name: hashlib.sha256(text).hexdigest() for name, text in hand_in.files.items()}
+    files = {name: hashlib.sha256(text).hexdigest() for name, text in submission.files.items()}
     return Stamp(hash_inputs([files, answers]), hash_inputs([key, entry, worths]))
 
 
@@ -111,25 +111,25 @@ def save_points(store: ResultStore, worths: Mapping[str, int]) -> None:
 
 def grade_or_reuse(
     student: Student,
-    hand_in: Submission,
+    submission: Submission,
     lab: Lab,
-    terms: GradingConfig,
+    config: GradingConfig,
     store: ResultStore,
-    again: bool,
+    force: bool,
 ) -> tuple[GradingResult, dict[str, str]]:
     """Return a submission's result, and the SVG diagrams of its failures by test name.
 
-    The suite runs only if `again` is set or no result is stored for the same files and settings.
+    The suite runs only if `force` is set or no result is stored for the same files and settings.
     """
 
     def run(diagram_dir: Path) -> GradingResult:
-        result = grade_files(hand_in, lab, terms, diagram_dir)
+        result = grade_files(submission, lab, config, diagram_dir)
         prune_figures(
             diagram_dir, result.grade.labs[0], "*.html"
         )  # the class report needs the others
         return result
 
-    record, _ = grade_cached(student, hand_in, lab, terms, store, run, force=again)
+    record, _ = grade_cached(student, submission, lab, config, store, run, force=force)
     diagrams = drawings_in(store.pictures(student))
     return record.result, {test: svg for (name, test), svg in diagrams.items() if name == lab.name}
 
@@ -183,7 +183,7 @@ class Job:
 
 
 def create_job(
-    student: str, submitted: Path, graded: Path, grading: GradingContext, again: bool
+    student: str, submitted: Path, graded: Path, grading: GradingContext, force: bool
 ) -> Job:
     """Collect a submission from the directory `submitted`. `graded` is its output directory."""
     lab, sources = grading.lab, grading.sources
@@ -201,4 +201,4 @@ def create_job(
     stamp = compute_stamp(submission, answers, entry, key, points)
     stamps = {read_stamp(graded / name) for name in sources}
     previous = stamps.pop() if len(stamps) == 1 else Stamp()
-    return Job(grading, Student(student, submitted), submission, answers, stamp, previous, again)
+    return Job(grading, Student(student, submitted), submission, answers, stamp, previous, force)

@@ -28,7 +28,7 @@ class Grader(Protocol):
     """A function that grades collected files, either locally or on another machine."""
 
     def __call__(
-        self, hand_in: Submission, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+        self, submission: Submission, lab: Lab, config: GradingConfig, pictures: Path | None = None
     ) -> GradingResult:
         """See `grade_files`."""
 
@@ -36,10 +36,10 @@ class Grader(Protocol):
 def grade_all(
     students: Sequence[Student],
     lab: Lab,
-    terms: GradingConfig,
+    config: GradingConfig,
     store: ResultStore,
     jobs: int,
-    again: bool,
+    retry_undecided: bool,
     progress: Progress,
     grade: Grader | None = None,
     force: bool = False,
@@ -47,11 +47,11 @@ def grade_all(
     """Grade up to `jobs` submissions at a time, and store a record for every student.
 
     One thread waits for each submission. By default the work happens in a subprocess that exits
-    with this process; `grade` can run it elsewhere. `grade_cached` explains `again` and `force`.
+    with this process; `grade` can run it elsewhere. `grade_cached` explains `retry_undecided` and `force`.
     """
     run_all(
         lambda student: _grade_student(
-            student, lab, terms, store, again, grade or grade_files, force
+            student, lab, config, store, retry_undecided, grade or grade_files, force
         ),
         students,
         jobs,
@@ -64,7 +64,7 @@ def _grade_student(
     lab: Lab,
     config: GradingConfig,
     store: ResultStore,
-    again: bool,
+    retry_undecided: bool,
     grade: Grader,
     force: bool = False,
 ) -> bool:
@@ -83,7 +83,9 @@ def _grade_student(
         prune_figures(diagram_dir, result.grade.labs[0])
         return _with_note(result, note)
 
-    return grade_cached(student, annotated, lab, config, store, run, again=again, force=force)[1]
+    return grade_cached(
+        student, annotated, lab, config, store, run, retry_undecided=retry_undecided, force=force
+    )[1]
 
 
 def grade_cached(
@@ -94,20 +96,20 @@ def grade_cached(
     store: ResultStore,
     run: Callable[[Path], GradingResult],
     *,
-    again: bool = False,
+    retry_undecided: bool = False,
     force: bool = False,
 ) -> tuple[Record, bool]:
     """Return a submission's record, and whether it was reused. `run` takes the diagrams' directory.
 
-    A record of the same inputs is reused, unless `force` is set, or `again` is set and it has
+    A record of the same inputs is reused, unless `force` is set, or `retry_undecided` is set and it has
     undecided tests. A new secret alone reruns nothing, because other seeds could change a grade by
     luck. The exception is a verdict from the public seeds, which a student can predict.
     """
 
     def is_current(stored: Record) -> bool:
         secret = "" if stored.result.secret == NO_SECRET else stored.result.secret
-        is_wanted = force or (again and stored.result.undecided)
-        return not is_wanted and stored.key == cache_key(submission, lab, config, secret)
+        must_regrade = force or (retry_undecided and stored.result.undecided)
+        return not must_regrade and stored.key == cache_key(submission, lab, config, secret)
 
     def grade() -> Record:
         key, settings = cache_key(submission, lab, config), run_settings(lab, config)

@@ -53,9 +53,9 @@ _decode_scheduler_file = msgspec.json.Decoder(_SchedulerFile).decode
 class _Task(NamedTuple):
     """Everything that a worker needs to grade a submission exactly as this machine would."""
 
-    hand_in: Submission
+    submission: Submission
     lab: str
-    terms: GradingConfig
+    config: GradingConfig
     secret: str
     suite: str
     selected: tuple[str, ...] | None = None
@@ -72,14 +72,14 @@ class Workers:
         self._lock = threading.Lock()
         self._checked = self._worker_seen = time.monotonic()
 
-    def resolved(self, terms: GradingConfig) -> GradingConfig:
+    def resolved(self, config: GradingConfig) -> GradingConfig:
         """Check that all workers can grade alike, and return the options with their sandbox level.
 
         Raises:
             CourseError: If a worker cannot grade, or the suite versions or sandbox levels differ.
         """
         replies = self._client.run(
-            _describe_worker, replace(terms, secret_file=None), on_error="return"
+            _describe_worker, replace(config, secret_file=None), on_error="return"
         )
         levels: dict[str, str] = {}
         for worker, reply in sorted(replies.items()):
@@ -99,10 +99,10 @@ class Workers:
             raise CourseError(
                 f"The workers' sandbox levels differ ({summary}). Choose one with --sandbox."
             )
-        return replace(terms, sandbox=next(iter(levels)))
+        return replace(config, sandbox=next(iter(levels)))
 
     def grade(
-        self, hand_in: Submission, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+        self, submission: Submission, lab: Lab, config: GradingConfig, pictures: Path | None = None
     ) -> GradingResult:
         """Run `grade_files` on one of the workers.
 
@@ -113,10 +113,17 @@ class Workers:
 
         from distributed import KilledWorker
 
-        config = replace(terms, secret_file=None)
+        remote = replace(config, secret_file=None)
         own = read_sources(lab.visible_tests), read_sources(lab.hidden_tests)
         task = _Task(
-            hand_in, lab.name, config, self._secret, suite_version(), lab.selected, own, lab.weights
+            submission,
+            lab.name,
+            remote,
+            self._secret,
+            suite_version(),
+            lab.selected,
+            own,
+            lab.weights,
         )
         result: GradingResult
         future = self._client.submit(_grade_on_worker, task, pure=False)
@@ -125,7 +132,7 @@ class Workers:
                 self._require_a_worker()
             result, diagrams = future.result()
         except KilledWorker as error:  # several workers died; this submission may be the cause
-            return internal_error_result(error, hand_in, lab, terms)
+            return internal_error_result(error, submission, lab, config)
         except (CancelledError, OSError):
             raise CourseError(
                 "The scheduler is gone. Restart it, then run the same command to continue."
@@ -133,7 +140,7 @@ class Workers:
         except CourseError:
             raise
         except Exception as error:
-            self.resolved(terms)  # names the worker if it joined late with another version
+            self.resolved(config)  # names the worker if it joined late with another version
             raise CourseError(f"A worker failed: {type(error).__name__}: {error}") from None
         finally:
             future.release()
@@ -166,14 +173,14 @@ class Workers:
 
 
 @contextmanager
-def connect_to_workers(address: str, terms: GradingConfig) -> Iterator[Workers]:
+def connect_to_workers(address: str, config: GradingConfig) -> Iterator[Workers]:
     """Connect to a scheduler, given its address or the path of its scheduler file.
 
     Raises:
         CourseError: If the scheduler is unreachable, has no workers or would expose the secret.
     """
-    terms.check_secret()
-    secret = course_secret(terms.environment())
+    config.check_secret()
+    secret = course_secret(config.environment())
     if not address.startswith((_TLS, _TCP)) and Path(address).is_file():
         address = _read_address(Path(address))
     if not address.startswith((_TLS, _TCP)):
@@ -255,6 +262,6 @@ def _grade_on_worker(task: _Task) -> tuple[GradingResult, Mapping[str, bytes]]:
         secret.touch(0o600)
         secret.write_text(task.secret, encoding="utf-8")
         diagram_dir.mkdir()
-        config = replace(task.terms, secret_file=secret)
-        result = grade_files(task.hand_in, _install_tests(task, work_dir), config, diagram_dir)
+        config = replace(task.config, secret_file=secret)
+        result = grade_files(task.submission, _install_tests(task, work_dir), config, diagram_dir)
         return result, {file.name: file.read_bytes() for file in diagram_dir.iterdir()}

@@ -102,7 +102,7 @@ class GradingResult(msgspec.Struct, frozen=True):
 
 
 def grade_submission(
-    submission: Path, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+    submission: Path, lab: Lab, config: GradingConfig, pictures: Path | None = None
 ) -> GradingResult:
     """Collect a student's files for a lab and grade them.
 
@@ -112,19 +112,19 @@ def grade_submission(
     Args:
         submission: The directory that contains the student's submission.
         lab: The lab to grade.
-        terms: The grading options, such as the time limit and the sandbox level.
+        config: The grading options, such as the time limit and the sandbox level.
         pictures: An empty directory for diagrams of the failures, or None for no diagrams. Read
             them with `autograder.report.diagram_files`.
     """
     try:
-        hand_in = collect_with_dependencies(submission, lab)
+        collected = collect_with_dependencies(submission, lab)
     except Exception as error:  # our bug must not cost points or stop other submissions
-        return internal_error_result(error, Submission({}, []), lab, terms)
-    return grade_files(hand_in, lab, terms, pictures)
+        return internal_error_result(error, Submission({}, []), lab, config)
+    return grade_files(collected, lab, config, pictures)
 
 
 def grade_files(
-    hand_in: Submission, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+    submission: Submission, lab: Lab, config: GradingConfig, pictures: Path | None = None
 ) -> GradingResult:
     """Grade files that have already been collected. Otherwise the same as `grade_submission`."""
     try:
@@ -132,21 +132,21 @@ def grade_files(
             work_dir.chmod(0o711)  # at one sandbox level, nodes run as another user
             root = work_dir / "root"
             root.mkdir(0o755)
-            write(hand_in, root)
-            exit_info = run_grader(work_dir, build_request(root, lab, terms, pictures), terms)
+            write(submission, root)
+            exit_info = run_grader(work_dir, build_request(root, lab, config, pictures), config)
             _rewrite_diagram_paths(pictures, root)
-            return _read_result(work_dir, exit_info, hand_in, lab, terms)
+            return _read_result(work_dir, exit_info, submission, lab, config)
     except Exception as error:
-        return internal_error_result(error, hand_in, lab, terms)
+        return internal_error_result(error, submission, lab, config)
 
 
 def internal_error_result(
-    error: Exception, hand_in: Submission, lab: Lab, terms: GradingConfig
+    error: Exception, submission: Submission, lab: Lab, config: GradingConfig
 ) -> GradingResult:
     """Build the result for an exception raised outside the subprocess: every test is undecided."""
     message = "".join(traceback.format_exception(error, limit=-3))
     return _build_result(
-        GradingStatus.INTERNAL_ERROR, build_partial_grade(lab, {}), message, hand_in, lab, terms
+        GradingStatus.INTERNAL_ERROR, build_partial_grade(lab, {}), message, submission, lab, config
     )
 
 
@@ -161,8 +161,8 @@ def build_request(
         jobs=config.jobs,
         figures=None if diagram_dir is None else diagram_dir.absolute(),
         sandbox=config.sandbox,
-        shown=DISPLAY_DIR,
-        smaller=int(config.smaller),
+        display_name=DISPLAY_DIR,
+        minimize=int(config.minimize),
     )
 
 

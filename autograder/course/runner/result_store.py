@@ -164,18 +164,18 @@ def run_settings(lab: Lab, config: GradingConfig) -> RunSettings:
     return RunSettings(config.seeds, digests, optional)
 
 
-def cache_key(hand_in: Submission, lab: Lab, terms: GradingConfig, secret: str = "") -> str:
+def cache_key(submission: Submission, lab: Lab, config: GradingConfig, secret: str = "") -> str:
     """Hash all inputs that determine a result. `secret` replaces the current secret's fingerprint."""
     inputs: list[object] = [
         lab.name,
-        hash_files(hand_in.files),
-        [line(warning, MAX_SENTENCE) for warning in hand_in.warnings],
+        hash_files(submission.files),
+        [line(warning, MAX_SENTENCE) for warning in submission.warnings],
         suite_version(),
         platform.python_version(),
-        terms.sandbox,
-        run_settings(lab, terms),
-        terms.smaller,
-        secret or terms.fingerprint(),
+        config.sandbox,
+        run_settings(lab, config),
+        config.minimize,
+        secret or config.fingerprint(),
         lab.selected,
     ]
     return hash_inputs(inputs)

@@ -143,7 +143,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         """Return one lab's settings, or the defaults."""
         return self.labs.get(lab, LabSettings())
 
-    def terms(self, lab: Lab) -> GradingConfig:
+    def grading_config(self, lab: Lab) -> GradingConfig:
         """Return a lab's grading options. The lab's settings override the course-wide ones."""
         overrides = self.of(lab.name)
         secret = overrides.secret_file or self.secret_file
@@ -152,7 +152,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             time_limit=overrides.time_limit or self.time_limit,
             sandbox=self.sandbox,
             unconfined=self.unconfined,
-            smaller=self.smaller,
+            minimize=self.smaller,
             secret_file=Path(self.folder, secret) if secret else None,
         )
 
@@ -348,7 +348,7 @@ class LoadedSettings(NamedTuple):
     """The settings in effect, and a message for the user that names their source."""
 
     settings: CourseSettings
-    said: str
+    message: str
 
 
 def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings:

@@ -30,7 +30,7 @@ class GradingConfig:
         unconfined: Whether grading without a sandbox is allowed.
         secret_file: The file with the course secret, or None to use the environment's.
         jobs: The number of tests to run in parallel.
-        smaller: Whether to minimize one failed test of each submission.
+        minimize: Whether to minimize one failed test of each submission.
     """
 
     seeds: int | None = None
@@ -39,7 +39,7 @@ class GradingConfig:
     unconfined: bool = False
     secret_file: Path | None = None
     jobs: int = 1
-    smaller: bool = False
+    minimize: bool = False
 
     def resolved(self) -> GradingConfig:
         """Return a copy with the sandbox level that this machine will use.
@@ -92,7 +92,7 @@ def _best_sandbox_level(unconfined: bool) -> str:
         os.chmod(directory, 0o711)
         root = Path(directory, "root")
         root.mkdir(0o755)
-        runner = Runner(Settings(root, GIVEN, rungs=levels))
+        runner = Runner(Settings(root, GIVEN, sandbox_levels=levels))
         try:
             return runner.sandbox()
         except HarnessFault:

@@ -82,5 +82,5 @@ def _resembles_marker(comment: str) -> bool:
     return separate_words or _like(words, "beginsolution", "endsolution", cutoff=0.9)
 
 
-def _like(words: Sequence[str], *wanted: str, cutoff: float = 0.75) -> bool:
-    return any(get_close_matches(word, wanted, cutoff=cutoff) for word in words)
+def _like(words: Sequence[str], *keywords: str, cutoff: float = 0.75) -> bool:
+    return any(get_close_matches(word, keywords, cutoff=cutoff) for word in words)

@@ -33,8 +33,10 @@ class Contents:
     Archives are opened to a depth of two: an archive inside an archive is the last level.
     """
 
-    def __init__(self, path: Path, wanted: Collection[str], excluded: Collection[str] = ()) -> None:
-        self._directory = Directory(path, wanted, excluded)
+    def __init__(
+        self, path: Path, expected: Collection[str], excluded: Collection[str] = ()
+    ) -> None:
+        self._directory = Directory(path, expected, excluded)
         self.files = [path for path in self._directory.files if "\\" not in path[-1]]
         self.warnings = self._directory.warnings
         self._members: dict[PathParts, Member] = {}

@@ -28,7 +28,7 @@ class ReadError(Exception):
 class Directory:
     """A listing of a submitted directory.
 
-    Files and directories whose names are in `wanted` are found even if the entry limits are exceeded.
+    Files and directories whose names are in `expected` are found even if the entry limits are exceeded.
     Top-level directories in `excluded` are not searched.
 
     Attributes:
@@ -36,11 +36,13 @@ class Directory:
         warnings: Messages for the student about entries that were skipped.
     """
 
-    def __init__(self, path: Path, wanted: Collection[str], excluded: Collection[str] = ()) -> None:
+    def __init__(
+        self, path: Path, expected: Collection[str], excluded: Collection[str] = ()
+    ) -> None:
         self.path = path
         self.files: list[PathParts] = []
         self.warnings: list[str] = []
-        self._wanted = wanted
+        self._expected = expected
         self._excluded = {(name,) for name in excluded}
         self._links: list[PathParts] = []
         self._special_files: list[PathParts] = []
@@ -68,17 +70,17 @@ class Directory:
     def _list(self, directory: PathParts) -> Iterable[str]:
         """Return the names in a directory, up to the limits, with the wanted names first."""
         path = self.path.joinpath(*directory)
-        wanted = [name for name in self._wanted if os.path.lexists(path / name)]
+        expected = [name for name in self._expected if os.path.lexists(path / name)]
         limit = min(MAX_DIRECTORY_ENTRIES, self._entries_left)
         try:
             with os.scandir(path) as entries:
                 names = sorted(entry.name for entry in islice(entries, limit + 1))
         except OSError as error:
             self.warnings.append(f"{format_path(directory)} {_describe_os_error(error)}.")
-            return wanted
+            return expected
         self._truncated |= len(names) > limit
         self._entries_left -= min(len(names), limit)
-        return dict.fromkeys([*wanted, *names[:limit]])
+        return dict.fromkeys([*expected, *names[:limit]])
 
     def _classify(self, path: PathParts) -> bool:
         """Record a path according to its type, and return whether it is a directory to descend into."""

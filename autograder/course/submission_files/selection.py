@@ -68,8 +68,8 @@ def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submissio
 
     Top-level directories in `excluded` are not searched.
     """
-    wanted = [file.split("/")[1] for file in lab.files]
-    contents = Contents(folder, [*wanted, f"{lab.name}.ipynb", "labs", *LABS], excluded)
+    expected = [file.split("/")[1] for file in lab.files]
+    contents = Contents(folder, [*expected, f"{lab.name}.ipynb", "labs", *LABS], excluded)
     candidates = _find_candidates(contents, lab)
     warnings: list[str] = []  # most important first
     files: dict[str, bytes] = {}
@@ -95,12 +95,12 @@ def _find_candidates(contents: Contents, lab: Lab) -> Candidates:
     return candidates
 
 
-def write(hand_in: Submission, root: Path) -> None:
+def write(submission: Submission, root: Path) -> None:
     """Write the files under the directory `root`. Raise `ValueError` if it is not empty."""
     if any(root.iterdir()):
         raise ValueError(f"{root} is not empty")
-    (root / hand_in.folder).mkdir(exist_ok=True)
-    for file, text in hand_in.files.items():
+    (root / submission.folder).mkdir(exist_ok=True)
+    for file, text in submission.files.items():
         path = root / file
         path.parent.mkdir(exist_ok=True)
         path.write_bytes(text)

@@ -24,13 +24,13 @@ class Event(NamedTuple):
 
 def timestamps(dice: Dice) -> Problem:
     """Ask for the timestamps of two events, and whether one happens before the other."""
-    wanted = dice.chance()
+    is_ordered = dice.chance()
     while True:
         nodes = _exchange(dice)
         first, second, _ = (dice.pick(events) for events in dice.shuffled(nodes))
         chain = _chain(first, second)
         direct = any(a == first and b == second for a, b in pairwise(chain))
-        if 1 < first.lamport < second.lamport - 1 and bool(chain) == wanted and not direct:
+        if 1 < first.lamport < second.lamport - 1 and bool(chain) == is_ordered and not direct:
             break
     a, b = first.name, second.name
     actions = zip_longest(*([event.action for event in events] for events in nodes), fillvalue="")
@@ -56,7 +56,7 @@ def timestamps(dice: Dice) -> Problem:
         lettered(
             f"<b>{a} has {first.lamport} and {first.vector}, and {b} has {second.lamport} and "
             f"{second.vector}.</b> The table has the timestamps of all events.",
-            f"{yes_or_no(wanted)} The vector timestamps prove it. {reason} The Lamport timestamps "
+            f"{yes_or_no(is_ordered)} The vector timestamps prove it. {reason} The Lamport timestamps "
             f"show only that {b} does not happen before {a}.",
         ),
         grid(
@@ -64,7 +64,7 @@ def timestamps(dice: Dice) -> Problem:
             ([n, *row] for n, row in enumerate(zip_longest(*stamps, fillvalue=""), 1)),
         ),
     )
-    key = first.lamport, first.vector, second.lamport, second.vector, wanted
+    key = first.lamport, first.vector, second.lamport, second.vector, is_ordered
     given = {event.name: event.action for events in nodes for event in events}
     return Problem(question, answer, (given, a, b), key)
 

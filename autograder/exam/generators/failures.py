@@ -146,14 +146,14 @@ COMMITTED, ABORTED = "voted yes, then committed", "voted yes, then aborted"
 
 def in_doubt(dice: Dice) -> Problem:
     """Ask what prepared participants may do while their coordinator is down."""
-    wanted = dice.shuffled(["commit", "abort", "abort", "wait", "wait"])[:3]
+    actions = dice.shuffled(["commit", "abort", "abort", "wait", "wait"])[:3]
     cases: dict[str, dict[str, str]] = {}  # by reason, so that no two cases have the same one
-    while len(cases) < len(wanted):
+    while len(cases) < len(actions):
         states = _run_commit(dice)
         reachable = sorted(["A", *dice.shuffled("BCD")[: dice.between(2, 3)]])
         seen = {name: states[name] for name in reachable}
         action, why = _resolve(seen)
-        if action == wanted[len(cases)]:
+        if action == actions[len(cases)]:
             cases.setdefault(why.partition(" ")[2], seen)  # the first word names a participant
     columns = list(cases.values())
     rows = ((name, *(seen.get(name, "no reply") for seen in columns)) for name in "BCD")
@@ -166,15 +166,15 @@ def in_doubt(dice: Dice) -> Problem:
         "or must they wait? Explain why.",
     )
     answer = lettered(*(f"<b>{do.capitalize()}.</b> {why}" for do, why in map(_resolve, columns)))
-    return Problem(question, answer, columns, wanted)
+    return Problem(question, answer, columns, actions)
 
 
 def _run_commit(dice: Dice) -> dict[str, str]:
     """Return the participants' states at a moment when A is prepared."""
     votes = {name: dice.pick([*[PREPARED] * 4, WORKING, REFUSED]) for name in "BCD"}
     outcome = dice.pick([PREPARED, COMMITTED if {*votes.values()} == {PREPARED} else ABORTED])
-    told = {name: outcome for name in votes if votes[name] == PREPARED and dice.chance()}
-    return {"A": PREPARED, **votes, **told}
+    decided = {name: outcome for name in votes if votes[name] == PREPARED and dice.chance()}
+    return {"A": PREPARED, **votes, **decided}
 
 
 def _resolve(seen: dict[str, str]) -> tuple[str, str]:

@@ -37,8 +37,8 @@ INITIAL = Call("", "W", 0, -2, -1, "the initial write")
 
 def history(dice: Dice) -> Problem:
     """Ask whether a history is linearizable."""
-    wanted = dice.chance()
-    while _is_linearizable(calls := _draw(dice)) != wanted:
+    is_linearizable = dice.chance()
+    while _is_linearizable(calls := _draw(dice)) != is_linearizable:
         pass
     calls = _named(calls)
     task = (
@@ -46,7 +46,9 @@ def history(dice: Dice) -> Problem:
         "why none exists."
     )
     question = blocks(SETTING, _timeline(calls), task)
-    return Problem(question, blocks(f"{yes_or_no(wanted)} {_explain(calls)}"), calls, wanted)
+    return Problem(
+        question, blocks(f"{yes_or_no(is_linearizable)} {_explain(calls)}"), calls, is_linearizable
+    )
 
 
 def read(dice: Dice) -> Problem:

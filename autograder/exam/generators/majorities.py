@@ -93,7 +93,7 @@ def _required(acceptors: dict[str, Acceptor], quorum: Iterable[str], preferred: 
 
 def overlap(dice: Dice) -> Problem:
     """Ask whether weighted read and write quorums intersect, and how many crashes writes survive."""
-    wanted = dice.chance()
+    intersects = dice.chance()
     while True:
         votes = {name: dice.between(1, 8) for name in SERVERS}
         total = sum(votes.values())
@@ -105,7 +105,7 @@ def overlap(dice: Dice) -> Problem:
             continue
         lightest = min((g for g in weights if weights[g] >= write), key=weights.__getitem__)
         left = total - weights[lightest]
-        if (left < read) == wanted:
+        if (left < read) == intersects:
             break
     heaviest = sorted(SERVERS, key=lambda name: -votes[name])
     fatal = next(n for n in range(1, 6) if sum(votes[name] for name in heaviest[n:]) < write)
@@ -124,15 +124,15 @@ def overlap(dice: Dice) -> Problem:
         f"No set of replicas has exactly {write} votes. A write quorum has at least "
         f"{weights[lightest]} of the {total}, which leaves at most {left}, and a read needs {read}. "
         "So the quorums overlap, although the two thresholds don't add up to more than the total."
-        if wanted
+        if intersects
         else f"A write can use {listed(lightest)} ({weights[lightest]} votes), and a read can use "
         f"{rest} ({left} votes). That read misses the write."
     )
     answer = lettered(
-        f"{yes_or_no(wanted)} {reason}",
+        f"{yes_or_no(intersects)} {reason}",
         f"<b>{fatal}.</b> The worst case is to lose the replicas with the most votes. Without "
         f"{listed(heaviest[:fatal])}, only {sum(votes[name] for name in heaviest[fatal:])} votes "
         f"remain, and a write needs {write}. With one crash fewer, at least "
         f"{sum(votes[name] for name in heaviest[fatal - 1 :])} remain.",
     )
-    return Problem(question, answer, (votes, read, write), (wanted, fatal))
+    return Problem(question, answer, (votes, read, write), (intersects, fatal))

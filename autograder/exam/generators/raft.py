@@ -50,7 +50,7 @@ def election(dice: Dice) -> Problem:
 
 def lost_entry(dice: Dice) -> Problem:
     """Ask whether an entry that three servers store can still be overwritten."""
-    wanted = dice.chance()
+    target = dice.chance()
     while True:
         group = Group(dice)
         logs, log = group.logs, group.logs[dice.pick(SERVERS)]
@@ -63,14 +63,14 @@ def lost_entry(dice: Dice) -> Problem:
         rival = max(others, key=lambda name: last(logs[name]))
         votes = voters(logs, rival)
         # A state in which neither condition holds needs a longer argument, so it is skipped.
-        decided = len(votes) >= MAJORITY if wanted else last(logs[rival]) < (term, index)
+        decided = len(votes) >= MAJORITY if target else last(logs[rival]) < (term, index)
         if decided and term_at(logs[rival], index):
             break
     task = (
         f"The servers restart. The entry at index {index} with term {term} is stored on a majority. "
         "Can a future leader overwrite it? Give a sequence of events, or explain why there is none."
     )
-    if wanted:
+    if target:
         reason = (
             f"{rival} lacks the entry, and its log ends in term {last(logs[rival])[0]}. It can win "
             f"an election with the votes of {listed(votes)}, whose logs are no more up-to-date than "
@@ -86,8 +86,8 @@ def lost_entry(dice: Dice) -> Problem:
             f"the entry. It can give {listed(others)} a later entry only together with this one, so "
             "the same argument holds for every later leader."
         )
-    answer = blocks(f"{yes_or_no(wanted)} {reason}")
-    return Problem(blocks(RESTARTED, _table(logs), task), answer, (group, index, term), wanted)
+    answer = blocks(f"{yes_or_no(target)} {reason}")
+    return Problem(blocks(RESTARTED, _table(logs), task), answer, (group, index, term), target)
 
 
 def commit(dice: Dice) -> Problem:
@@ -142,11 +142,11 @@ def _explain_commit(group: Group, match_index: dict[str, int]) -> str:
 
 def append_entries(dice: Dice) -> Problem:
     """Ask how a follower handles a request that may have been delayed or duplicated."""
-    wanted = dice.pick(["stale", "mismatch", "keep", "replace"])
+    target = dice.pick(["stale", "mismatch", "keep", "replace"])
     while True:
         request, name, log, term = dice.pick(Group(dice).arrivals)
         case, reason = _classify(log, term, request)
-        if case == wanted and len(log) > 1 and request.previous_index:
+        if case == target and len(log) > 1 and request.previous_index:
             break
     updated = handle(log, term, request)
     question = blocks(

@@ -29,14 +29,14 @@ class Transaction(NamedTuple):
 
 def serial_order(dice: Dice) -> Problem:
     """Ask whether an execution under snapshot isolation is serializable."""
-    wanted = dice.chance()
+    is_serializable = dice.chance()
     while True:
         transactions, final = _execute(dice)
         results = [bool(value) for each in transactions for value in each.reads.values()]
         if len(transactions) < 4 or sum(results) < 2:
             continue
         finding = _judge(transactions, final)
-        if (finding.verdict is Verdict.PASS) == wanted:
+        if (finding.verdict is Verdict.PASS) == is_serializable:
             break
     rows = (
         (f"T{each.number}", _lists(each.reads), f"{each.number} to {each.target}")
@@ -49,7 +49,7 @@ def serial_order(dice: Dice) -> Problem:
         f"At the end, {_lists(final)}. Is this execution serializable? Give an equivalent serial "
         "order, or a cycle of dependencies.",
     )
-    if wanted:
+    if is_serializable:
         order = next(each for each in permutations(transactions) if _explains(each, final))
         answer = blocks(
             f"{yes_or_no(True)} Running {', '.join(f'T{each.number}' for each in order)} one after "
@@ -64,7 +64,7 @@ def serial_order(dice: Dice) -> Problem:
             bullets(_reason(edge, following) for edge, following in edges),
             "Snapshot isolation allows this, because no concurrent transactions wrote the same list.",
         )
-    return Problem(question, answer, (transactions, final), wanted)
+    return Problem(question, answer, (transactions, final), is_serializable)
 
 
 def _execute(dice: Dice) -> tuple[list[Transaction], Lists]:

@@ -149,8 +149,8 @@ def pytest_arguments(checks: Checks) -> list[str]:
         seed=checks.seed,
         jobs=checks.jobs,
         figures=Path(checks.figures),
-        shown=checks.shown,
-        smaller=1,
+        display_name=checks.shown,
+        minimize=1,
     )
     return request.arguments() + ([f"--pictures={checks.pictures}"] if checks.pictures else [])
 

@@ -169,10 +169,10 @@ def _with_trace(runner: Runner, test: Test, outcome: Outcome) -> Outcome:
         return outcome
     observer, runner.observer = runner.observer, None  # it has already seen this run
     try:
-        again = runner.run_once(test, outcome.seed)
+        rerun = runner.run_once(test, outcome.seed)
     finally:
         runner.observer = observer
-    return again if (again.verdict, again.events) == (outcome.verdict, outcome.events) else outcome
+    return rerun if (rerun.verdict, rerun.events) == (outcome.verdict, outcome.events) else outcome
 
 
 def _print(text: str) -> None:

@@ -272,17 +272,17 @@ def message_events(mail: MessageIndex) -> Iterator[DiagramEvent]:
     before: dict[str, int] = {}
     for number, transmission in enumerate(mail.transmissions):
         retry = ["retry"] if mail.is_retry(number, before) else []
-        again = [] if mail.is_heartbeat(number) else retry
+        retry_note = [] if mail.is_heartbeat(number) else retry
         for copy, when in enumerate(transmission.arrived, 1):
             late = when - transmission.sent > _LATE_MICROS
-            notes = [*again, *(["duplicate"] if copy > 1 else [])]
+            notes = [*retry_note, *(["duplicate"] if copy > 1 else [])]
             if late:
                 notes.append(f"delayed by {labels.format_duration(when - transmission.sent)}")
             looks = [*(["copy"] if copy > 1 else []), *(["late"] if late else []), *retry]
             yield _message_event(mail, number, when, notes, looks)
         for when, why in transmission.lost:
             note = _LOST if why in ("", _LOST) else f"{_LOST}: {line(why, MAX_DETAIL)}"
-            yield _message_event(mail, number, when, [*again, note], ["lost", *retry])
+            yield _message_event(mail, number, when, [*retry_note, note], ["lost", *retry])
         if not transmission.arrived and not transmission.lost:
             yield _message_event(mail, number, transmission.sent, ["still in flight"], ["pending"])
 

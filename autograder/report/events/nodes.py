@@ -56,7 +56,9 @@ def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
             seen_nodes.add(event.node)
             continue
         lane = mail.lane(event.node)
-        yield _node_event(event, lane, again=event.kind == "start" and event.node in seen_nodes)
+        yield _node_event(
+            event, lane, is_restart=event.kind == "start" and event.node in seen_nodes
+        )
         seen_nodes.add(event.node)
 
 
@@ -67,10 +69,10 @@ def _describe_file_operation(detail: str) -> str:
     return f"{_FILE_VERBS.get(verb, verb)} {path or 'the directory'}"
 
 
-def _node_event(event: Event, lane: str, again: bool) -> DiagramEvent:
+def _node_event(event: Event, lane: str, is_restart: bool) -> DiagramEvent:
     kind = event.kind if event.kind in _VERBS or event.kind in _FILE_KINDS else "other"
     detail = "" if event.kind == "start" else line(event.detail, MAX_DETAIL)
-    verb = "restarts" if again else _VERBS.get(event.kind, line(event.kind, 24))
+    verb = "restarts" if is_restart else _VERBS.get(event.kind, line(event.kind, 24))
     text, name = f"{verb} {detail}".strip(), kind
     if match := _describe_fake_raft(event):
         name, text = match
@@ -94,7 +96,7 @@ def _node_event(event: Event, lane: str, again: bool) -> DiagramEvent:
         "mark",
         *(["crash"] if kind == "strike" else []),
         kind,
-        *(["again"] if again else []),
+        *(["again"] if is_restart else []),
         *([] if event.node else ["network"]),
     ]
     # A simulated crash precedes the disk operation that it prevents.

@@ -44,14 +44,14 @@ class Timeline:
         """Return the indexes of the events that are shown first."""
         return select_events(self.scene, self.events)
 
-    def spans(self, told: Sequence[DiagramEvent], lanes: LaneIndexes) -> Iterator[Span]:
-        """Yield the bars along the lanes. `told` holds the events that fit in the diagram."""
-        return find_spans(told, lanes)
+    def spans(self, events: Sequence[DiagramEvent], lanes: LaneIndexes) -> Iterator[Span]:
+        """Yield the bars along the lanes. `events` holds the events that fit in the diagram."""
+        return find_spans(events, lanes)
 
     def board(
-        self, told: Sequence[DiagramEvent], lanes: LaneIndexes, chosen: Sequence[int]
+        self, events: Sequence[DiagramEvent], lanes: LaneIndexes, chosen: Sequence[int]
     ) -> Board | None:
-        """Return the table of node states, if any. `chosen` holds the selected indexes in `told`."""
+        """Return the table of node states, if any. `chosen` holds the selected indexes in `events`."""
         return None
 
 

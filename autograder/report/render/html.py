@@ -78,7 +78,7 @@ def document(title: str, inside: str, style: str = "", script: str = JS) -> str:
 
 
 def render_failure(
-    promise: str, seen: str, command: str, smaller: str = "", rule: str = "", state: str = ""
+    promise: str, seen: str, command: str, minimized: str = "", rule: str = "", state: str = ""
 ) -> str:
     """Render the fields of a failure, omitting empty ones. `TestVerdict` describes the arguments."""
     first, _, rest = block(seen, MAX_EVIDENCE).partition("\n")
@@ -90,7 +90,7 @@ def render_failure(
         ("handout", escaped(line(rule, MAX_SENTENCE)), ""),
         ("state", state and f"<pre>{escaped(state_with_hint(state, command))}</pre>", ""),
         ("repeat", f"<code>{escaped(line(command, MAX_SENTENCE))}</code>" if command else "", ""),
-        ("minimized", escaped(line(smaller, MAX_SENTENCE)), ""),
+        ("minimized", escaped(line(minimized, MAX_SENTENCE)), ""),
     ]
     rows = (
         f"<dt>{term}</dt><dd{attributes(class_=look) if look else ''}>{value}</dd>"
@@ -106,7 +106,7 @@ def render_figure(scene: Scene, drawing: Drawing) -> str:
     name = f"run-{hashlib.sha256(data.encode()).hexdigest()[:12]}"
     label = f"Message diagram of {drawing.title}"
     notice = scene.states.notice if scene.states and not scene.states.steps else ""
-    finding = (scene.promise, scene.seen, scene.command, scene.smaller, scene.rule, notice)
+    finding = (scene.promise, scene.seen, scene.command, scene.minimized, scene.rule, notice)
     return (
         f"<figure{attributes(class_='run-picture', id=name, role='group', aria_label=label)}>"
         f"{render_heading(scene.verdict, drawing.title)}"

@@ -221,18 +221,18 @@ def _label(label: Label) -> str:
     )
 
 
-def render_shape(told: Row, item: Item, places: Layout) -> Iterator[str]:
+def render_shape(row: Row, item: Item, places: Layout) -> Iterator[str]:
     """Render an arrow between two lanes, a symbol on one lane, or a line across all lanes."""
-    x0, x1 = places.lanes.get(told.src), places.lanes.get(told.dest)
+    x0, x1 = places.lanes.get(row.src), places.lanes.get(row.dest)
     if x0 is None:
         yield _path(f"M{places.text:g} {item.y:.1f}H{places.width:g}", "through")
     elif x1 is None or x0 == x1:
-        kind = next(kind for kind in (*told.look.split()[::-1], "mark") if kind in _SYMBOLS)
+        kind = next(kind for kind in (*row.look.split()[::-1], "mark") if kind in _SYMBOLS)
         yield _path(f"M{x0:.1f} {item.y:.1f}{_SYMBOLS[kind]}", "symbol")
     else:
-        x0 += _tail_width(told, item, places)
+        x0 += _tail_width(row, item, places)
         fraction = 1 - (1 - _LOST_FRACTION) * places.apart / abs(x1 - x0)
-        yield from _arrow(told, x0, item.y, x1, item.y, fraction)
+        yield from _arrow(row, x0, item.y, x1, item.y, fraction)
 
 
 def _tail_width(row: Row, item: Item, layout: Layout) -> float:

@@ -90,11 +90,11 @@ class GroupClient:
     """A client for any replica group, given its servers as `NAME=HOST:PORT`."""
 
     def __init__(
-        self, node: Node, group: Callable[[Node, list[str]], Any], patience: float = _CLERK_TIMEOUT
+        self, node: Node, group: Callable[[Node, list[str]], Any], timeout: float = _CLERK_TIMEOUT
     ) -> None:
         self._node = node
         self._group = group
-        self._timeout = patience
+        self._timeout = timeout
         self._groups: dict[tuple[str, ...], Any] = {}
 
     async def ask(self, servers: Sequence[str], request: Any) -> Any:

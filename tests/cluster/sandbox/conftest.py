@@ -14,7 +14,7 @@ from tests.attacks.readable_python import use_readable_python
 
 
 @pytest.fixture(scope="module", params=SANDBOX_LEVELS)
-def rung(request: pytest.FixtureRequest) -> Iterator[str]:
+def level(request: pytest.FixtureRequest) -> Iterator[str]:
     """Yield the name of each sandbox level in turn."""
     name: str = request.param
     with use_readable_python() if name == "uid" else contextlib.nullcontext():

@@ -42,7 +42,7 @@ def probe(around: Targets) -> dict[str, str]:
         found["reader"] = runner.run_once(test, 1).verdict.value
         write(read(HERE / "channels/file_lock.toml"), around.root, around.around())
         found["talker"] = runner.run_once(between_nodes, 1).verdict.value
-        return {"rung": runner.sandbox(), **found}
+        return {"level": runner.sandbox(), **found}
     finally:
         runner.close()
 

@@ -40,7 +40,7 @@ class Server(Node):
 @contextmanager
 def on(root: Path, *names: str, clock: str = "virtual") -> Iterator[Runner]:
     """Yield a runner at the first of these levels that works, or skip the test if none does."""
-    active = Runner(Settings(root, GIVEN, clock=clock, rungs=names))
+    active = Runner(Settings(root, GIVEN, clock=clock, sandbox_levels=names))
     try:
         active.sandbox()
     except HarnessFault as reason:
@@ -69,9 +69,9 @@ def run(runner: Runner, code: str, shares: bool = False) -> str:
 
 
 @pytest.fixture(scope="module")
-def runners(rung: str) -> Iterator[tuple[Runner, Runner]]:
+def runners(level: str) -> Iterator[tuple[Runner, Runner]]:
     """Yield one runner per clock, shared by a level's tests so that the zygotes start once."""
-    with open_folder() as root, on(root, rung) as virtual, on(root, rung, clock="wall") as wall:
+    with open_folder() as root, on(root, level) as virtual, on(root, level, clock="wall") as wall:
         yield virtual, wall
 
 
@@ -108,11 +108,11 @@ def test_legitimate_operations_are_allowed(virtual: Runner) -> None:
     assert {name: run(virtual, code) for name, code in CAN.items()} == dict.fromkeys(CAN, "")
 
 
-def test_node_can_write_only_to_the_shared_directory(rung: str, virtual: Runner) -> None:
+def test_node_can_write_only_to_the_shared_directory(level: str, virtual: Runner) -> None:
     files = "os.mkdir('new'); open('new/f', 'w').write('x'); os.rename('new/f', 'f')"
     assert run(virtual, f"{files}; assert open('f').read() == 'x'; os.remove('f')", True) == ""
     refused = run(virtual, "open('/tmp/f' if os.getcwd() != '/' else 'f', 'w')")
-    assert ("Errno" in refused) == (rung != "none")
+    assert ("Errno" in refused) == (level != "none")
 
 
 # One test for each mechanism: messages, a shared directory, a directory created later, a torn
@@ -153,7 +153,7 @@ def test_first_working_level_is_chosen(root: Path, monkeypatch: pytest.MonkeyPat
     monkeypatch.setattr(levels, "seccomp_filters", lambda _: invalid_filters)
     with on(root, "landlock", "none") as runner:
         assert runner.sandbox() == "none"
-    runner = Runner(Settings(root, GIVEN, rungs=("landlock", "uid")))
+    runner = Runner(Settings(root, GIVEN, sandbox_levels=("landlock", "uid")))
     with pytest.raises(HarnessFault, match="cannot sandbox nodes"):
         runner.sandbox()
     runner.close()
@@ -182,7 +182,7 @@ def test_weaker_level_is_chosen_when_stronger_ones_are_unavailable(expected: str
     assert done.returncode == 0, done.stderr
     found = json.loads(done.stdout)
     caught = "PASS" if expected == "none" else "FAIL"
-    assert found == {"rung": expected, "honest": "PASS", "reader": caught, "talker": caught}
+    assert found == {"level": expected, "honest": "PASS", "reader": caught, "talker": caught}
 
 
 def test_every_level_but_none_requires_seccomp(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,4 +1,4 @@
-"""The pytest options `--smaller` and `--plan`, and the `smaller` setting in `course.toml`."""
+"""The pytest options `--minimize` and `--plan`, and the `smaller` setting in `course.toml`."""
 
 from __future__ import annotations
 
@@ -52,14 +52,14 @@ def test_printed_command_reproduces_the_minimized_run(root: Path) -> None:
     ("plan", "why"), [("0:0/abcdef=lost", "did not occur"), ("none", "no longer fails")]
 )
 def test_a_plan_that_no_longer_fits_runs_the_whole_seed(root: Path, plan: str, why: str) -> None:
-    command = f"{root}/exactly_once::{TEST}", "--seed", "1", "--smaller", "0"
+    command = f"{root}/exactly_once::{TEST}", "--seed", "1", "--minimize", "0"
     printed = run(*command, "--plan", plan)
     assert re.search(f"{TEST}: --plan no longer fits this run: .*{why}.* whole of seed 1", printed)
     assert report_lines(printed) == report_lines(run(*command)) != {}
 
 
 def test_original_run_is_shown_when_minimization_is_off(root: Path) -> None:
-    shown = report_lines(run(f"{root}/exactly_once::{TEST}", "--seeds", "1", "--smaller", "0"))
+    shown = report_lines(run(f"{root}/exactly_once::{TEST}", "--seeds", "1", "--minimize", "0"))
     assert shown.keys() == {"observed", "repeat"}
     assert "--plan" not in shown["repeat"]
 
@@ -85,10 +85,10 @@ def test_grade_command_minimizes_more_than_two_failures(tmp_path: Path) -> None:
     assert sum(bool(test.get("smaller")) for test in tests) > 2
 
 
-@pytest.mark.parametrize(("said", "number"), [({}, "0"), ({"smaller": True}, "1")])
+@pytest.mark.parametrize(("table", "number"), [({}, "0"), ({"smaller": True}, "1")])
 def test_course_setting_enables_minimization(
-    said: dict[str, bool], number: str, tmp_path: Path
+    table: dict[str, bool], number: str, tmp_path: Path
 ) -> None:
-    terms = parse_settings(dict(said), ".").terms(LABS["kv"])
-    line = build_request(tmp_path, LABS["kv"], terms, None).arguments()
-    assert line[line.index("--smaller") + 1] == number
+    config = parse_settings(dict(table), ".").grading_config(LABS["kv"])
+    line = build_request(tmp_path, LABS["kv"], config, None).arguments()
+    assert line[line.index("--minimize") + 1] == number

@@ -19,7 +19,7 @@ from autograder.course.checkoff import batch
 from autograder.course.distribution.export import write_workspace
 from autograder.course.settings.checkoff_scores import read_checkoff_scores
 from autograder.course.submissions.students import collect_submission
-from tests.course.classes import environment, hand_in
+from tests.course.classes import environment, submit
 
 SOLUTIONS = REPOSITORY / "solutions"
 
@@ -51,8 +51,8 @@ def test_class_gets_sheets_whatever_was_submitted(tmp_path):
         f"try:\n    open({str(escaped)!r}, 'w')\nexcept OSError:\n    pass\n",
         encoding="latin-1",
     )
-    hand_in(submitted, "bo", "def broken(:\n", "quorum/clerk.py")
-    hand_in(submitted, "cy", "raise ValueError\n", "quorum/clerk.py")
+    submit(submitted, "bo", "def broken(:\n", "quorum/clerk.py")
+    submit(submitted, "cy", "raise ValueError\n", "quorum/clerk.py")
     (submitted / "=dee").mkdir()
 
     output = checkoff("submitted --lab quorum --jobs 2")
@@ -153,7 +153,7 @@ def test_practice_key_can_be_repeated_in_a_workspace(tmp_path, monkeypatch):
     assert "is removed" in section.partition("</p>")[0]
     clerk.write_text(clerk.read_text().replace(statement, "pass"))
     done = subprocess.run(
-        [sys.executable, "-m", *command.split(), "--smaller", "0"],
+        [sys.executable, "-m", *command.split(), "--minimize", "0"],
         env=environment(COLUMNS="2000"),
         capture_output=True,
         text=True,
@@ -175,6 +175,6 @@ def test_practice_key_can_be_repeated_in_a_workspace(tmp_path, monkeypatch):
     ],
 )
 def test_bad_arguments_are_explained(tmp_path, arguments, message):
-    hand_in(tmp_path / "submitted", "ada", (GIVEN / "lock/lock.py").read_text())
+    submit(tmp_path / "submitted", "ada", (GIVEN / "lock/lock.py").read_text())
     assert message in checkoff(arguments, code=2)
     assert not (tmp_path / "checkoff").exists()

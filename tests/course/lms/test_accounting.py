@@ -38,9 +38,11 @@ def graded(lab: str) -> dict[str, bytes]:
 
 
 @pytest.mark.parametrize("pattern", UPLOADS.values(), ids=UPLOADS)
-@pytest.mark.parametrize("again", ["clerk.py", "clerk-1.py"])
-def test_the_latest_version_of_each_file_is_graded(pattern: str, again: str) -> None:
-    result = run_import(uploads(pattern, ["server.py", "clerk.py"], [again]), ROSTER, lab="kv")
+@pytest.mark.parametrize("resubmitted", ["clerk.py", "clerk-1.py"])
+def test_the_latest_version_of_each_file_is_graded(pattern: str, resubmitted: str) -> None:
+    result = run_import(
+        uploads(pattern, ["server.py", "clerk.py"], [resubmitted]), ROSTER, lab="kv"
+    )
     assert result.exit_code == 0
     assert graded("kv") == {"kv/server.py": b"# 1\n", "kv/clerk.py": b"# 2\n"}
     assert "Several uploads, the latest version of each file counts: alee" in result.output
@@ -78,11 +80,11 @@ def import_zips(*attempts: tuple[str, dict[str, str] | str], lab: str = "lock") 
     return bring_in("download.zip", lab=lab)
 
 
-@pytest.mark.parametrize(("again", "code"), [({}, 3), ({"server.py": "# 2\n"}, 0)])
+@pytest.mark.parametrize(("resubmitted", "code"), [({}, 3), ({"server.py": "# 2\n"}, 0)])
 def test_a_zip_with_the_same_name_does_not_drop_code_silently(
-    again: dict[str, str], code: int
+    resubmitted: dict[str, str], code: int
 ) -> None:
-    first, second = {"server.py": "# 1\n"}, {"clerk.py": "# 2\n", **again}
+    first, second = {"server.py": "# 1\n"}, {"clerk.py": "# 2\n", **resubmitted}
     result = import_zips(("work.zip", first), ("work.zip", second), lab="kv")
     assert (result.exit_code, "lacks kv/server.py" in result.output) == (code, code == 3)
 

@@ -54,13 +54,13 @@ def test_each_student_gets_their_latest_files(download: Callable[[str], Path], n
             assert files(student) == sorted(map(archive.read, own["current"])), student
     assert not expected["students"] or students() == expected["students"].keys()
     asked = {each["entry"] for each in expected["ask"]}
-    said = result.output.partition("about who owns a submission:")[2]
-    assert all(entry in said or entry.rpartition("/")[0] in said for entry in asked)
+    message = result.output.partition("about who owns a submission:")[2]
+    assert all(entry in message or entry.rpartition("/")[0] in message for entry in asked)
 
 
 def test_students_without_a_submission_are_listed() -> None:
-    said = bring_in(CANVAS, "--roster", CLASS).output
-    assert "No submission (1): van der Veen, Joost (jvdveen)" in said
+    message = bring_in(CANVAS, "--roster", CLASS).output
+    assert "No submission (1): van der Veen, Joost (jvdveen)" in message
 
 
 def test_students_are_kept_apart_without_a_roster() -> None:
@@ -359,17 +359,17 @@ def test_no_path_escapes_the_directory() -> None:
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
+    ("content", "message"),
     [(b"", "is not a readable zip"), (b"PK\x03\x04 cut off", "is not a readable zip")],
 )
-def test_an_invalid_download_is_rejected_with_a_message(content: bytes, said: str) -> None:
+def test_an_invalid_download_is_rejected_with_a_message(content: bytes, message: str) -> None:
     Path("download.zip").write_bytes(content)
     result = bring_in("download.zip")
-    assert (result.exit_code, said in result.output) == (2, True)
+    assert (result.exit_code, message in result.output) == (2, True)
 
 
 @pytest.mark.parametrize(
-    ("content", "said"),
+    ("content", "message"),
     [
         (b"", "is empty"),
         (b"a,b\n1,2\n", "lists no students: it needs a column labeled Username, Email or Name"),
@@ -378,10 +378,10 @@ def test_an_invalid_download_is_rejected_with_a_message(content: bytes, said: st
         (b"PK\x03\x04", "is not a readable .xlsx workbook: save the list as .csv"),
     ],
 )
-def test_an_invalid_roster_is_rejected_with_a_message(content: bytes, said: str) -> None:
+def test_an_invalid_roster_is_rejected_with_a_message(content: bytes, message: str) -> None:
     Path("roster").write_bytes(content)
     result = bring_in(CANVAS, "--roster", "roster")
-    assert (result.exit_code, said in result.output) == (2, True), result.output
+    assert (result.exit_code, message in result.output) == (2, True), result.output
 
 
 def test_an_unpacked_directory_may_contain_links(tmp_path: Path) -> None:

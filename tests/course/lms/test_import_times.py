@@ -178,8 +178,8 @@ def test_a_corrected_zone_applies_to_earlier_uploads() -> None:
     assert "computer's time zone" in run_import(*blackboard(A, 9)).output
     for zone, expected in ("Europe/Berlin", "09 11:00"), ("America/New_York", "09 17:00"):
         configure(zone)
-        said = run_import(*blackboard(A, 12), "--due", "2026-11-09 11:30").output
-        assert ("changed no code" in said, "0:30:00 after" in said, arrival()) == (
+        output = run_import(*blackboard(A, 12), "--due", "2026-11-09 11:30").output
+        assert ("changed no code" in output, "0:30:00 after" in output, arrival()) == (
             True,
             True,
             expected,

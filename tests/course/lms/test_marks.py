@@ -164,9 +164,9 @@ def test_a_short_row_gets_a_grade() -> None:
 
 def test_a_student_in_two_sections_gets_the_grade_in_both_rows() -> None:
     Path("book.csv").write_text("Username,Section,Lock\nzoneill,A,\nzoneill,B,\n")
-    said = mark("book.csv").output
-    assert "Wrote 2 grades" in said
-    assert "Not graded" not in said
+    output = mark("book.csv").output
+    assert "Wrote 2 grades" in output
+    assert "Not graded" not in output
 
 
 def test_an_excused_student_stays_excused() -> None:
@@ -193,10 +193,10 @@ def test_the_gradebook_keeps_its_permissions() -> None:
 
 def test_students_without_a_grade_are_listed() -> None:
     Path("book.csv").write_text("Username,Lock\nzoneill,\ntnguyen,\njvdveen,5\n")
-    said = mark("book.csv").output
-    assert "tnguyen: 10 points undecided" in said
-    assert "Not graded, so unchanged (1): jvdveen" in said
-    assert "Graded, but not in the gradebook (5):\n  talvikki" in said
+    output = mark("book.csv").output
+    assert "tnguyen: 10 points undecided" in output
+    assert "Not graded, so unchanged (1): jvdveen" in output
+    assert "Graded, but not in the gradebook (5):\n  talvikki" in output
 
 
 def test_an_ungraded_class_is_reported(results: Path) -> None:

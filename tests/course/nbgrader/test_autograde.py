@@ -119,8 +119,8 @@ def test_notebook_points_match_the_suites() -> None:
         source = REPOSITORY / "labs" / lab.name / f"{lab.name}.ipynb"
         cells = json.loads(source.read_text(encoding="utf-8"))["cells"]
         graders = [each["metadata"].get("nbgrader", {}) for each in cells]
-        said = {each["grade_id"]: each["points"] for each in graders if each.get("grade")}
-        assert said == cell_points(lab, parse_settings({}, "."))
+        actual = {each["grade_id"]: each["points"] for each in graders if each.get("grade")}
+        assert actual == cell_points(lab, parse_settings({}, "."))
 
 
 @pytest.mark.parametrize(("points", "worth", "expected"), [(3, 10, 3.0), (10, 5, 5.0), (1, 4, 0.4)])
@@ -256,10 +256,10 @@ def test_a_submission_is_staged_in_the_instructors_notebook(tmp_path: Path) -> N
     "start", ["import autograder.plugin", "import autograder.course.runner.grade_one"]
 )
 def test_the_rest_of_the_autograder_does_not_import_nbgrader(start: str) -> None:
-    said = subprocess.run(
+    actual = subprocess.run(
         [sys.executable, "-c", f"import sys; {start}; print(*sys.modules)"],
         cwd=REPOSITORY, stdout=subprocess.PIPE, check=True, text=True,
     )  # fmt: skip
-    loaded = {name.partition(".")[0] for name in said.stdout.split()}
+    loaded = {name.partition(".")[0] for name in actual.stdout.split()}
     assert "autograder" in loaded
     assert loaded & {"nbgrader", "nbformat", "nbconvert", "IPython", "sqlalchemy"} == set()

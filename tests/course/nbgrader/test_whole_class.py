@@ -56,9 +56,9 @@ def course(tmp_path_factory: pytest.TempPathFactory) -> Clone:
 
 def points_of(settings: str) -> Mapping[str, int]:
     """Return each test's points under a course.toml."""
-    said = tomllib.loads(settings)["labs"]["lock"]
-    known = {test.name: test.points for test in list_tests(LOCK)} | said["weights"]
-    return {name: points for name, points in known.items() if name not in said["left_out"]}
+    table = tomllib.loads(settings)["labs"]["lock"]
+    known = {test.name: test.points for test in list_tests(LOCK)} | table["weights"]
+    return {name: points for name, points in known.items() if name not in table["left_out"]}
 
 
 def worth() -> Mapping[str, int]:
@@ -138,13 +138,13 @@ def test_the_feedback_page_opens_and_shows_the_warnings(
 ) -> None:
     with reader.opens(without_network(course.feedback(student.name))) as watched:
         page = watched.page
-        said = page.inner_text("body")
-        assert [sentence for sentence in student.told if sentence not in said] == []
+        text = page.inner_text("body")
+        assert [sentence for sentence in student.phrases if sentence not in text] == []
         assert page.evaluate("window.ran") == []
         page.evaluate("for (const each of document.images) if (!each.naturalWidth) throw each.alt")
         repeated = page.locator("dt", has_text="repeat").count()
         assert bool(repeated) == bool(student.fails)
-        nothing_ran = any(said.startswith("Nothing ") for said in student.told)
+        nothing_ran = any(text.startswith("Nothing ") for text in student.phrases)
         assert bool(page.locator("img").count()) == (bool(repeated) and not nothing_ran)
 
 
@@ -164,9 +164,9 @@ def test_feedback_includes_a_command_to_reproduce_a_failure(course: Clone) -> No
 
 def test_answers_and_evidence_are_shown_literally(course: Clone, reader: Reader) -> None:
     with reader.opens(without_network(course.feedback("eve"))) as watched:
-        said = watched.page.inner_text("body")
-        assert "<img src=x onerror=hacked(1)>" in said
-        assert "<script>hacked('evidence')</script>" in said
+        text = watched.page.inner_text("body")
+        assert "<img src=x onerror=hacked(1)>" in text
+        assert "<script>hacked('evidence')</script>" in text
         assert watched.page.locator("a[href^='javascript']").count() == 0
 
 
@@ -204,15 +204,15 @@ def test_new_weights_rescore_everyone_and_keep_manual_grades(course: Clone, tmp_
         ["grades", "again.json"],
     )
     assert {name for name, text in clone.verdicts().items() if text != runs[name]} == {"alice"}
-    again, most = clone.grades("again.json"), sum(points_of(REVISED).values())
-    assert again["alice"]["score"] == most + 4
-    assert again["alice"]["most"] == again["hal"]["most"] == most + WHY + OWN
-    assert again["alice"]["cells"]["check-test_pace"] == [0, 0, False]  # both are left out
-    assert again["alice"]["cells"]["why"] == [4, WHY, False]
-    assert again["alice"]["comments"]["why"] == "Well seen."
+    regraded, most = clone.grades("again.json"), sum(points_of(REVISED).values())
+    assert regraded["alice"]["score"] == most + 4
+    assert regraded["alice"]["most"] == regraded["hal"]["most"] == most + WHY + OWN
+    assert regraded["alice"]["cells"]["check-test_pace"] == [0, 0, False]  # both are left out
+    assert regraded["alice"]["cells"]["why"] == [4, WHY, False]
+    assert regraded["alice"]["comments"]["why"] == "Well seen."
     assert (
-        again["hal"]["penalty"]
-        == again["hal"]["score"]
+        regraded["hal"]["penalty"]
+        == regraded["hal"]["score"]
         > course.grades("once.json")["hal"]["score"]
     )
     assert "Well seen." in clone.feedback("alice")
@@ -228,10 +228,10 @@ def test_only_a_resubmission_is_regraded(course: Clone, tmp_path: Path) -> None:
     clone.steps(
         ["autograde", "lock", LATE], ["generate_feedback", "lock"], ["grades", "again.json"]
     )
-    again = clone.grades("again.json")
-    assert again["cleo"]["score"] == again["alice"]["score"]
-    assert again == {**course.grades("once.json"), "cleo": again["cleo"]}
-    assert again["cleo"]["cells"]["why"] == [0, WHY, False]  # unedited, so there is no answer
+    regraded = clone.grades("again.json")
+    assert regraded["cleo"]["score"] == regraded["alice"]["score"]
+    assert regraded == {**course.grades("once.json"), "cleo": regraded["cleo"]}
+    assert regraded["cleo"]["cells"]["why"] == [0, WHY, False]  # unedited, so there is no answer
     assert {name for name, text in clone.verdicts().items() if text != runs[name]} == {"cleo"}
     assert clone.feedback("cleo") != course.feedback("cleo")
 
@@ -273,7 +273,7 @@ def test_the_formgrader_supports_manual_grading_and_regrading(
         ):
             page.locator(f"{ready}[placeholder]").wait_for()  # nbgrader's script has taken over
             page.fill(field, text)
-            with page.expect_response(lambda said: said.request.method == "PUT"):
+            with page.expect_response(lambda response: response.request.method == "PUT"):
                 page.locator(field).blur()
         page.goto(f"{address}formgrader/manage_assignments")
         page.locator("td.name a").first.wait_for()
@@ -284,11 +284,11 @@ def test_the_formgrader_supports_manual_grading_and_regrading(
             page.locator("tr", has_text="alice").locator(".autograde a").click()
         assert response.value.json()["success"]
     clone.steps(["grades", "again.json"])
-    again = clone.grades("again.json")["alice"]
+    regraded = clone.grades("again.json")["alice"]
     assert set(clone.grades("again.json")) == set(clone.grades("once.json"))  # without mallory
-    assert again["cells"]["why"] == [3, WHY, False]
-    assert again["score"] == sum(points_of(REVISED).values()) + 3
-    assert again["comments"] == {**alice["comments"], "file-lock": "Seen."}
+    assert regraded["cells"]["why"] == [3, WHY, False]
+    assert regraded["score"] == sum(points_of(REVISED).values()) + 3
+    assert regraded["comments"] == {**alice["comments"], "file-lock": "Seen."}
 
 
 def answer(route: Route, address: str) -> None:

@@ -43,21 +43,23 @@ class FakeGrader:
         self.runs: list[tuple[str, Run]] = []
 
     def __call__(
-        self, hand_in: Submission, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+        self, submission: Submission, lab: Lab, config: GradingConfig, pictures: Path | None = None
     ) -> GradingResult:
         points = {t: n for t, n in POINTS[lab.name].items() if t in (lab.selected or [t])}
-        secret, passed = terms.fingerprint(), set()
-        if code := re.search(r"(\w+) version (\d+)", hand_in.files.get(lab.files[0], b"").decode()):
+        secret, passed = config.fingerprint(), set()
+        if code := re.search(
+            r"(\w+) version (\d+)", submission.files.get(lab.files[0], b"").decode()
+        ):
             run = Run(
-                int(code[2]), terms.seeds, "" if secret == NO_SECRET else secret, frozenset(points)
+                int(code[2]), config.seeds, "" if secret == NO_SECRET else secret, frozenset(points)
             )
             self.runs.append((code[1], run))
             passed = set(filter(run.passes, points))
         tests = [_verdict(test, points[test], test in passed) for test in points]
         total = LabVerdict(lab.name, sum(t.points for t in tests), sum(points.values()), tests)
-        origin = Provenance(suite_version(), platform.python_version(), terms.sandbox, {}, secret)
-        grade, digest = Grade("labs", [total], [], origin), hash_files(hand_in.files)
-        warnings = list(hand_in.warnings)
+        origin = Provenance(suite_version(), platform.python_version(), config.sandbox, {}, secret)
+        grade, digest = Grade("labs", [total], [], origin), hash_files(submission.files)
+        warnings = list(submission.warnings)
         return GradingResult(lab.name, GradingStatus.GRADED, grade, warnings, "", digest, secret)
 
 

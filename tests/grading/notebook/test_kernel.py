@@ -109,8 +109,8 @@ def test_a_stub_fails_with_a_table_diagram_message_and_command(labs: Path) -> No
     assert "pytest ../lock::test_" in shown
     assert len(shown) < 2_000
     repeat = next(line for line in shown.splitlines() if line.startswith("repeat"))
-    again = [sys.executable, "-m", *repeat.split()[1:]]
-    ran = subprocess.run(again, cwd=labs / "lock", capture_output=True, text=True)
+    command = [sys.executable, "-m", *repeat.split()[1:]]
+    ran = subprocess.run(command, cwd=labs / "lock", capture_output=True, text=True)
     assert "Lock.__init__ is not implemented" in ran.stdout
     *_, explored = next(cell.outputs for cell in notebook.cells if "import explore" in cell.source)
     assert "Lock.__init__ is not implemented" in explored.data["text/plain"]
