@@ -561,7 +561,7 @@ NAMES: dict[str, str] = {
     "course.batch": """
         Grade=Grader _grade_student keep=autograder.course._released:keep noted=_with_note""",
     "course.chosen": """
-        Chosen=LoadedSettings NAME=_FILE_NAME choose=find_settings shown=_display_path""",
+        Chosen=LoadedSettings NAME=_FILE_NAME choose=find_settings shown=display_path""",
     "course.elsewhere": """
         ANSWER=_CONNECT_TIMEOUT AT_ONCE=MAX_IN_FLIGHT Errand=_Task Location=_SchedulerFile
         OPEN=_TCP SAFE=_TLS STARTED=_FIRST_WORKER_TIMEOUT address_in=_read_address
@@ -701,6 +701,7 @@ NAMES: dict[str, str] = {
     "gossip.workloads.transactions": "Keys=KeyGenerator",
     "grading.grade": "Collector=VerdictCollector Order=GradingRequest shown=_display_path",
     "grading.provenance": "digest=_hash_contents weakest=_weakest_level",
+    "grading.sweep.tally": "count_of=counted",
     "handin": "HandIn=Submission",
     "handin.archives": """
         BROKEN=ZIP_ERRORS ENTRY=_ZIP_ENTRY_SIGNATURE OUTSIDE=_ESCAPING_PATH
@@ -1622,6 +1623,7 @@ PARAMETERS: dict[str, str] = {
     "gossip.trial:settings_of": "order=config",
     "grading.provenance:provenance": "rungs=levels",
     "grading.provenance:weakest": "rungs=levels",
+    "grading.sweep.tally:count_of": "noun=thing",
     "handin.choice:completed": "inside=contents findings=warnings",
     "handin.choice:decide": "found=candidates",
     "handin.choice:find": "folder=contents",

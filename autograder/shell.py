@@ -7,6 +7,7 @@ import os
 import re
 import shlex
 import sys
+from pathlib import Path
 
 WINDOWS = os.name == "nt"
 _PLAIN_WORD = re.compile(r"[\w+=:./-]+")  # needs no quotes in any shell on Windows
@@ -43,6 +44,12 @@ def relative_path(path: str | os.PathLike[str]) -> str:
         return os.path.relpath(path)
     except ValueError:
         return os.path.abspath(path)
+
+
+def display_path(file: Path) -> Path:
+    """Return a path relative to the current directory if it is inside it, and otherwise absolute."""
+    absolute = Path(os.path.abspath(file))
+    return absolute.relative_to(Path.cwd()) if absolute.is_relative_to(Path.cwd()) else absolute
 
 
 def escape_unencodable_output() -> None:

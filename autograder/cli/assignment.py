@@ -4,22 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 
 import click
 
-from autograder.cli.options import ASSIGNMENT, FOLDER, Command
+from autograder.cli.options import ASSIGNMENT, Command, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import SettingsError
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 
-course_option = click.option(
-    "--course",
-    type=click.Path(path_type=Path),
-    help="The settings file. Default: the one used for grading, or course.toml.",
-)
+course_option = settings_option("the one used for grading, or course.toml")
 
 
 def assignment_options(command: Command) -> Command:
@@ -31,13 +26,7 @@ def assignment_options(command: Command) -> Command:
         type=ASSIGNMENT,
         help="The lab, or a milestone in course.toml.",
     )
-    results = click.option(
-        "--results",
-        type=FOLDER,
-        default=Path("results"),
-        show_default=True,
-        help="The directory for the results.",
-    )
+    results = directory_option("--results", "results", "The directory for the results.")
     return lab(results(course_option(command)))
 
 

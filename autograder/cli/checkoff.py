@@ -13,10 +13,15 @@ import msgspec
 
 from autograder.catalog import LABS, Lab
 from autograder.checkers.labels import counted
-from autograder.cli.grade_class import check_secret_location, reporting_errors, security_warnings
-from autograder.cli.options import FOLDER
+from autograder.cli.grade_class import (
+    check_secret_location,
+    reporting_errors,
+    sandbox_option,
+    security_warnings,
+)
+from autograder.cli.options import directory_option, settings_option
 from autograder.cluster.runner.cpu_affinity import default_jobs
-from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
+from autograder.cluster.sandbox import BEST
 from autograder.course.checkoff.batch import make_sheet, make_sheets
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.sheet import Sheet
@@ -39,29 +44,15 @@ _EXIT_FAILED, _EXIT_INTERRUPTED = 3, 130
     "directory", required=False, type=click.Path(path_type=Path, exists=True, file_okay=False)
 )
 @click.option("--lab", "name", metavar="LAB", help="The lab or milestone to ask about.")
-@click.option(
-    "--output",
-    type=FOLDER,
-    default=Path("checkoff"),
-    show_default=True,
-    help="The directory for the sheets and the keys.",
-)
+@directory_option("--output", "checkoff", "The directory for the sheets and the keys.")
 @click.option(
     "--jobs",
     type=click.IntRange(min=1),
     help="The number of sheets to generate in parallel. Default: based on the number of CPUs.",
 )
-@click.option(
-    "--course",
-    type=click.Path(path_type=Path),
-    help="The settings file. Default: course.toml next to DIRECTORY, or in the current directory.",
-)
+@settings_option("course.toml next to DIRECTORY, or in the current directory")
 @click.option("--seed", type=int, help="Repeat a practice sheet. Default: new questions each time.")
-@click.option(
-    "--sandbox",
-    type=click.Choice([BEST, *SANDBOX_LEVELS]),
-    help="The sandbox level for submissions.",
-)
+@sandbox_option
 @click.option("--unconfined", is_flag=True, help="Run the code even if no sandbox is available.")
 def checkoff_command(
     directory: Path | None,

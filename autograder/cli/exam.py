@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 
 from autograder.checkers.labels import counted
-from autograder.cli.options import FOLDER
+from autograder.cli.options import directory_option
 from autograder.exam.bank import TOPICS, Entry, entries
 from autograder.exam.paper import render, select
 
@@ -35,13 +35,7 @@ _SEED_LIMIT = 10**15  # too many seeds for a student to try them all
 @click.option("--generated-only", is_flag=True, help="Use no problem whose answer is in the book.")
 @click.option("--seed", type=int, help="Repeat an exam. Default: a new random seed.")
 @click.option("--title", default="Distributed systems exam", help="The heading of both pages.")
-@click.option(
-    "--output",
-    type=FOLDER,
-    default=Path("exam"),
-    show_default=True,
-    help="The directory for exam.html and key.html.",
-)
+@directory_option("--output", "exam", "The directory for exam.html and key.html.")
 @click.option("--overwrite", is_flag=True, help="Replace a different exam in that directory.")
 @click.option("--list", "list_only", is_flag=True, help="List the problems, and write nothing.")
 def exam_command(

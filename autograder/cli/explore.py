@@ -15,12 +15,12 @@ import click
 
 from autograder.cli.exits import RIGHT, UNDECIDED, WRONG, emit, exit_with
 from autograder.cli.options import Number, Output
-from autograder.cli.runtime import InputError
+from autograder.cli.runtime import InputError, input_errors
 from autograder.explorer import loading, session
 from autograder.explorer.report import DEFAULT_SECONDS, DEFAULT_WIDTH, OWN_CODE, describe
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.simulator import SEED
-from autograder.grading.locations import has_labs, lab_at, labs_in
+from autograder.grading.locations import locate_labs
 from autograder.report.failure_text import terminal_width, wrap
 from autograder.shell import quote, quote_path
 from autograder.verdict import Verdict
@@ -90,9 +90,10 @@ def explore_command(
     if seed is not None and replay is None:
         raise click.UsageError("--seed applies only to --replay.")
 
+    @input_errors(loading.CannotExplore)
     def run() -> int:
-        directory, lab_name = _locate(root, lab)
-        scenario, arguments, others = _select(directory, lab_name, selection)
+        directory, located = locate_labs(root)
+        scenario, arguments, others = _select(directory, lab or located, selection)
         width = terminal_width(DEFAULT_WIDTH)
         emit(wrap(f"{describe(scenario)}\n{OWN_CODE}\n", width))
         if replay is not None:
@@ -111,22 +112,7 @@ def explore_command(
             emit(wrap(f"\nOther scenarios, for --scenario: {', '.join(others)}", width))
         return _EXIT_CODES[result.verdict]
 
-    def run_or_reject() -> int:
-        try:
-            return run()
-        except loading.CannotExplore as error:
-            raise InputError(str(error)) from None
-
-    exit_with(run_or_reject)
-
-
-def _locate(path: Path, lab: str | None) -> tuple[Path, str | None]:
-    """Return the solution directory and the lab, if `path` is one level above or below them."""
-    if has_labs(path):
-        return path, lab
-    if found := lab_at(Path(os.path.abspath(path))):
-        return Path(os.path.normpath(path / os.pardir)), lab or found.name
-    return labs_in(path) or path, lab
+    exit_with(run)
 
 
 def _select(root: Path, lab: str | None, selection: str) -> tuple[Scenario, str, list[str]]:

@@ -25,7 +25,7 @@ from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.grading.course_points import PointsError, Practice, for_practice, is_working_in
 from autograder.grading.grade import GradingRequest, Progress, append_to_journal, exit_code, grade
-from autograder.grading.locations import has_labs, is_clone, lab_at, labs_in
+from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
 from autograder.report import terminal
@@ -132,7 +132,8 @@ def grade_command(
     """
     if not CAN_FORK:
         _prepare_practice_grade(clock, sandbox)
-    root, names = _locate(root, names)
+    root, located = locate_labs(root)
+    names = names or ((located,) if located else ())
     practices = _apply_course(_select_labs(root, names), root, course)
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
     if minimize is None:
@@ -206,15 +207,6 @@ def _grade_to_html(
         result = _grade_with_progress(replace(request, figures=figures), console, on_verdict)
         page.write_text(grade_page(result, figures_in(figures)), encoding="utf-8")
     return result
-
-
-def _locate(path: Path, names: tuple[str, ...]) -> tuple[Path, tuple[str, ...]]:
-    """Return the solution directory and labs to grade, if `path` is one level above or below them."""
-    if has_labs(path):
-        return path, names
-    if lab := lab_at(Path(os.path.abspath(path))):
-        return Path(os.path.normpath(path / os.pardir)), names or (lab.name,)
-    return labs_in(path) or path, names
 
 
 def _select_labs(root: Path, names: tuple[str, ...]) -> list[Lab]:

@@ -26,7 +26,7 @@ from rich.progress import Progress as Bars
 from rich.text import Text
 
 from autograder.checkers.labels import counted
-from autograder.cli.options import ASSIGNMENT, FOLDER
+from autograder.cli.options import ASSIGNMENT, FOLDER, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.cluster.runner.secret import NO_SECRET
@@ -51,6 +51,11 @@ from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 _EXIT_INTERRUPTED = 130
 _MAX_CHANGES = 20  # the number of changed grades to list
 _PROGRESS_STEP = 10  # students between progress lines, when there is no terminal for a bar
+sandbox_option = click.option(
+    "--sandbox",
+    type=click.Choice([BEST, *SANDBOX_LEVELS]),
+    help="The sandbox level for submissions.",
+)
 
 
 class _InternalError(click.ClickException):
@@ -75,23 +80,9 @@ class _InternalError(click.ClickException):
     metavar="tls://HOST:PORT|FILE",
     help="Grade on the workers of a Dask scheduler, given by its address or scheduler file.",
 )
-@click.option(
-    "--course",
-    type=click.Path(path_type=Path),
-    help="The settings file. Default: course.toml next to SUBMITTED, or in the current directory.",
-)
-@click.option(
-    "--results",
-    type=FOLDER,
-    default=Path("results"),
-    show_default=True,
-    help="The directory for the results.",
-)
-@click.option(
-    "--sandbox",
-    type=click.Choice([BEST, *SANDBOX_LEVELS]),
-    help="The sandbox level for submissions.",
-)
+@settings_option("course.toml next to SUBMITTED, or in the current directory")
+@directory_option("--results", "results", "The directory for the results.")
+@sandbox_option
 @click.option("--unconfined", is_flag=True, help="Grade even if no sandbox is available.")
 @click.option(
     "--minimize", "--smaller", is_flag=True, help="Minimize one failed test of each submission."

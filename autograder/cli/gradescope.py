@@ -8,8 +8,8 @@ from pathlib import Path
 import click
 import msgspec
 
-from autograder.cli.options import ASSIGNMENT, Output
-from autograder.cli.runtime import InputError
+from autograder.cli.options import ASSIGNMENT, Output, settings_option
+from autograder.cli.runtime import input_errors
 from autograder.course.errors import CourseError
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.gradescope.bundle import write_zip
@@ -45,26 +45,18 @@ def _policy_notes(policy: Policy) -> Iterator[str]:
 @click.command("gradescope")
 @click.argument("name", metavar="LAB", type=ASSIGNMENT)
 @click.option("--out", "file", type=Output(), required=True, help="The zip file to write.")
-@click.option(
-    "--course",
-    type=click.Path(path_type=Path),
-    help="The settings file. Default: course.toml in the current directory.",
-)
+@settings_option("course.toml in the current directory")
 @click.option("--unconfined", is_flag=True, help="Grade even if Gradescope provides no sandbox.")
 def gradescope_command(name: str, file: Path, course: Path | None, unconfined: bool) -> None:
     """Create the Gradescope autograder zip for LAB, which may be a milestone.
 
     The zip includes the setup.sh and run_autograder scripts that Gradescope runs.
     """
-    try:
+    with input_errors(CourseError, SettingsError, writing=file):
         settings, source = find_settings(course, [Path()])
         settings = msgspec.structs.replace(settings, unconfined=unconfined or settings.unconfined)
         confidential = write_zip(settings.assignment(name), settings, file)
         policy = load_policy(settings, name, Path(settings.folder, "results"))
-    except (CourseError, SettingsError) as error:
-        raise InputError(str(error)) from None
-    except OSError as error:
-        raise InputError(f"{file} cannot be written: {error.strerror}.") from None
     click.echo(source)
     click.echo(
         f"Students see test results, which include seeds, {_WHEN[settings.gradescope_visibility]} "

@@ -10,7 +10,7 @@ import click
 
 from autograder.catalog import LABS, Lab
 from autograder.cli.options import FOLDER
-from autograder.cli.runtime import InputError
+from autograder.cli.runtime import input_errors
 from autograder.course.distribution.export import write_handout, write_workspace
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
@@ -36,11 +36,9 @@ course_option = click.option(
 
 def settings_for_students(course: Path | None) -> CourseSettings | None:
     """Return the settings that `course_option` selects, or None if there is no such file."""
-    try:
+    with input_errors(SettingsError):
         is_set = course is not None or Path("course.toml").exists()
         return find_settings(course, [Path()]).settings if is_set else None
-    except SettingsError as error:
-        raise InputError(str(error)) from None
 
 
 @click.command("handout")
@@ -74,10 +72,6 @@ def _write_directory(
 ) -> None:
     """Write the files of the named labs (all labs by default), and print a summary."""
     labs = [lab for lab in LABS.values() if not names or lab.name in names]
-    try:
+    with input_errors(CourseError, writing=directory):
         file_count = write(directory, labs)
-    except CourseError as error:
-        raise InputError(str(error)) from None
-    except OSError as error:
-        raise InputError(f"{directory} cannot be written: {error.strerror}.") from None
     click.echo(f"{directory}: {file_count} files for {', '.join(lab.name for lab in labs)}.")

@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 
 from autograder.checkers.labels import counted
-from autograder.cli.options import ASSIGNMENT, FOLDER
+from autograder.cli.options import ASSIGNMENT, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
 from autograder.course.grades.arrivals import Arrivals
@@ -39,13 +39,7 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
 @click.argument("downloads", metavar="FILE|FOLDER...", nargs=-1, required=True, type=FILE)
 @click.option("--lab", required=True, type=ASSIGNMENT, help="The lab to import, or LAB-MILESTONE.")
 @click.option("--roster", type=FILE, help="The class list or gradebook, as .csv or .xlsx.")
-@click.option(
-    "--into",
-    type=FOLDER,
-    default=Path("submitted"),
-    show_default=True,
-    help="The directory that receives the submissions.",
-)
+@directory_option("--into", "submitted", "The directory that receives the submissions.")
 @click.option(
     "--owners",
     "--whose",
@@ -54,12 +48,8 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
     show_default=True,
     help="The table in which you answer questions about who owns a submission.",
 )
-@click.option(
-    "--results",
-    type=FOLDER,
-    default=Path("results"),
-    show_default=True,
-    help="RESULTS/LAB/import.csv lists what happened to every file.",
+@directory_option(
+    "--results", "results", "RESULTS/LAB/import.csv lists what happened to every file."
 )
 @click.option(
     "--due",
@@ -67,11 +57,7 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
     metavar="'YYYY-MM-DD HH:MM'",
     help="Report submissions after this time as late, if the download has times.",
 )
-@click.option(
-    "--course",
-    type=click.Path(path_type=Path),
-    help="The settings file. Default: course.toml next to INTO, or in the current directory.",
-)
+@settings_option("course.toml next to INTO, or in the current directory")
 def import_command(
     downloads: tuple[Path, ...],
     lab: str,

@@ -11,8 +11,8 @@ import click
 from autograder.catalog import assignment_named
 from autograder.checkers.labels import counted
 from autograder.cli.assignment import course_option
-from autograder.cli.options import ASSIGNMENT, FOLDER, Number
-from autograder.cli.runtime import InputError
+from autograder.cli.options import ASSIGNMENT, Number, directory_option
+from autograder.cli.runtime import InputError, input_errors
 from autograder.course.errors import CourseError
 from autograder.course.grades.final_grades import (
     GRADE_CLASS,
@@ -40,13 +40,7 @@ NEEDS_ATTENTION = 3
 @click.option(
     "--into", "file", required=True, type=FILE, help="The gradebook, as the platform exported it."
 )
-@click.option(
-    "--results",
-    type=FOLDER,
-    default=Path("results"),
-    show_default=True,
-    help="The directory with the results of `grade-class`.",
-)
+@directory_option("--results", "results", "The directory with the results of `grade-class`.")
 @click.option(
     "--nbgrader",
     "database",
@@ -89,13 +83,11 @@ def marks_command(
     """
     lab, database = assignment_named(name), database or find_database(results)
     assert lab is not None  # `ASSIGNMENT` has checked the name
-    try:
+    with input_errors(CourseError, SettingsError, TableError, OSError):
         settings = settings_of(name, results, course)
         grades, origin = final_grades(lab, results, database, source, settings)
         warnings = check_policy(settings, lab, results, database, source)
         table = read_table(file)
-    except (CourseError, SettingsError, TableError, OSError) as error:
-        raise InputError(str(error)) from None
     unassigned = files_without_owner(results / name / FILE_NAME)
     try:
         planned = plan(table.rows, grades, lab, column, out_of)
@@ -107,10 +99,8 @@ def marks_command(
     outcome = f"{counted(len(changes), 'cell')} would change" if dry_run else "No cell changed"
     if changes and not dry_run:
         values = {(change.row, planned.column.index): change.new for change in changes}
-        try:
+        with input_errors(writing=file):
             backup = save(file, table.changed(values))
-        except OSError as error:
-            raise InputError(f"{file} cannot be written: {error.strerror}.") from None
         outcome = f"Wrote {counted(len(changes), 'grade')} to {file}; the backup is {backup}"
     same = sum(change.is_same for change in planned.changes)
     _echo(

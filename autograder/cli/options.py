@@ -38,6 +38,17 @@ def solution_dir_option(programs: str) -> Callable[[Command], Command]:
     return click.option("--root", type=FOLDER, default=_default_root, help=help)
 
 
+def directory_option(name: str, default: str, help: str) -> Callable[[Command], Command]:
+    """Return an option that names a directory and has a default."""
+    return click.option(name, type=FOLDER, default=Path(default), show_default=True, help=help)
+
+
+def settings_option(default: str) -> Callable[[Command], Command]:
+    """Return the `--course` option. `default` describes the file that is used without it."""
+    help = f"The settings file. Default: {default}."
+    return click.option("--course", type=click.Path(path_type=Path), help=help)
+
+
 def _default_root() -> Path:
     if (root := default_solution_dir()) is None:
         raise click.UsageError(

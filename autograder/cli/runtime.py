@@ -6,6 +6,7 @@ import signal
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import NoReturn
 
 import click
@@ -23,6 +24,19 @@ class RunError(click.ClickException):
     """The command started its work, but failed."""
 
     exit_code = 1
+
+
+@contextmanager
+def input_errors(*kinds: type[Exception], writing: Path | None = None) -> Iterator[None]:
+    """Report these exceptions as an `InputError`, and also a failure to write the given path."""
+    try:
+        yield
+    except kinds as error:
+        raise InputError(str(error)) from None
+    except OSError as error:
+        if writing is None:
+            raise
+        raise InputError(f"{writing} cannot be written: {error.strerror}.") from None
 
 
 def parse_address(place: str) -> Address:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import csv
 import hashlib
 import os
 import shutil
@@ -9,7 +10,9 @@ import tempfile
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import TextIO
+from typing import Any, TextIO
+
+import msgspec
 
 from autograder.course.errors import CourseError
 from labs.node.disk import flush
@@ -51,6 +54,20 @@ def atomic_write(file: Path) -> Iterator[TextIO]:
         flush(directory)
     finally:
         os.close(directory)
+
+
+def write_json(file: Path, value: object) -> None:
+    """Replace a file atomically with the JSON encoding of a value."""
+    with atomic_write(file) as opened:
+        opened.write(msgspec.json.encode(value).decode())
+
+
+@contextmanager
+def writing_csv(file: Path) -> Iterator[Any]:
+    """Yield a CSV writer that atomically replaces a table that people open in a spreadsheet."""
+    with atomic_write(file) as opened:
+        opened.write("\ufeff")  # without it, Excel misreads accents
+        yield csv.writer(opened, quoting=csv.QUOTE_ALL)
 
 
 def read_with_size_limit(file: Path) -> bytes:

@@ -19,6 +19,7 @@ from autograder.grading.provenance import provenance
 from autograder.grading.tests import lab_verdict, pytest_targets, skip_reason
 from autograder.grading.validation import find_problems
 from autograder.project import metadata_path
+from autograder.shell import display_path
 from autograder.verdict import (
     NEEDS_PROCESSES,
     NOT_RUN,
@@ -146,9 +147,7 @@ def append_to_journal(journal: Path, verdict: TestVerdict) -> None:
 
 
 def _display_path(root: Path) -> str:
-    """Return the path relative to the current directory if it is inside it, otherwise absolute."""
-    root = Path(os.path.abspath(root))
-    return str(root.relative_to(Path.cwd()) if root.is_relative_to(Path.cwd()) else root)
+    return str(display_path(root))
 
 
 def exit_code(grade: Grade) -> int:

@@ -53,3 +53,15 @@ def is_own(root: Path) -> bool:
     Any other solution directory may be someone else's submission, so its tests are not trusted.
     """
     return root.name == _LABS_DIR and root == nearest_solution_dir(Path.cwd())
+
+
+def locate_labs(path: Path) -> tuple[Path, str | None]:
+    """Return the solution directory for a path, and the lab's name if the path is one lab's directory.
+
+    The path may also be the solution directory itself, or the workspace that contains `labs/`.
+    """
+    if has_labs(path):
+        return path, None
+    if lab := lab_at(Path(os.path.abspath(path))):
+        return Path(os.path.normpath(path / os.pardir)), lab.name
+    return labs_in(path) or path, None

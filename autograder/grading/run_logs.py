@@ -13,6 +13,7 @@ import pytest
 
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading.instructor_tests import lab_name
+from autograder.shell import display_path
 from autograder.verdict import Verdict
 
 MAX_PASSING_RUNS = 10  # with more runs per test, `--logs` saves only the failures
@@ -86,7 +87,7 @@ class RunLogs:
         if self._directory is None:
             return ""
         path = self._directory / f"{_file_stem(item, outcome.seed, minimized)}.log"
-        return f"\nlog       {_display(path)} (and .html)" if path.exists() else ""
+        return f"\nlog       {display_path(path)} (and .html)" if path.exists() else ""
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         """Print where the logs are, and a hint if `-s` had nothing to show."""
@@ -96,7 +97,7 @@ class RunLogs:
             )
         if self._directory is not None:
             runs = "run" if self._saves_passes else f"failed run (over {MAX_PASSING_RUNS} seeds)"
-            where = f"{_display(self._directory)}{os.sep}"
+            where = f"{display_path(self._directory)}{os.sep}"
             terminalreporter.line(f"logs: {where} has a .log and an .html file for each {runs}")
 
 
@@ -128,7 +129,3 @@ def _file_stem(item: pytest.Item, seed: int, minimized: bool) -> str:
     """Return `<lab>.<test>.<seed>`, with only characters that are safe in a file name."""
     test = re.sub(r"[^\w.=-]", "_", f"{lab_name(item.path)}.{item.name}")[:180]
     return f"{test}.{seed}{'.minimized' if minimized else ''}"
-
-
-def _display(path: Path) -> Path:
-    return path.relative_to(Path.cwd()) if path.is_relative_to(Path.cwd()) else path

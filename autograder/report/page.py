@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping
 
+from autograder.checkers.labels import counted
 from autograder.report.render.html import document, render_failure, render_heading
 from autograder.report.summary import (
     confinement,
@@ -87,7 +88,7 @@ def _failure_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> st
     first, *others = (_failure(lab, test, pictures) for test in group)
     if not others:
         return first
-    more = f"the same failure in {len(others)} more test{'' if len(others) == 1 else 's'}"
+    more = f"the same failure in {counted(len(others), 'more test')}"
     return f'{first}<details class="run-alike"><summary>{more}</summary>{"".join(others)}</details>'
 
 

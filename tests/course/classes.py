@@ -100,7 +100,7 @@ class FakeGrader:
         monkeypatch.setattr(grader_process, "start", self.start)
 
     def start(
-        self, folder: Path, environment: dict[str, str], output: IO[bytes]
+        self, folder: Path, environment: dict[str, str], output: IO[bytes], module: str
     ) -> subprocess.Popen[bytes]:
         """See `grader_process.start`."""
         self.starts += 1

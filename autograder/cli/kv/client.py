@@ -44,6 +44,12 @@ _server_option = click.option(
     metavar="HOST:PORT",
     help="The server's address.",
 )
+version_option = click.option(
+    "--version",
+    type=click.IntRange(min=0),
+    required=True,
+    help="The key's current version, or 0 to create the key.",
+)
 timeout_option = click.option(
     "--timeout",
     type=Number(0, _MAX_TIMEOUT, min_open=True),
@@ -81,12 +87,7 @@ def get(root: Path | None, place: str, timeout: float, key: str) -> None:
 @_clerk_option
 @_server_option
 @timeout_option
-@click.option(
-    "--version",
-    type=click.IntRange(min=0),
-    required=True,
-    help="The key's current version, or 0 to create the key.",
-)
+@version_option
 @click.argument("key")
 @click.argument("value")
 def put(root: Path | None, place: str, timeout: float, version: int, key: str, value: str) -> None:

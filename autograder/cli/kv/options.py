@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 
 from autograder.cli.options import solution_dir_option
-from autograder.cli.runtime import InputError
+from autograder.cli.runtime import input_errors
 from autograder.services.kv.solution import LoadError
 
 DEFAULT_ADDRESS = "127.0.0.1:6824"
@@ -14,13 +13,9 @@ DEFAULT_ADDRESS = "127.0.0.1:6824"
 root_option = solution_dir_option("server, clerk and backends")
 
 
-@contextmanager
-def load_errors() -> Iterator[None]:
+def load_errors() -> AbstractContextManager[None]:
     """Report a solution that cannot be loaded as invalid input."""
-    try:
-        yield
-    except LoadError as error:
-        raise InputError(str(error)) from None
+    return input_errors(LoadError)
 
 
 def format_address(host: str, port: int) -> str:

@@ -14,7 +14,7 @@ from rich.console import Console
 
 from autograder.cli.kv.options import load_errors, root_option
 from autograder.cli.options import Output
-from autograder.cli.runtime import InputError, RunError, interruptible
+from autograder.cli.runtime import InputError, RunError, input_errors, interruptible
 from autograder.services.kv.solution import BACKENDS, Solution
 from autograder.services.kv.stress.client import total_stats
 from autograder.services.kv.stress.concurrency import measure_concurrency
@@ -73,10 +73,8 @@ def stress_command(
     Exit codes: 0 linearizable and no writes lost, 1 a violation or a program failure, 2 invalid
     arguments or files, 3 undecided.
     """
-    try:
+    with input_errors(ConfigError):
         config = read_config(config_file)
-    except ConfigError as error:
-        raise InputError(str(error)) from None
     with load_errors():
         solution = Solution(root)
     console = Console()

@@ -47,6 +47,12 @@ _reduces_option = click.option(
     show_default=True,
     help="The number of reduce tasks.",
 )
+_folder_option = click.option(
+    "--folder",
+    type=FOLDER,
+    required=True,
+    help="The directory that the coordinator and the workers share.",
+)
 _files_argument = click.argument("files", nargs=-1, required=True, type=click.Path(path_type=Path))
 
 
@@ -141,12 +147,7 @@ def sequential(
     help="The address to listen on. Port 0 picks a free port.",
 )
 @_reduces_option
-@click.option(
-    "--folder",
-    type=FOLDER,
-    required=True,
-    help="The directory that the coordinator and the workers share.",
-)
+@_folder_option
 @_files_argument
 def coordinator(
     root: Path, place: str, reduces: int, folder: Path, files: tuple[Path, ...]
@@ -174,12 +175,7 @@ def coordinator(
 )
 @_app_option
 @_set_option
-@click.option(
-    "--folder",
-    type=FOLDER,
-    required=True,
-    help="The directory that the coordinator and the workers share.",
-)
+@_folder_option
 def worker(root: Path, place: str, name: str, settings: tuple[str, ...], folder: Path) -> None:
     """Run a worker until the coordinator's job completes."""
     solution = load_solution(root)

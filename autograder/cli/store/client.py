@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 import click
 
-from autograder.cli.kv.client import UnknownOutcome, clerk_errors, timeout_option
+from autograder.cli.kv.client import UnknownOutcome, clerk_errors, timeout_option, version_option
 from autograder.cli.kv.options import format_address, load_errors
 from autograder.cli.runtime import InputError, RunError
 from autograder.cli.store.options import peers_option, root_option, sharded_option
@@ -45,12 +45,7 @@ def get(root: Path, peers: dict[str, Address], timeout: float, sharded: bool, ke
 @peers_option
 @timeout_option
 @sharded_option
-@click.option(
-    "--version",
-    type=click.IntRange(min=0),
-    required=True,
-    help="The key's current version, or 0 to create the key.",
-)
+@version_option
 @click.argument("key")
 @click.argument("value")
 def put(

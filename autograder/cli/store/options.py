@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
 from typing import Any
 
 import click
 
-from autograder.cli.options import FOLDER, solution_dir_option
+from autograder.cli.options import directory_option, solution_dir_option
 from autograder.cli.runtime import InputError, parse_address
 from labs.node.hosts.tcp import Address
 
@@ -43,12 +42,8 @@ def check_member(name: str, peers: dict[str, Address]) -> None:
 
 
 id_option = click.option("--id", "name", required=True, help="This server's name in --peers.")
-folder_option = click.option(
-    "--folder",
-    type=FOLDER,
-    default=Path("store-data"),
-    show_default=True,
-    help="The server keeps its data in FOLDER/ID.",
+folder_option = directory_option(
+    "--folder", "store-data", "The server keeps its data in FOLDER/ID."
 )
 new_addresses_option = click.option(
     "--new-addresses",

@@ -17,7 +17,7 @@ import click
 
 from autograder.cli.kv.options import format_address, load_errors
 from autograder.cli.kv.serve import announce, check_writable, is_loopback
-from autograder.cli.runtime import InputError, RunError, open_listener, parse_address
+from autograder.cli.runtime import InputError, RunError, input_errors, open_listener, parse_address
 from autograder.cli.store.options import (
     check_member,
     folder_option,
@@ -125,10 +125,8 @@ def serve(
 def lock_directory(folder: Path, name: str) -> ExitStack:
     """Lock a server's data directory, and return an `ExitStack` that unlocks it when closed."""
     held = ExitStack()
-    try:
+    with input_errors(DirectoryRejected):
         held.enter_context(locked(folder / name))
-    except DirectoryRejected as error:
-        raise InputError(str(error)) from None
     return held
 
 

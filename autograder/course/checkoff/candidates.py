@@ -52,9 +52,8 @@ def _is_instructive(mutation: Mutation) -> bool:
     if any(isinstance(node, ast.NamedExpr) for node in ast.walk(mutation.node)):
         return False
     match mutation.node:
-        case (
-            ast.Constant() | ast.Return()
-        ):  # the condition around a `return` is the better question
+        # The condition around a `return` is the better question.
+        case ast.Constant() | ast.Return():
             return False
         case ast.BoolOp(operator):  # dropping one clause asks about one rule, unlike dropping all
             return mutation.constant != isinstance(operator, ast.And)

@@ -12,7 +12,7 @@ import msgspec
 from autograder.catalog import Lab
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.sheet import Sheet
-from autograder.course.files import atomic_write, read_with_size_limit
+from autograder.course.files import atomic_write, read_with_size_limit, write_json
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
 from autograder.course.submissions.students import Student
@@ -51,8 +51,7 @@ class SheetStore:
 
     def write(self, student: Student, record: Record) -> None:
         """Store a record atomically."""
-        with atomic_write(self._record(student)) as file:
-            file.write(msgspec.json.encode(record).decode())
+        write_json(self._record(student), record)
 
     def _record(self, student: Student) -> Path:
         return self.folder / "records" / f"{student.file_name}.json"

@@ -22,7 +22,7 @@ from autograder.course.checkoff.topics import Topic, read_topics
 from autograder.course.checkoff.trials import Trials
 from autograder.course.runner.grader_main import exit_with_parent
 from autograder.course.runner.grader_process import REQUEST_FILE
-from autograder.grading.tests import module_of, tests_in
+from autograder.grading.tests import tests_of
 
 ROOT, SHEET_FILE = "root", "sheet.json"  # in the work directory
 
@@ -50,7 +50,7 @@ class Request(msgspec.Struct, frozen=True):
     def _covers(self, topic: Topic) -> bool:
         tests = {target.name for target in topic.tests}
         if topic.module:
-            tests |= {test.name for test in tests_in(module_of(LABS[self.lab], topic.module))}
+            tests |= {test.name for test in tests_of(LABS[self.lab], topic.module)}
         return not tests or not tests.issubset(self.skipped)
 
 

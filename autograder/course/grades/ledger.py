@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write
+from autograder.course.files import write_json
 from autograder.course.grades.policy import Policy, Statement
 from autograder.course.grades.verdicts import Origin, read_rows
 from autograder.course.submissions.receipts import Times
@@ -80,8 +80,7 @@ class Ledger(msgspec.Struct):
         """Check the policy's names against the graded students, and write the file."""
         self.warnings = policy.warnings(self.statements)
         if self != read_ledger(directory):  # reports that are older than the file are out of date
-            with atomic_write(directory / LEDGER_FILE) as opened:
-                opened.write(msgspec.json.encode(self).decode())
+            write_json(directory / LEDGER_FILE, self)
 
 
 def _difference(old: Statement, new: Statement) -> str:

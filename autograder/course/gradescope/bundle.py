@@ -18,14 +18,7 @@ from autograder.course.gradescope.results import PLAN, SECRET, Plan
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.instructor_tests import read_sources
 
-_TIMESTAMP = (
-    1980,
-    1,
-    1,
-    0,
-    0,
-    0,
-)  # the earliest valid date; fixed, so that zips are reproducible
+_TIMESTAMP = (1980, 1, 1, 0, 0, 0)  # the earliest valid date; fixed, so that zips are reproducible
 _EXECUTABLE, _REGULAR, _PRIVATE = 0o100755, 0o100644, 0o100600
 
 _VISIBLE, _HIDDEN = "visible_tests", "hidden_tests"  # the instructor's tests in the zip

@@ -10,23 +10,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.course.files import atomic_write
+from autograder.course.files import writing_csv
 from autograder.course.lms.download import Entry
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.spreadsheets.cells import escape_cell
 
 FILE_NAME = "import.csv"
-HEADER: tuple[str, ...] = (
-    "file",
-    "student",
-    "result",
-    "reason",
-    "saved as",
-    "submitted",
-    "late",
-    "download",
-)
-HEADER += "account", "upload"
+HEADER: tuple[str, ...] = "file", "student", "result", "reason", "saved as"
+HEADER += "submitted", "late", "download", "account", "upload"
 IMPORTED, LEFT_OUT, QUESTION = "imported", "left out", "question"
 
 
@@ -115,9 +106,7 @@ class Report:
         saved = {(each.student, escape_cell(each.entry.path)) for each in outcomes if each.saved_as}
         replaced = set(map(escape_cell, rewritten))
         self.file.parent.mkdir(parents=True, exist_ok=True)
-        with atomic_write(self.file) as opened:
-            opened.write("\ufeff")  # without it, Excel misreads accents
-            sheet = csv.writer(opened, quoting=csv.QUOTE_ALL)
+        with writing_csv(self.file) as sheet:
             sheet.writerow(HEADER)
             for row in earlier:
                 if row["student"] not in replaced and (row["student"], row["file"]) not in saved:
@@ -127,15 +116,9 @@ class Report:
             sheet.writerows(row.values() for row in self._questions if seen.isdisjoint(row.items()))
             for each in outcomes:
                 sent = each.submission or Submission("", (), "")
-                cells: list[object] = [
-                    each.entry.path,
-                    each.student,
-                    each.result,
-                    each.reason,
-                    each.saved_as or "",
-                ]
-                cells += [sent.moment or "", late.get(each.student, ""), sources[each.entry]]
-                cells += [sent.account, sent.upload or ""]
+                cells: list[object] = [each.entry.path, each.student, each.result, each.reason]
+                cells += [each.saved_as or "", sent.moment or "", late.get(each.student, "")]
+                cells += [sources[each.entry], sent.account, sent.upload or ""]
                 sheet.writerow(escape_cell(str(cell)) for cell in cells)
 
 

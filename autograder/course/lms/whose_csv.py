@@ -6,14 +6,13 @@ answers are read as having an empty lab.
 
 from __future__ import annotations
 
-import csv
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
 from autograder.catalog import assignment_named
-from autograder.course.files import atomic_write
+from autograder.course.files import writing_csv
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.column_labels import normalize_id
@@ -103,9 +102,7 @@ class Answers:
             row["one of"] = ", ".join(dict.fromkeys(k for each in asked for k in each.candidates))
             rows += [] if row.get("student") else [row]
         columns = list(dict.fromkeys([*HEADER, *(label for row in rows for label in row)]))
-        with atomic_write(self.file) as opened:
-            opened.write("\ufeff")  # without it, Excel misreads accents
-            sheet = csv.writer(opened, quoting=csv.QUOTE_ALL)
+        with writing_csv(self.file) as sheet:
             sheet.writerow(map(escape_cell, columns))
             sheet.writerows([escape_cell(row.get(label, "")) for label in columns] for row in rows)
 
@@ -136,9 +133,8 @@ def _read(file: Path) -> list[_Row]:
             label = header[n] if n < len(header) else ""
             if label or cell:
                 row[label or f"column {n + 1}"] = _unquoted(cell)
-        if (
-            header[-1] == "student"
-        ):  # a team that was typed without quotes spills into further cells
+        # A team that was typed without quotes spills into further cells.
+        if header[-1] == "student":
             spilled = [row.pop(f"column {n + 1}", "") for n in range(len(header), len(cells))]
             row["student"] = ", ".join(filter(None, [row["student"], *spilled]))
         found.append(row | {"lab": normalize_id(row["lab"])})

@@ -16,7 +16,7 @@ import msgspec
 from nbformat import NotebookNode
 
 from autograder.catalog import Lab
-from autograder.course.files import atomic_write
+from autograder.course.files import write_json
 from autograder.course.nbgrader.points import cell_points
 from autograder.course.nbgrader.staging import answer_ids, read_secret, read_timestamp
 from autograder.course.runner.batch import grade_cached
@@ -105,8 +105,7 @@ def read_saved_points(store: ResultStore) -> Mapping[str, int] | None:
 
 def save_points(store: ResultStore, worths: Mapping[str, int]) -> None:
     """Record the cell points that all current scores are based on."""
-    with atomic_write(store.folder / _POINTS_FILE) as file:
-        file.write(msgspec.json.encode(worths).decode())
+    write_json(store.folder / _POINTS_FILE, worths)
 
 
 def grade_or_reuse(
@@ -124,9 +123,8 @@ def grade_or_reuse(
 
     def run(diagram_dir: Path) -> GradingResult:
         result = grade_files(submission, lab, config, diagram_dir)
-        prune_figures(
-            diagram_dir, result.grade.labs[0], "*.html"
-        )  # the class report needs the others
+        # The class report needs the others.
+        prune_figures(diagram_dir, result.grade.labs[0], "*.html")
         return result
 
     record, _ = grade_cached(student, submission, lab, config, store, run, force=force)

@@ -27,9 +27,8 @@ from autograder.grading.notebook.cells import resolve_file, split_header
 
 SECRET = "submission_secret.txt"  # added by the exchange
 _MAX_EXCHANGE_FILE_BYTES = 200
-_VALID_SECRET = re.compile(
-    r"[A-Za-z0-9_-]{16,}"
-)  # nbgrader derives the feedback's file name from it
+# Nbgrader derives the feedback's file name from it.
+_VALID_SECRET = re.compile(r"[A-Za-z0-9_-]{16,}")
 _ISO_TIME = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d")
 _MISSING_FILE_COMMENT = "# This file was not submitted."
 

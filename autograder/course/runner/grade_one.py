@@ -172,7 +172,12 @@ def _rewrite_diagram_paths(diagram_dir: Path | None, root: Path) -> None:
     This also keeps the diagrams identical when the same submission is graded again.
     """
     for path in [] if diagram_dir is None else diagram_dir.iterdir():
-        path.write_bytes(path.read_bytes().replace(bytes(root), DISPLAY_DIR.encode()))
+        path.write_bytes(_with_display_dir(path.read_bytes(), root))
+
+
+def _with_display_dir(data: bytes, root: Path) -> bytes:
+    # The request's display name is not enough, because nodes print their own paths, as in `__file__`.
+    return data.replace(bytes(root), DISPLAY_DIR.encode())
 
 
 def _read_result(
@@ -182,13 +187,11 @@ def _read_result(
 
     If the subprocess timed out or left no valid grade, recover the verdicts from its journal.
     """
+    root = work_dir / "root"
     if exit_info.code is None:
         decided = _read_journal(work_dir / JOURNAL)
         grade = build_partial_grade(lab, decided)
-        if all(
-            test.name in decided for test in grade.labs[0].tests
-        ):  # only optional tests remained
-            root = work_dir / "root"
+        if all(test.name in decided for test in grade.labs[0].tests):  # only optional ones remained
             inputs = provenance(root, [lab], {config.sandbox})
             inputs = msgspec.structs.replace(inputs, secret=config.fingerprint())
             grade = Grade(DISPLAY_DIR, grade.labs, find_problems(root, lab), inputs)
@@ -201,10 +204,7 @@ def _read_result(
             grade = msgspec.structs.replace(grade, labs=[mark_not_run(grade.labs[0], loops)])
         return _build_result(GradingStatus.TIMED_OUT, grade, message, submission, lab, config)
     try:
-        data = read_with_size_limit(work_dir / GRADE_FILE).replace(
-            bytes(work_dir / "root"), DISPLAY_DIR.encode()
-        )
-        grade = decode_grade(data)
+        grade = decode_grade(_with_display_dir(read_with_size_limit(work_dir / GRADE_FILE), root))
     except (OSError, ValueError) as error:
         message = (
             f"The grader exited with code {exit_info.code} and no verdict ({error}).\n"

@@ -7,6 +7,7 @@ import re
 import signal
 import subprocess
 import sys
+from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
 from typing import IO
@@ -21,6 +22,7 @@ from autograder.grading.node_states import REPLAY_SECONDS
 REQUEST_FILE = "request.json"
 GRADE_FILE = "grade.json"
 JOURNAL = "journal"  # one line per verdict, written as soon as the verdict is known
+_GRADER = "autograder.course.runner.grader_main"
 _KILL_TIMEOUT = 10.0  # seconds to wait for the killed subprocess to exit
 _STDERR_TAIL_BYTES = 2_000
 
@@ -38,29 +40,28 @@ def run_grader(work_dir: Path, request: GradingRequest, config: GradingConfig) -
 
     Once a failure has recorded state, the limit is extended by the time that replays may take. If a
     node is in an infinite loop at the time limit, its test gets a little more time to fail.
+    """
+    (work_dir / REQUEST_FILE).write_text(request.to_json(), encoding="ascii")
+
+    def extend(process: subprocess.Popen[bytes]) -> int | None:
+        journal = work_dir / JOURNAL
+        code = wait(process, REPLAY_SECONDS) if _has_recorded_state(journal) else None
+        return wait_for_verdict(process, journal, config.jobs) if code is None else code
+
+    return run_module(_GRADER, work_dir, config, extend)
+
+
+def run_module(
+    module: str,
+    work_dir: Path,
+    config: GradingConfig,
+    extend: Callable[[subprocess.Popen[bytes]], int | None] | None = None,
+) -> ExitInfo:
+    """Run a module on a work directory. At the time limit, `extend` may wait longer for its exit code.
 
     The subprocess runs in its own session, and its whole process group is killed afterwards. Its
     temporary files go into `work_dir`, so removing that directory cleans up everything.
     """
-    (work_dir / REQUEST_FILE).write_text(request.to_json(), encoding="ascii")
-    scratch = work_dir / "scratch"
-    scratch.mkdir(0o711)
-    stderr_file = work_dir / "stderr"
-    with stderr_file.open("wb") as stderr:
-        process = start(work_dir, {**config.environment(), "TMPDIR": str(scratch)}, stderr)
-        try:
-            code = wait(process, config.time_limit)
-            if code is None and _has_recorded_state(work_dir / JOURNAL):
-                code = wait(process, REPLAY_SECONDS)
-            if code is None:
-                code = wait_for_verdict(process, work_dir / JOURNAL, config.jobs)
-        finally:
-            _kill_group(process)
-    return ExitInfo(code, _read_tail(stderr_file))
-
-
-def run_module(module: str, work_dir: Path, config: GradingConfig) -> ExitInfo:
-    """Run another module on a work directory, supervised in the same way as the grader."""
     scratch = work_dir / "scratch"
     scratch.mkdir(0o711)
     stderr_file = work_dir / "stderr"
@@ -68,16 +69,15 @@ def run_module(module: str, work_dir: Path, config: GradingConfig) -> ExitInfo:
         process = start(work_dir, {**config.environment(), "TMPDIR": str(scratch)}, stderr, module)
         try:
             code = wait(process, config.time_limit)
+            if code is None and extend:
+                code = extend(process)
         finally:
             _kill_group(process)
     return ExitInfo(code, _read_tail(stderr_file))
 
 
 def start(
-    work_dir: Path,
-    environment: dict[str, str],
-    stderr: IO[bytes],
-    module: str = "autograder.course.runner.grader_main",
+    work_dir: Path, environment: dict[str, str], stderr: IO[bytes], module: str = _GRADER
 ) -> subprocess.Popen[bytes]:
     """Start the subprocess. It exits when the pipe to its standard input closes."""
     return subprocess.Popen(

@@ -16,10 +16,10 @@ from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import (
     TEMP_PREFIX,
-    atomic_write,
     hash_files,
     locked_directory,
     read_with_size_limit,
+    write_json,
 )
 from autograder.course.runner.cached_jobs import hash_inputs
 from autograder.course.runner.grade_one import GradingResult
@@ -147,8 +147,7 @@ class ResultStore:
 
     def write(self, student: RecordOwner, record: Record) -> None:
         """Store a record atomically: a crash leaves either this record or the previous one."""
-        with atomic_write(self.file(student)) as file:
-            file.write(msgspec.json.encode(record).decode())
+        write_json(self.file(student), record)
 
     def locked(self) -> AbstractContextManager[None]:
         """Lock the directory against other grading runs, or raise `CourseError` if it is locked."""

@@ -11,9 +11,8 @@ from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.spreadsheets.records import read_records
 
 _COLUMNS = ("student", "lab", "score")
-_SCORE = re.compile(
-    r"(\d{1,3}(?:[.,]\d{1,2}|\.\d{4,})?) *%?", re.ASCII
-)  # 1,000 and 1.000 are unclear
+# 1,000 and 1.000 are unclear.
+_SCORE = re.compile(r"(\d{1,3}(?:[.,]\d{1,2}|\.\d{4,})?) *%?", re.ASCII)
 
 
 def read_checkoff_scores(file: Path, assignment: str) -> dict[str, float]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import functools
 import logging
-import os
 import re
 import tomllib
 from collections.abc import Collection, Sequence
@@ -41,6 +40,7 @@ from autograder.course.settings.suites import (
 from autograder.course.settings.suites import check_name as _check_name
 from autograder.grading.tests import all_tests, list_tests, sum_up
 from autograder.grading.tests import with_weight as with_weight
+from autograder.shell import display_path
 from autograder.text_files import NotText, floats_to_ints, parse_toml
 from autograder.verdict import Grade, LabVerdict
 
@@ -58,9 +58,8 @@ _TOML_TYPE_NAMES = {
 Seeds = Annotated[int, msgspec.Meta(ge=1, le=1_000)]
 Seconds = Annotated[float, msgspec.Meta(gt=0, le=86_400)]
 Weight = Annotated[int, msgspec.Meta(ge=0, le=10_000)]
-Visibility = Literal[
-    "visible", "after_due_date", "after_published", "hidden"
-]  # Gradescope's values
+# Gradescope's values.
+Visibility = Literal["visible", "after_due_date", "after_published", "hidden"]
 
 
 class MilestoneSettings(PolicySettings, frozen=True):
@@ -363,7 +362,7 @@ def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings
     if named is not None:
         return LoadedSettings(read_settings(named), f"Using the settings in {named}.")
     files = [
-        _display_path(directory / _FILE_NAME)
+        display_path(directory / _FILE_NAME)
         for directory in folders
         if (directory / _FILE_NAME).exists()
     ]
@@ -379,9 +378,3 @@ def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings
         f" {other} was ignored because it is farther from the submissions." for other in others
     )
     return LoadedSettings(read_settings(files[0]), message)
-
-
-def _display_path(file: Path) -> Path:
-    """Return the path relative to the current directory if it is inside it, otherwise absolute."""
-    absolute = Path(os.path.abspath(file))
-    return absolute.relative_to(Path.cwd()) if absolute.is_relative_to(Path.cwd()) else absolute

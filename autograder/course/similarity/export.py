@@ -10,7 +10,6 @@
 
 from __future__ import annotations
 
-import csv
 import os
 import shutil
 from collections.abc import Mapping, Sequence
@@ -18,7 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from autograder.catalog import REPOSITORY, Lab
-from autograder.course.files import atomic_write
+from autograder.course.files import writing_csv
 from autograder.course.similarity.copies import CopyFinder, Group
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submission_files.source_text import handout_text
@@ -108,9 +107,7 @@ def _is_team(group: Group, accounts: Mapping[str, str]) -> bool:
 
 def _write_copies(groups: Sequence[Group], file: Path) -> None:
     """Write one row for each author in each group."""
-    with atomic_write(file) as opened:
-        opened.write("\ufeff")  # without it, Excel misreads accents
-        sheet = csv.writer(opened, quoting=csv.QUOTE_ALL)
+    with writing_csv(file) as sheet:
         sheet.writerow(["group", "student", "files", "statements"])
         for number, group in enumerate(groups, 1):
             files = escape_cell(" ".join(group.files) or "all")

@@ -164,10 +164,10 @@ def _fill_in_points(text: str, lab: str) -> str:
     """Fill in the empty points column of each row in a handout's table of test modules."""
     if lab not in LABS or not _ROW_WITHOUT_POINTS.search(text):
         return text
-    from autograder.grading.tests import module_of, tests_in  # slow to import
+    from autograder.grading.tests import tests_of  # slow to import
 
     def filled(row: re.Match[str]) -> str:
-        points = sum(test.points for test in tests_in(module_of(LABS[lab], row[2])))
+        points = sum(test.points for test in tests_of(LABS[lab], row[2]))
         return f"{row[1]} {points} |"
 
     return _ROW_WITHOUT_POINTS.sub(filled, text)

@@ -26,7 +26,7 @@ from autograder.catalog import LABS, Lab
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.notebook.cells import check_id, expected_ids, file_id
-from autograder.grading.tests import OWN_LAYERS, module_of, tests_in
+from autograder.grading.tests import OWN_LAYERS, tests_of
 
 _NBGRADER_SCHEMA = 3
 _BOOK_ONLY_TAG = "book"
@@ -162,7 +162,7 @@ def _code_cell(lab: Lab, source: str) -> Cell:
     module = _checked_module(lab, source)
     if module is None:
         return cell
-    points = sum(test.points for test in tests_in(module_of(lab, module)))
+    points = sum(test.points for test in tests_of(lab, module))
     return _add_nbgrader_metadata(cell, check_id(module), points=points)
 
 
@@ -181,7 +181,7 @@ def named_check(source: str) -> tuple[str, list[str]] | None:
 def _validate_named_check(lab: Lab, checked_lab: str, names: list[str]) -> None:
     if checked_lab != lab.name:
         raise StubsError(f"the notebook of {lab.name} checks {checked_lab!r}.")
-    known = {test.name for path in lab.suite for test in tests_in(module_of(lab, path.stem))}
+    known = {test.name for path in lab.suite for test in tests_of(lab, path.stem)}
     if unknown := [name for name in names if name not in known]:
         raise StubsError(f"{lab.name} has no test named {unknown[0]!r}.")
 

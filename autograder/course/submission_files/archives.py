@@ -23,12 +23,8 @@ SAFE_COMPRESSION = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
 ZIP_ERRORS = (OSError, EOFError, ValueError, RuntimeError, zipfile.BadZipFile, zlib.error)
 _ESCAPING_PATH = re.compile(r"[/\\]|[A-Za-z]:|(?:.*[/\\])?\.\.(?:[/\\]|\Z)", re.DOTALL)
 _TAR_BLOCK_SIZE = 512  # bytes
-_TAR_FILE_TYPES, _TAR_LINK_TYPES, _TAR_LONG_NAME, _TAR_PAX_HEADER = (
-    (b"0", b"\0", b"7"),
-    (b"1", b"2"),
-    b"L",
-    b"x",
-)
+_TAR_FILE_TYPES, _TAR_LINK_TYPES = (b"0", b"\0", b"7"), (b"1", b"2")
+_TAR_LONG_NAME, _TAR_PAX_HEADER = b"L", b"x"
 _PAX_PATH = re.compile(rb"\d{1,9} path=([^\n]*)\n")
 _NOT_AN_ARCHIVE = "is not a readable archive"
 
@@ -139,10 +135,8 @@ def _tar_entries(data: bytes) -> Iterator[TarEntry]:
     while (header := data[offset : offset + _TAR_BLOCK_SIZE]).strip(b"\0"):
         size, kind = _tar_entry_size(header), header[156:157]
         content = view[offset + _TAR_BLOCK_SIZE : offset + _TAR_BLOCK_SIZE + size]
-        offset, count = (
-            offset + _TAR_BLOCK_SIZE + -(-size // _TAR_BLOCK_SIZE) * _TAR_BLOCK_SIZE,
-            count + 1,
-        )
+        offset += _TAR_BLOCK_SIZE + -(-size // _TAR_BLOCK_SIZE) * _TAR_BLOCK_SIZE
+        count += 1
         if count > MAX_ENTRIES:
             raise ReadError(f"contains more than {MAX_ENTRIES:,} files")
         if kind == _TAR_LONG_NAME:

@@ -179,10 +179,7 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, place: str) -> Iterator[s
         yield f"Graded cells that are not part of the lab are worth nothing: {_format_ids(extra)}."
     if code and not any(cell.has_outputs for cell in code):
         yield f"{place} has no outputs. This does not affect the grade."
-    if (
-        notebook.language.lower() not in ("", "python")
-        and "python" not in notebook.language.lower()
-    ):
+    if notebook.language and "python" not in notebook.language.lower():
         yield f"{place} specifies another kernel, {line(notebook.language, 40)}. Grading uses no kernel."
 
 

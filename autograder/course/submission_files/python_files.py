@@ -56,9 +56,8 @@ def find_named_files(folder: Contents, lab: Lab, found: Candidates) -> None:
     python = [path for path in folder.files if is_python(path[-1])]
     for other in LABS.values():
         for file in other.files:
-            for rank in _ranked_paths(python, file, anywhere=other.name == lab.name)[
-                :_MAX_CANDIDATES
-            ]:
+            ranks = _ranked_paths(python, file, anywhere=other.name == lab.name)
+            for rank in ranks[:_MAX_CANDIDATES]:
                 _read_file(folder, rank, file, found)
 
 

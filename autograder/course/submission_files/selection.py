@@ -113,10 +113,8 @@ def _choose(candidates: Candidates, file: str) -> tuple[Candidate | None, list[s
     and they differ, the file wins, provided that it is the one that the student's checks ran.
     """
     stub = handout_text(file)
-    on_disk, cell = (
-        best_candidate(candidates.files, file, stub),
-        best_candidate(candidates.cells, file, stub),
-    )
+    on_disk = best_candidate(candidates.files, file, stub)
+    cell = best_candidate(candidates.cells, file, stub)
     chosen, warnings = on_disk or cell, []
     if on_disk and cell and on_disk.text.rstrip() != cell.text.rstrip():
         if not is_edited(on_disk, stub):

@@ -13,7 +13,7 @@ import msgspec
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write, hash_files, portable_path
+from autograder.course.files import hash_files, portable_path, write_json
 from autograder.course.submissions.receipts import (
     read_arrival,
     read_receipt,
@@ -83,8 +83,7 @@ def add_batch(results: Path, assignment: str, batch: Path) -> None:
     if batch.resolve() not in map(Path.resolve, listed_batches(results, assignment)):
         listed = _read_list(results)
         listed.setdefault(assignment, []).append(portable_path(batch, results.parent))
-        with atomic_write(_list_file(results)) as file:
-            file.write(msgspec.json.encode(listed).decode())
+        write_json(_list_file(results), listed)
 
 
 def locate(

@@ -13,7 +13,7 @@ from typing import Annotated
 import msgspec
 
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write
+from autograder.course.files import write_json
 
 _Times = dict[str, Annotated[datetime, msgspec.Meta(tz=True)]]
 
@@ -30,8 +30,7 @@ def record_collection(batch: Path, assignment: str, downloads: Iterable[Path] = 
     ]
     times, time = _read(batch), min(now(), max(saved, default=now()))
     times[assignment] = max(time, times.get(assignment, time))
-    with atomic_write(_file(batch)) as file:
-        file.write(msgspec.json.encode(times).decode())
+    write_json(_file(batch), times)
 
 
 def last_collected(batches: Iterable[Path], assignment: str) -> datetime:

@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import NamedTuple
 
 from autograder import sanitize
+from autograder.checkers.labels import counted
 from autograder.cluster.runner.runs import shortest_failure
-from autograder.grading.sweep.tally import Tally, count_of, failed_of, headline
+from autograder.grading.sweep.tally import Tally, failed_of, headline
 from autograder.report.failure_text import wrap
 
 MAX_GROUPS = 20  # kinds of failure that are listed for one test
@@ -42,8 +43,8 @@ def _group_lines(test: SweptTest) -> Iterator[str]:
     for group in groups[:MAX_GROUPS]:
         shortest = shortest_failure(group)
         message = sanitize.line(headline(shortest), _HEADLINE_LENGTH)
-        yield wrap(message, label=f"  {count_of(len(group), 'run'):<9} ")
+        yield wrap(message, label=f"  {counted(len(group), 'run'):<9} ")
         yield f"{'':12}{test.command(shortest.seed)}"
     if rest := groups[MAX_GROUPS:]:
-        runs = count_of(sum(map(len, rest)), "run")
+        runs = counted(sum(map(len, rest)), "run")
         yield wrap("failed in other ways; --logs DIR saves every failed run", label=f"  {runs:<9} ")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from autograder.checkers.labels import counted
 from autograder.cluster.runner.runs import Outcome, shortest_failure
 from autograder.cluster.shrinking.same_failure import normalize_message
 from autograder.verdict import Verdict
@@ -93,12 +94,7 @@ class Tally:
 
 def failed_of(failed: int, runs: int) -> str:
     """Format the number of failed runs."""
-    return f"{failed:,} of {count_of(runs, 'run')} failed"
-
-
-def count_of(number: int, noun: str) -> str:
-    """Format a number with a noun in the singular or plural."""
-    return f"{number:,} {noun}{'' if number == 1 else 's'}"
+    return f"{failed:,} of {counted(runs, 'run')} failed"
 
 
 def headline(outcome: Outcome) -> str:

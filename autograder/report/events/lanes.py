@@ -37,9 +37,8 @@ def assign_lanes(scene: Scene, used: Iterable[str]) -> dict[str, Lane]:
     )
     processes = {operation.node for operation in scene.operations}
     nodes = [node for node in node_names(scene.events) if node in with_lane.difference(clients)]
-    nodes.sort(
-        key=lambda node: node not in processes or node in names
-    )  # processes of clients first
+    # Processes of clients first.
+    nodes.sort(key=lambda node: node not in processes or node in names)
     others = sorted(with_lane.difference(clients, nodes), key=natural_key)
     lanes = {id: _make_lane(id, names.get(id, "client"), "client") for id in clients}
     lanes |= {id: _make_lane(id, names.get(id, "process" if id in processes else ""), "node")

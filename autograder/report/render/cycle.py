@@ -16,15 +16,10 @@ from autograder.sanitize import escaped, line
 
 CSS = files("autograder.report.render").joinpath("cycle.css").read_text(encoding="utf-8")
 MAX_TRANSACTIONS = 12
-_CHAR_WIDTH, _LINE_HEIGHT, _MARGIN, _PADDING, _COLUMN_GAP, _ROW_GAP, _MIN_HEIGHT = (
-    7.85,
-    19,
-    6,
-    10,
-    88,
-    52,
-    76,
-)  # pixels
+# Sizes are in pixels.
+_CHAR_WIDTH, _LINE_HEIGHT = 7.85, 19
+_MARGIN, _PADDING, _MIN_HEIGHT = 6, 10, 76
+_COLUMN_GAP, _ROW_GAP = 88, 52
 LEGEND = {
     "ww": "ww: the target of the arrow overwrote a value that its source wrote",
     "wr": "wr: the target of the arrow read a value that its source wrote",

@@ -74,10 +74,8 @@ def render_svg(drawing: Drawing, words: Scene | None = None, style: str = "") ->
 def _heading_lines(scene: Scene, drawing: Drawing) -> Iterator[tuple[str, str]]:
     """Yield the text and CSS class of each line above the diagram."""
     yield f"{scene.verdict.value}  {drawing.title}", "heading"
-    promise, seen = (
-        block(scene.promise, MAX_SENTENCE),
-        block(scene.seen, MAX_SENTENCE).partition("\n")[0],
-    )
+    promise = block(scene.promise, MAX_SENTENCE)
+    seen = block(scene.seen, MAX_SENTENCE).partition("\n")[0]
     fields = [
         ("expected", promise, "said"),
         ("observed", seen, "heading"),

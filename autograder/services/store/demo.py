@@ -51,7 +51,7 @@ class Servers:
 
     def start(self, name: str) -> None:
         """Start or restart a server."""
-        peers = ",".join(f"{peer}={host}:{port}" for peer, (host, port) in self.addresses.items())
+        peers = ",".join(server_specs(self.addresses))
         options = ["--peers", peers, "--folder", str(self._folder), "--root", str(self._root)]
         with (self._folder / f"{name}.log").open("ab") as log:
             self.processes[name] = subprocess.Popen(

@@ -169,7 +169,7 @@ def test_an_import_succeeds_if_its_time_cannot_be_recorded(monkeypatch) -> None:
     def deny(file: Path) -> None:
         raise PermissionError(13, "Permission denied", str(file))
 
-    monkeypatch.setattr("autograder.course.submissions.collection_times.atomic_write", deny)
+    monkeypatch.setattr("autograder.course.submissions.collection_times.write_json", deny)
     done = run_import(*canvas(A, 9))
     assert (done.exit_code, "time of this import was not recorded" in done.output) == (0, True)
 

@@ -172,7 +172,7 @@ class _ProgressLines:
         total = total_stats(tallies)
         counts = f"{total.gets} gets, {total.puts} puts, {total.conflicts} conflicts"
         line = f"{self._storage}, {now:.1f} s: {counts}, {total.maybe} Maybe"
-        self._console.print(line, markup=False, highlight=False, soft_wrap=True)
+        print_lines(self._console, [line])
 
 
 def _client_table(title: str, stats_by_client: Mapping[str, ClientStats]) -> Table:
