@@ -522,10 +522,11 @@ NAMES: dict[str, str] = {
         EVERY=_ALL_FAILURES choose_labs=_select_labs grade_onto_page=_grade_to_html
         _grade_with_progress write_down=autograder.grading.grade:append_to_journal""",
     "commands.grade_class": """
-        INTERRUPTED=_EXIT_INTERRUPTED Ours=_InternalError Rate=_RateColumn
-        ended_by_interrupt=_saving_on_interrupt others=_describe_other_records
-        place_of=_open_grader progress_of=_progress_callback progress_on=_show_progress
-        refuse_secret_among=check_secret_location refusing=reporting_errors show=_print_summary
+        INTERRUPTED=_EXIT_INTERRUPTED Ours=_InternalError
+        Rate=autograder.cli.grade_class_output:_RateColumn ended_by_interrupt=_saving_on_interrupt
+        others=autograder.cli.grade_class_output:_describe_other_records place_of=_open_grader
+        progress_of=autograder.cli.grade_class_output:_progress_callback progress_on=show_progress
+        refuse_secret_among=check_secret_location refusing=reporting_errors show=print_summary
         warnings=security_warnings write_some=_write_partial_tables""",
     "commands.handout": "fill=_write_directory",
     "commands.kv": "VERBS=_COMMANDS",
@@ -601,6 +602,7 @@ NAMES: dict[str, str] = {
     "course.process": """
         Ended=ExitInfo GRACE=_KILL_TIMEOUT TAIL=_STDERR_TAIL_BYTES end=_kill_group run=run_grader
         tail=_read_tail""",
+    "course.result_store": "atomic_write=autograder.course.files:atomic_write",
     "course.rows": """
         FORMULA=autograder.course.spreadsheets.cells:_FORMULA_PREFIXES
         safe=autograder.course.spreadsheets.cells:escape_cell
@@ -617,8 +619,8 @@ NAMES: dict[str, str] = {
         own_loops=count_dominant_loops spinning=_has_busy_descendant verdicts_in=_count_verdicts""",
     "course.store": """
         Kept=StoredStudent Named=RecordOwner Store=ResultStore UNFINISHED=TEMP_PREFIX
-        Version=_FormatHeader key_of=cache_key read_record=decode_record
-        read_version=decode_format writing=atomic_write""",
+        Version=_FormatHeader key_of=cache_key read_record=decode_record read_version=decode_format
+        writing=autograder.course.files:atomic_write""",
     "course.submission_times": """
         Times=autograder.course.submissions.receipts:Times
         read_times=autograder.course._released:read_times""",
@@ -887,10 +889,20 @@ NAMES: dict[str, str] = {
         cells_of=parse_cells decoded=_decode_table _regularity table_in=_parse_table""",
     "platforms.whose": "letters=unaccented_name",
     "plugin": """
-        JUDGE=_SESSION_KEY Judge=SuiteSession OWN_HOST=_DEFAULT_HOST arguments=_parameter_names
-        draw_failure=_write_diagrams explain=format_failure judge_of=suite_session
-        judge_test=_run_seeds make_verdict=_build_verdict plan_of=plan_option
-        processor=worker_cpu show_smaller=_with_minimized_run test_of=_bind_arguments""",
+        JUDGE=SESSION_KEY Judge=autograder.grading.suite_session:SuiteSession OWN_HOST=_DEFAULT_HOST
+        arguments=autograder.grading.cluster_runs:_parameter_names
+        draw_failure=autograder.grading.cluster_runs:_write_diagrams
+        explain=autograder.report.failure_text:format_failure judge_of=suite_session
+        judge_test=autograder.grading.cluster_runs:_run_seeds
+        make_verdict=autograder.grading.cluster_runs:_build_verdict
+        plan_of=autograder.grading.plans:plan_option
+        processor=autograder.grading.suite_session:worker_cpu
+        show_smaller=autograder.grading.cluster_runs:_with_minimized_run
+        test_of=autograder.grading.cluster_runs:_bind_arguments
+        SEEDS=autograder.suites.seeds:SEEDS
+        SuiteSession=autograder.grading.suite_session:SuiteSession
+        format_failure=autograder.report.failure_text:format_failure
+        worker_cpu=autograder.grading.suite_session:worker_cpu""",
     "processors": """
         FORKS=CAN_FORK MARK=SOCKET_PREFIX MOST_JOBS=_MAX_JOBS OwnProcessor=CpuReservation""",
     "project": """
@@ -1408,7 +1420,7 @@ MEMBERS: dict[str, str] = {
     "course.submission_files.selection:Submission": "findings=warnings",
     "grading.grade:GradingRequest": "shown=display_name smaller=minimize",
     "grading.grade:VerdictCollector": "rungs=sandbox_levels trouble=errors",
-    "plugin:SuiteSession": "shown=display_name",
+    "grading.suite_session:SuiteSession": "shown=display_name",
     "report.diagram_input:Scene": "smaller=minimized",
     "report.events.messages:MessageIndex": """
         homes=by_sender is_again=is_retry journeys=transmissions room=body_limit told=describe""",

@@ -14,7 +14,7 @@ from dataclasses import replace
 import pytest
 
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
-from autograder.plugin import suite_session, worker_cpu
+from autograder.grading.suite_session import suite_session, worker_cpu
 from autograder.suites.marks import needs_processes
 from tests.helpers import first_difference, recording
 from tests.mutants.runner import HybridRunner

@@ -82,10 +82,7 @@ def checkoff_command(
         parent = Path(os.path.abspath(root or directory or "")).parent
         settings, source = find_settings(course, [parent, Path()])
         lab = settings.assignment(name)
-        config = settings.grading_config(lab)
-        config = replace(
-            config, sandbox=sandbox or config.sandbox, unconfined=unconfined or config.unconfined
-        )
+        config = settings.grading_config(lab).with_options(sandbox, unconfined)
         request, folder = _request(settings, lab), output / lab.assignment
         if root is not None:
             failed = _practice(root, lab, request, replace(config, secret_file=None), folder, seed)

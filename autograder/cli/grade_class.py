@@ -8,24 +8,18 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from functools import partial
-from itertools import count
 from pathlib import Path
 
 import click
 from rich.console import Console
-from rich.progress import (
-    BarColumn,
-    MofNCompleteColumn,
-    ProgressColumn,
-    Task,
-    TaskID,
-    TextColumn,
-    TimeRemainingColumn,
-)
-from rich.progress import Progress as Bars
 from rich.text import Text
 
-from autograder.checkers.labels import counted
+from autograder.cli.grade_class_output import (
+    print_changes,
+    print_summary,
+    print_warnings,
+    show_progress,
+)
 from autograder.cli.options import ASSIGNMENT, FOLDER, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.cluster.runner.cpu_affinity import default_jobs
@@ -35,10 +29,10 @@ from autograder.course.errors import CourseError
 from autograder.course.files import portable_path
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import adjusted_students, open_term
-from autograder.course.grades.ledger import Ledger, last_reported
+from autograder.course.grades.ledger import last_reported
 from autograder.course.grades.policy import Policy, load_policy
-from autograder.course.grades.tables import CSV_FILE, ClassSummary, Tables
-from autograder.course.runner.batch import Grader, Progress, grade_all
+from autograder.course.grades.tables import Tables
+from autograder.course.runner.batch import Grader, grade_all
 from autograder.course.runner.dask_workers import MAX_IN_FLIGHT, connect_to_workers
 from autograder.course.runner.grade_one import grade_files
 from autograder.course.runner.result_store import ResultStore
@@ -49,8 +43,6 @@ from autograder.report.summary import confinement
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
 _EXIT_INTERRUPTED = 130
-_MAX_CHANGES = 20  # the number of changed grades to list
-_PROGRESS_STEP = 10  # students between progress lines, when there is no terminal for a bar
 sandbox_option = click.option(
     "--sandbox",
     type=click.Choice([BEST, *SANDBOX_LEVELS]),
@@ -122,17 +114,11 @@ def grade_class_command(
     with reporting_errors():
         settings, source = find_settings(course, [Path(os.path.abspath(submitted)).parent, Path()])
         lab, policy = settings.assignment(name), load_policy(settings, name, results)
-        config = settings.grading_config(lab)
-        config = replace(
-            config,
-            sandbox=sandbox or config.sandbox,
-            unconfined=unconfined or config.unconfined,
-            minimize=minimize or config.minimize,
-        )
+        config = settings.grading_config(lab).with_options(sandbox, unconfined, minimize)
         students, skipped = list_students(submitted)
         check_secret_location(submitted, config)
         with _open_grader(scheduler, config) as (config, grade, default_parallelism):
-            store = ResultStore(results / name)
+            store, jobs = ResultStore(results / name), jobs or default_parallelism
             console.print(Text(line(source, MAX_SENTENCE)))
             for warning in [*security_warnings(config), *skipped]:
                 console.print(Text(line(warning, MAX_SENTENCE), "yellow"))
@@ -145,33 +131,18 @@ def grade_class_command(
                 save_tables = partial(_write_partial_tables, tables, console)
                 with (
                     _saving_on_interrupt(console, save_tables),
-                    _show_progress(console, students) as progress,
+                    show_progress(console, students) as progress,
                 ):
                     grade_all(
-                        students,
-                        lab,
-                        config,
-                        store,
-                        jobs or default_parallelism,
-                        retry_undecided,
-                        progress,
-                        grade,
-                        force,
+                        students, lab, config, store, jobs, retry_undecided, progress, grade, force
                     )
                 summary = tables.write()
-        _print_summary(summary, config, store, console)
+        print_summary(summary, config, store, console)
         for notice in _later_changes(settings, name, results):
             console.print(Text(line(notice, MAX_EVIDENCE), "yellow"))
         adjusted = adjusted_students(lab, results)
-    if adjusted:
-        console.print(
-            f"{CSV_FILE} has the points of the tests only. nbgrader has manual points or late penalties "
-            f"for {counted(adjusted, 'student')}, and `autograder marks` includes them.",
-            style="yellow",
-        )
     problems = list(summary.ledger.problems()) if summary.ledger else []
-    for problem in problems:
-        console.print(Text(line(problem, MAX_EVIDENCE), "yellow"))
+    print_warnings(adjusted, problems, console)
     needs_review = summary.undecided_students or summary.unread or problems
     sys.exit(3 if needs_review else int(summary.full < summary.students))
 
@@ -255,59 +226,10 @@ def security_warnings(config: GradingConfig) -> Iterator[str]:
         yield f"Other users can read the secret. Run: chmod 600 {file}"
 
 
-class _RateColumn(ProgressColumn):
-    """A progress column that shows submissions per minute."""
-
-    def render(self, task: Task) -> Text:
-        speed = task.finished_speed or task.speed
-        return Text("" if speed is None else f"{speed * 60:.1f}/min")
-
-
-@contextmanager
-def _show_progress(console: Console, students: list[Student]) -> Iterator[Progress]:
-    """Yield a callback that shows a progress bar on a terminal, and one line per student otherwise."""
-    columns = (BarColumn(), MofNCompleteColumn(), _RateColumn(), TimeRemainingColumn())
-    with Bars(
-        TextColumn("grading"), *columns, console=console, disable=not console.is_terminal
-    ) as bar:
-        task = bar.add_task("", total=len(students))
-        yield _progress_callback(bar, task)
-
-
-def _progress_callback(bar: Bars, task: TaskID) -> Progress:
-    """Return the function that updates the progress display after each student.
-
-    Cached results reduce the total, so that they do not inflate the rate.
-    """
-    finished = count(1)
-
-    def progress(student: Student, cached: bool) -> None:
-        if bar.disable:
-            status = "already graded" if cached else "graded"
-            print(f"{line(student.shown, MAX_SENTENCE)}: {status}", flush=True)
-            if (number := next(finished)) % _PROGRESS_STEP == 0:
-                print(f"{number} of {bar.tasks[0].total:.0f} done", flush=True)
-        elif cached:
-            bar.update(task, total=(bar.tasks[0].total or 1) - 1)
-        else:
-            bar.update(task, advance=1)
-
-    return progress
-
-
 def _write_partial_tables(tables: Tables, console: Console) -> None:
     """Write the tables for the students who have been graded so far."""
     graded = [student for student in tables.students if tables.store.read(student) is not None]
-    _print_changes(replace(tables, students=graded).write(), console)
-
-
-def _print_changes(summary: ClassSummary, console: Console) -> None:
-    if summary.changes:
-        console.print(
-            f"{counted(len(summary.changes), 'grade')} changed since the last run:", style="yellow"
-        )
-    for change in summary.changes:
-        console.print(Text(f"  {line(change, MAX_EVIDENCE)}"))
+    print_changes(replace(tables, students=graded).write(), console)
 
 
 @contextmanager
@@ -330,46 +252,3 @@ def _saving_on_interrupt(console: Console, save_tables: Callable[[], None]) -> I
         console.print("Interrupted. Run the same command again to continue.")
         sys.stdout.flush()
         os._exit(_EXIT_INTERRUPTED)
-
-
-def _print_summary(
-    summary: ClassSummary, config: GradingConfig, store: ResultStore, console: Console
-) -> None:
-    mean = summary.points / summary.students if summary.students else 0.0
-    console.print(
-        f"{summary.students} graded: {summary.full} with all of {summary.max_points} points, "
-        f"mean {mean:.1f}"
-    )
-    for entry in _describe_grades(summary.ledger, config) if summary.ledger else ():
-        console.print(Text(line(entry, MAX_SENTENCE)))
-    _print_changes(summary, console)
-    if summary.absent:
-        console.print(Text(f"nothing was submitted by {', '.join(summary.absent)}"))
-    for entry in _describe_other_records(summary):
-        console.print(Text(line(entry, MAX_SENTENCE)))
-    style = "bold yellow" if config.sandbox == UNCONFINED else "dim"
-    console.print(Text(confinement(config.sandbox), style))
-    console.print(Text(f"results written to {store.folder / CSV_FILE} and its directory"))
-
-
-def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
-    secret = config.fingerprint()
-    if kept := sum(origin.secret != secret for origin in ledger.origins.values()):
-        yield f"Kept {counted(kept, 'verdict')} from an earlier secret; --force regrades everyone."
-    if not ledger.has_policy:
-        return
-    changed = {name: each for name, each in ledger.statements.items() if each.points != each.earned}
-    if changed:
-        yield f"course.toml adjusts {counted(len(changed), 'grade')}; see final_points in {CSV_FILE}"
-    for name, each in list(changed.items())[:_MAX_CHANGES]:
-        yield f"  {name}: {each.points:g}, from {each.earned:g} earned"
-    if len(changed) > _MAX_CHANGES:
-        yield f"  and {len(changed) - _MAX_CHANGES} more"
-
-
-def _describe_other_records(summary: ClassSummary) -> Iterator[str]:
-    """Yield notes about stored records of students who were not part of this run."""
-    if summary.kept:
-        yield f"{CSV_FILE} also has {counted(summary.kept, 'student')} from earlier runs."
-    for file in summary.damaged:
-        yield f"{file} cannot be read, so it is missing from {CSV_FILE}."

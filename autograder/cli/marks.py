@@ -26,7 +26,7 @@ from autograder.course.grades.policy import Policy
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
 from autograder.course.settings.course_toml import SettingsError
-from autograder.course.spreadsheets.csv_table import TableError, read_table
+from autograder.course.spreadsheets.csv_table import Table, TableError, read_table
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
 FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
@@ -93,19 +93,8 @@ def marks_command(
         planned = plan(table.rows, grades, lab, column, out_of)
     except TableError as error:
         raise InputError(line(f"{file}: {error}", MAX_EVIDENCE)) from None
-    changes = [c for c in planned.changes if not c.is_same and (overwrite or not c.replaces)]
-    _echo(origin, f"Column {planned.column.title!r}, out of {planned.out_of:g}:")
-    _echo(*(f"  {_described(change)}" for change in changes))
-    outcome = f"{counted(len(changes), 'cell')} would change" if dry_run else "No cell changed"
-    if changes and not dry_run:
-        values = {(change.row, planned.column.index): change.new for change in changes}
-        with input_errors(writing=file):
-            backup = save(file, table.changed(values))
-        outcome = f"Wrote {counted(len(changes), 'grade')} to {file}; the backup is {backup}"
-    same = sum(change.is_same for change in planned.changes)
-    _echo(
-        f"{outcome}." + (f" {counted(same, 'cell')} already had the right grade." if same else "")
-    )
+    _echo(origin)
+    _write_changes(planned, table, file, overwrite, dry_run)
     _echo(*_notes(planned))
     if planned.column.maximum is None and out_of is None:
         _echo(
@@ -121,6 +110,23 @@ def marks_command(
     if problems:
         _echo("", "Check these before you upload:", *problems)
         sys.exit(NEEDS_ATTENTION)
+
+
+def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry_run: bool) -> None:
+    """List the cells that change, and write them unless this is a dry run."""
+    changes = [c for c in planned.changes if not c.is_same and (overwrite or not c.replaces)]
+    _echo(f"Column {planned.column.title!r}, out of {planned.out_of:g}:")
+    _echo(*(f"  {_described(change)}" for change in changes))
+    outcome = f"{counted(len(changes), 'cell')} would change" if dry_run else "No cell changed"
+    if changes and not dry_run:
+        values = {(change.row, planned.column.index): change.new for change in changes}
+        with input_errors(writing=file):
+            backup = save(file, table.changed(values))
+        outcome = f"Wrote {counted(len(changes), 'grade')} to {file}; the backup is {backup}"
+    same = sum(change.is_same for change in planned.changes)
+    _echo(
+        f"{outcome}." + (f" {counted(same, 'cell')} already had the right grade." if same else "")
+    )
 
 
 def _echo(*lines: str) -> None:

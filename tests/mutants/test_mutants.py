@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import LABS
+from autograder.grading.suite_session import worker_cpu
 from autograder.grading.tests import suite_of
-from autograder.plugin import worker_cpu
 from tests.mutants import runner
 from tests.mutants.mutants import (
     SOLUTIONS,

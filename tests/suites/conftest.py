@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from autograder.plugin import worker_cpu
+from autograder.grading.suite_session import worker_cpu
 from tests.mutants.runner import HybridRunner
 from tests.suites.alternatives import DESIGNS
 

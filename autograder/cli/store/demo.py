@@ -103,18 +103,11 @@ def demo(
         if groups > 1:
             names += [(f"{group}1", f"{group}2", f"{group}3") for group in GROUP_NAMES[:groups]]
         ports = iter(free_ports(len(NAMES) * len(names)))
-        servers = [
-            stack.enter_context(
-                running(
-                    root.absolute(),
-                    Path(directory),
-                    members,
-                    number > 0,
-                    [*islice(ports, len(members))],
-                )
-            )
-            for number, members in enumerate(names)
-        ]
+        servers = []
+        for number, members in enumerate(names):
+            own_ports = [*islice(ports, len(members))]
+            group = running(root.absolute(), Path(directory), members, number > 0, own_ports)
+            servers.append(stack.enter_context(group))
         scenario = (
             ShardedDemo(servers, solution, clients or 0)
             if isinstance(solution, ShardedSolution)

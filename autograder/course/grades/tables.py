@@ -105,9 +105,9 @@ class Tables:
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
         header = header_row(included_tests(self.settings, self.lab), self.policy is not None)
         with (
-            atomic_write(self.store.folder / CSV_FILE) as csv_file,
-            atomic_write(self.store.folder / JSON_FILE) as json_file,
-            writing_workbook(self.store.folder / WORKBOOK) as add_row,
+            atomic_write(folder / CSV_FILE) as csv_file,
+            atomic_write(folder / JSON_FILE) as json_file,
+            writing_workbook(folder / WORKBOOK) as add_row,
         ):
             sheet = csv.writer(csv_file, quoting=csv.QUOTE_ALL)
             sheet.writerow(header)
@@ -128,13 +128,8 @@ class Tables:
                 add_row(cells)
                 json_file.write(f"{separator}\n{row_json(row)}")
                 separator = ","
-                _write_page(
-                    self.store.page(student),
-                    record,
-                    grade,
-                    figures_in(self.store.pictures(student)),
-                    remarks,
-                )
+                diagrams = figures_in(self.store.pictures(student))
+                _write_page(self.store.page(student), record, grade, diagrams, remarks)
                 if isinstance(student, Student):
                     summary.add(row)
             json_file.write("\n]}\n")

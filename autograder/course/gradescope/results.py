@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import sys
 import time
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from pathlib import Path
 from typing import Literal, get_args
 
@@ -85,16 +85,7 @@ def build_results(
     late: Visibility = "hidden" if usual == "hidden" else "after_published"
     grade = apply_weights(settings, result.grade)
     (lab,) = grade.labs
-    messages = [*result.findings, *grade.problems]
-    if result.infinite_loop_count:
-        messages.append(
-            f"Infinite loops in {counted(result.infinite_loop_count, 'test')} used up the time limit. "
-            "Fix your program and submit again, so that the undecided tests can run too."
-        )
-    elif result.undecided:
-        messages.append(
-            "Some tests are undecided. That is not your fault: ask your instructor to regrade them."
-        )
+    messages = [*result.findings, *grade.problems, *_explain_undecided(result)]
     # Gradescope has no neutral status, so a test that was not attempted would look like a failure.
     listed = [test for test in lab.reported if test.counts or test.is_attempted]
     others = [test for test in lab.reported if test not in listed and test.name not in hidden]
@@ -122,6 +113,18 @@ def build_results(
             for number, test in enumerate(listed, 1)
         ],
     )
+
+
+def _explain_undecided(result: GradingResult) -> Iterator[str]:
+    if result.infinite_loop_count:
+        yield (
+            f"Infinite loops in {counted(result.infinite_loop_count, 'test')} used up the time limit. "
+            "Fix your program and submit again, so that the undecided tests can run too."
+        )
+    elif result.undecided:
+        yield (
+            "Some tests are undecided. That is not your fault: ask your instructor to regrade them."
+        )
 
 
 def with_statement(results: Results, statement: Statement) -> Results:

@@ -41,6 +41,17 @@ class GradingConfig:
     jobs: int = 1
     minimize: bool = False
 
+    def with_options(
+        self, sandbox: str | None, unconfined: bool, minimize: bool = False
+    ) -> GradingConfig:
+        """Return a copy in which the options given on the command line override the settings."""
+        return replace(
+            self,
+            sandbox=sandbox or self.sandbox,
+            unconfined=unconfined or self.unconfined,
+            minimize=minimize or self.minimize,
+        )
+
     def resolved(self) -> GradingConfig:
         """Return a copy with the sandbox level that this machine will use.
 

@@ -33,17 +33,7 @@ def timestamps(dice: Dice) -> Problem:
         if 1 < first.lamport < second.lamport - 1 and bool(chain) == is_ordered and not direct:
             break
     a, b = first.name, second.name
-    actions = zip_longest(*([event.action for event in events] for events in nodes), fillvalue="")
-    question = blocks(
-        "Each column lists the events of one node in order, so B2 is the second event of node B. "
-        "All clocks start at 0. Every send and every receive adds 1 to the node's own counter. A "
-        "receive first takes the maximum of the node's clock and the message's timestamp.",
-        grid(["Event", *NODES], ([n, *row] for n, row in enumerate(actions, 1))),
-        lettered(
-            f"Give the Lamport timestamps and the vector timestamps (A, B, C) of {a} and {b}.",
-            f"Does {a} happen before {b}? Which of the timestamps prove your answer?",
-        ),
-    )
+    question = _timestamps_question(nodes, a, b)
     if chain:
         reason = (
             f"No component of {a}'s vector exceeds {b}'s. One causal chain is "
@@ -67,6 +57,20 @@ def timestamps(dice: Dice) -> Problem:
     key = first.lamport, first.vector, second.lamport, second.vector, is_ordered
     given = {event.name: event.action for events in nodes for event in events}
     return Problem(question, answer, (given, a, b), key)
+
+
+def _timestamps_question(nodes: list[list[Event]], a: str, b: str) -> str:
+    actions = zip_longest(*([event.action for event in events] for events in nodes), fillvalue="")
+    return blocks(
+        "Each column lists the events of one node in order, so B2 is the second event of node B. "
+        "All clocks start at 0. Every send and every receive adds 1 to the node's own counter. A "
+        "receive first takes the maximum of the node's clock and the message's timestamp.",
+        grid(["Event", *NODES], ([n, *row] for n, row in enumerate(actions, 1))),
+        lettered(
+            f"Give the Lamport timestamps and the vector timestamps (A, B, C) of {a} and {b}.",
+            f"Does {a} happen before {b}? Which of the timestamps prove your answer?",
+        ),
+    )
 
 
 def _exchange(dice: Dice) -> list[list[Event]]:

@@ -35,22 +35,7 @@ def retries(dice: Dice) -> Problem:
         executed = {name: _executed(attempts, name) for name in DESIGNS}
         if len(executed["none"]) > len(executed["memory"]) and any(a.restarts for a in attempts):
             break
-    letter = dict(zip(DESIGNS, "abc", strict=True))[design]
-    rows = (
-        (number, f"{each.fate}{', and then the server restarts' * each.restarts}")
-        for number, each in enumerate(attempts, 1)
-    )
-    question = blocks(
-        f"A client deposits ${amount} into an empty account. It makes up to {len(attempts)} attempts, "
-        "all with the same request ID. The server saves the balance to disk before it replies, and the "
-        "network never duplicates a message. For (a) to (c), give the final balance with that server.",
-        grid(["Attempt", "What happens"], rows),
-        lettered(
-            *DESIGNS.values(),
-            "The client sees only timeouts and replies, and knows nothing of restarts. With server "
-            f"({letter}), what are the lowest and highest balances that it must consider possible?",
-        ),
-    )
+    question = _retries_question(amount, attempts, design)
     reasons = {
         "none": "A lost reply doesn't undo the deposit.",
         "memory": _explain_restarts(attempts, executed["memory"]),
@@ -73,6 +58,25 @@ def retries(dice: Dice) -> Problem:
     )
     balances = [amount * len(numbers) for numbers in executed.values()]
     return Problem(question, answer, (amount, attempts, design), (balances, bounds))
+
+
+def _retries_question(amount: int, attempts: list[Attempt], design: str) -> str:
+    letter = dict(zip(DESIGNS, "abc", strict=True))[design]
+    rows = (
+        (number, f"{each.fate}{', and then the server restarts' * each.restarts}")
+        for number, each in enumerate(attempts, 1)
+    )
+    return blocks(
+        f"A client deposits ${amount} into an empty account. It makes up to {len(attempts)} attempts, "
+        "all with the same request ID. The server saves the balance to disk before it replies, and the "
+        "network never duplicates a message. For (a) to (c), give the final balance with that server.",
+        grid(["Attempt", "What happens"], rows),
+        lettered(
+            *DESIGNS.values(),
+            "The client sees only timeouts and replies, and knows nothing of restarts. With server "
+            f"({letter}), what are the lowest and highest balances that it must consider possible?",
+        ),
+    )
 
 
 def _executed(attempts: list[Attempt], design: str) -> list[int]:

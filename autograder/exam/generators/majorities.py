@@ -23,15 +23,8 @@ class Acceptor(NamedTuple):
 
 def proposal(dice: Dice) -> Problem:
     """Ask which value a Paxos proposer must propose."""
-    sees_highest = dice.chance()
-    while True:
-        own, *earlier = dice.shuffled(VALUES)
-        acceptors = _run_ballots(dice, earlier)
-        quorum = sorted(dice.shuffled(SERVERS)[:3])
-        value = _required(acceptors, quorum, own)
-        accepted = {each.value for each in acceptors.values() if each.value}
-        if len(accepted) > 1 and (value == _required(acceptors, SERVERS, own)) == sees_highest:
-            break
+    acceptors, quorum, own = _draw_proposal(dice)
+    value = _required(acceptors, quorum, own)
     rows = (
         (name, each.promised or "none", f"{each.value} in ballot {each.ballot}" if each.value else "none")
         for name, each in acceptors.items()
@@ -57,14 +50,7 @@ def proposal(dice: Dice) -> Problem:
         else "None of the three has accepted a value, so no earlier ballot can choose one. The "
         "proposer is free to use its own."
     )
-    exclusions = "".join(
-        f" {each.capitalize()} is impossible, because fewer than three acceptors have accepted nothing."
-        if each == own
-        else f" {each.capitalize()} is impossible, because a higher ballot outranks it in every "
-        "majority that reports it."
-        for each in VALUES
-        if each in {own, *accepted} and each not in examples
-    )
+    exclusions = _explain_exclusions(acceptors, own, examples)
     answer = lettered(
         f"<b>{value.capitalize()}.</b> {reason}",
         f"<b>{listed(examples).capitalize()}.</b> Each majority yields the value of its highest "
@@ -72,6 +58,31 @@ def proposal(dice: Dice) -> Problem:
         f"{'; '.join(f'{names} yield {each}' for each, names in examples.items())}.{exclusions}",
     )
     return Problem(question, answer, (acceptors, quorum, own), (value, sorted(examples)))
+
+
+def _explain_exclusions(acceptors: dict[str, Acceptor], own: str, examples: dict[str, str]) -> str:
+    accepted = {each.value for each in acceptors.values()}
+    return "".join(
+        f" {each.capitalize()} is impossible, because fewer than three acceptors have accepted nothing."
+        if each == own
+        else f" {each.capitalize()} is impossible, because a higher ballot outranks it in every "
+        "majority that reports it."
+        for each in VALUES
+        if each in {own, *accepted} and each not in examples
+    )
+
+
+def _draw_proposal(dice: Dice) -> tuple[dict[str, Acceptor], list[str], str]:
+    """Return the acceptors, those that reply, and the value that the proposer prefers."""
+    sees_highest = dice.chance()
+    while True:
+        own, *earlier = dice.shuffled(VALUES)
+        acceptors = _run_ballots(dice, earlier)
+        quorum = sorted(dice.shuffled(SERVERS)[:3])
+        value = _required(acceptors, quorum, own)
+        accepted = {each.value for each in acceptors.values() if each.value}
+        if len(accepted) > 1 and (value == _required(acceptors, SERVERS, own)) == sees_highest:
+            return acceptors, quorum, own
 
 
 def _run_ballots(dice: Dice, preferences: list[str]) -> dict[str, Acceptor]:
@@ -94,19 +105,9 @@ def _required(acceptors: dict[str, Acceptor], quorum: Iterable[str], preferred: 
 def overlap(dice: Dice) -> Problem:
     """Ask whether weighted read and write quorums intersect, and how many crashes writes survive."""
     intersects = dice.chance()
-    while True:
-        votes = {name: dice.between(1, 8) for name in SERVERS}
-        total = sum(votes.values())
-        write = total // 2 + dice.between(1, 5)
-        read = total - write - dice.between(0, 1)  # so that R + W > N never settles the question
-        groups = (group for size in range(1, 6) for group in combinations(SERVERS, size))
-        weights = {group: sum(votes[name] for name in group) for group in groups}
-        if read < 2:
-            continue
-        lightest = min((g for g in weights if weights[g] >= write), key=weights.__getitem__)
-        left = total - weights[lightest]
-        if (left < read) == intersects:
-            break
+    votes, read, write, lightest = _draw_quorums(dice, intersects)
+    total, weight = sum(votes.values()), sum(votes[name] for name in lightest)
+    left = total - weight
     heaviest = sorted(SERVERS, key=lambda name: -votes[name])
     fatal = next(n for n in range(1, 6) if sum(votes[name] for name in heaviest[n:]) < write)
     question = blocks(
@@ -122,10 +123,10 @@ def overlap(dice: Dice) -> Problem:
     rest = listed(name for name in SERVERS if name not in lightest)
     reason = (
         f"No set of replicas has exactly {write} votes. A write quorum has at least "
-        f"{weights[lightest]} of the {total}, which leaves at most {left}, and a read needs {read}. "
+        f"{weight} of the {total}, which leaves at most {left}, and a read needs {read}. "
         "So the quorums overlap, although the two thresholds don't add up to more than the total."
         if intersects
-        else f"A write can use {listed(lightest)} ({weights[lightest]} votes), and a read can use "
+        else f"A write can use {listed(lightest)} ({weight} votes), and a read can use "
         f"{rest} ({left} votes). That read misses the write."
     )
     answer = lettered(
@@ -136,3 +137,19 @@ def overlap(dice: Dice) -> Problem:
         f"{sum(votes[name] for name in heaviest[fatal - 1 :])} remain.",
     )
     return Problem(question, answer, (votes, read, write), (intersects, fatal))
+
+
+def _draw_quorums(dice: Dice, intersects: bool) -> tuple[dict[str, int], int, int, tuple[str, ...]]:
+    """Return the votes, the read and write thresholds, and the write quorum with the fewest votes."""
+    while True:
+        votes = {name: dice.between(1, 8) for name in SERVERS}
+        total = sum(votes.values())
+        write = total // 2 + dice.between(1, 5)
+        read = total - write - dice.between(0, 1)  # so that R + W > N never settles the question
+        groups = (group for size in range(1, 6) for group in combinations(SERVERS, size))
+        weights = {group: sum(votes[name] for name in group) for group in groups}
+        if read < 2:
+            continue
+        lightest = min((g for g in weights if weights[g] >= write), key=weights.__getitem__)
+        if (total - weights[lightest] < read) == intersects:
+            return votes, read, write, lightest

@@ -71,6 +71,30 @@ def _describe_file_operation(detail: str) -> str:
 
 def _node_event(event: Event, lane: str, is_restart: bool) -> DiagramEvent:
     kind = event.kind if event.kind in _VERBS or event.kind in _FILE_KINDS else "other"
+    name, text = _name_and_text(event, kind, is_restart)
+    look = [
+        "mark",
+        *(["crash"] if kind == "strike" else []),
+        kind,
+        *(["again"] if is_restart else []),
+        *([] if event.node else ["network"]),
+    ]
+    # A simulated crash precedes the disk operation that it prevents.
+    rank = 0 if event.now == 0 else 5 if kind == "strike" else 6
+    return DiagramEvent(
+        event.now,
+        rank,
+        look,
+        lane,
+        "",
+        line(text, MAX_LABEL),
+        f"{line(event.node, 24)} {text}".strip(),
+        name=name,
+        source=event,
+    )
+
+
+def _name_and_text(event: Event, kind: str, is_restart: bool) -> tuple[str, str]:
     detail = "" if event.kind == "start" else line(event.detail, MAX_DETAIL)
     verb = "restarts" if is_restart else _VERBS.get(event.kind, line(event.kind, 24))
     text, name = f"{verb} {detail}".strip(), kind
@@ -92,26 +116,7 @@ def _node_event(event: Event, lane: str, is_restart: bool) -> DiagramEvent:
         text = _CRASH_POINT.sub(
             lambda match: f"before it can {_describe_file_operation(match[1])}", text
         )
-    look = [
-        "mark",
-        *(["crash"] if kind == "strike" else []),
-        kind,
-        *(["again"] if is_restart else []),
-        *([] if event.node else ["network"]),
-    ]
-    # A simulated crash precedes the disk operation that it prevents.
-    rank = 0 if event.now == 0 else 5 if kind == "strike" else 6
-    return DiagramEvent(
-        event.now,
-        rank,
-        look,
-        lane,
-        "",
-        line(text, MAX_LABEL),
-        f"{line(event.node, 24)} {text}".strip(),
-        name=name,
-        source=event,
-    )
+    return name, text
 
 
 def _is_fake_raft_control(event: Event) -> bool:

@@ -7,7 +7,7 @@ import shlex
 import textwrap
 
 from autograder.grading.notebook.live_checks import wrap_failure
-from autograder.plugin import format_failure
+from autograder.report.failure_text import format_failure
 from autograder.verdict import TestVerdict, Verdict
 
 COMMAND = (

@@ -1,0 +1,209 @@
+"""The runs of one cluster test under pytest, from its seeds to its verdict and failure report."""
+
+from __future__ import annotations
+
+import functools
+import inspect
+from collections.abc import Coroutine
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import pytest
+
+from autograder.catalog import LABS
+from autograder.cluster import Cluster
+from autograder.cluster.errors import Unsupported
+from autograder.cluster.replay_plan import Plan
+from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.cluster.runner.decorators import (
+    WITHOUT_FALLBACK,
+    cite_rules,
+    fallback_of,
+    is_optional,
+    original_name,
+    points_of,
+)
+from autograder.cluster.runner.judgment import STUB
+from autograder.cluster.runner.recording import with_states
+from autograder.cluster.runner.runs import (
+    Outcome,
+    Test,
+    seeds_for,
+    shortest_failure,
+)
+from autograder.cluster.runner.variants import variants_of
+from autograder.cluster.shrinking.search import Candidate
+from autograder.cluster.shrinking.shrinker import describe_reduction
+from autograder.grading.instructor_tests import lab_name
+from autograder.grading.node_states import (
+    node_states,
+    summarize_state,
+)
+from autograder.grading.optional_tests import fail, note_fallback
+from autograder.grading.own_tests import with_error_locations
+from autograder.grading.plans import ran_whole_seed, run_plan
+from autograder.grading.run_logs import run_logs
+from autograder.grading.suite_session import (
+    SuiteSession,
+    is_students_test,
+    suite_session,
+)
+from autograder.grading.sweep.sweeps import sweeps_of
+from autograder.grading.task_warnings import attach_warning
+from autograder.grading.validation import find_blocking_problems
+from autograder.report.failure_text import format_failure
+from autograder.suites.own_layers import lab_at_fault
+from autograder.suites.seeds import runs_of
+from autograder.verdict import (
+    NEEDS_PROCESSES,
+    NOT_ATTEMPTED,
+    PROPERTY,
+    SANDBOX,
+    TestVerdict,
+    Verdict,
+)
+
+
+def run_cluster_test(item: pytest.Function) -> None:
+    """Run a test on its seeds, minimize a failure, and attach the verdict to the report."""
+    session = suite_session(item.config)
+    test = _bind_arguments(item)
+    logs, states = run_logs(item.config), node_states(item.config)
+
+    def log_run(outcome: Outcome) -> None:
+        outcome = with_states(session.runner, test, outcome) if logs.saves(outcome) else outcome
+        command = session.command(item, outcome.seed, None)
+        logs.record(item, outcome, command, minimized=False)
+
+    session.runner.observer = log_run
+    try:
+        outcomes = _run_seeds(session, item, test)
+    except Unsupported as reason:
+        pytest.skip(str(reason) if CAN_FORK else NEEDS_PROCESSES)
+    reported = shortest_failure(outcomes)
+    plan = None if ran_whole_seed(item) else session.plan
+    verdict = _build_verdict(session, item, outcomes, plan)
+    if not verdict.is_attempted:
+        item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
+        fail(item, verdict, verdict.evidence)
+    sweeps = sweeps_of(item.config)
+    minimize = functools.partial(session.shrinker.smaller, test, reported)
+    if minimized := None if plan else sweeps.unless_interrupted(item, minimize):
+        command = session.command(item, reported.seed, minimized.plan)
+        verdict = _with_minimized_run(verdict, reported, minimized, command)
+        reported, plan = minimized.outcome, minimized.plan
+    reported = states.record(session.runner, test, reported, plan)
+    verdict = msgspec.structs.replace(verdict, state=summarize_state(reported))
+    states.inspect(item, session.runner, test, reported, plan)
+    if plan is not None:
+        logs.record(item, reported, verdict.command, minimized=True)
+    item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
+    attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
+    if any(outcome.trace.events for outcome in outcomes):
+        item.user_properties.append((SANDBOX, session.runner.sandbox()))
+    if verdict.verdict is not Verdict.PASS:
+        diagram = _write_diagrams(item, verdict, reported)
+        log = logs.report_line(item, reported, minimized=plan is not None)
+        fail(item, verdict, format_failure(verdict, diagram) + log + sweeps.report_line(item))
+
+
+def _bind_arguments(item: pytest.Function) -> Test:
+    """Return the test as a function of only the cluster, with its other arguments bound."""
+    extra = {name: value for name, value in item.funcargs.items() if name in _parameter_names(item)}
+
+    @functools.wraps(item.obj)  # keeps the attributes set by its decorators
+    def test(cluster: Cluster) -> Coroutine[Any, Any, None]:
+        run: Coroutine[Any, Any, None] = item.obj(**{**extra, "cluster": cluster})
+        return run
+
+    return with_error_locations(test, item.path) if is_students_test(item) else test
+
+
+def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list[Outcome]:
+    """Run a test once per seed, or fail it immediately if the submission cannot be run."""
+    lab = LABS.get(lab_name(item.path))
+    problems = find_blocking_problems(session.settings.root, lab) if lab else []
+    name = original_name(item.name) if is_optional(item.obj) else item.name
+    if item.nodeid in session.passed_runs:
+        return session.passed_runs.pop(item.nodeid)
+    if problems:
+        seed = seeds_for(name, session.seed, 1, session.secret)[0]
+        return [Outcome(seed, Verdict.FAIL, "; ".join(problems), 0, 0.0, 0.0)]
+    if session.seed is not None and session.plan is not None:
+        return [run_plan(item, session.runner, test, session.seed, session.plan)]
+    number = runs_of(lab_name(item.path), item.name, session.number, len(variants_of(test)))
+    seeds = seeds_for(name, session.seed, number, session.secret)
+    if (sweeps := sweeps_of(item.config)).enabled:
+        command = functools.partial(session.command, item, plan=None)
+        outcomes = sweeps.run(item, session.runner, test, seeds, command)
+    else:
+        outcomes = session.runner.run(test, seeds)
+    if fallback_of(test) and all(
+        o.verdict is Verdict.PASS and not o.used_fallback for o in outcomes
+    ):
+        session.passed_runs[item.nodeid + WITHOUT_FALLBACK] = outcomes
+    note_fallback(item, outcomes, lambda seed: session.command(item, seed, None))
+    return outcomes
+
+
+def _write_diagrams(item: pytest.Function, verdict: TestVerdict, outcome: Outcome) -> Path | None:
+    """Save a failure's diagram where `--figures` and `--pictures` request it.
+
+    Return the path of the standalone page for `--pictures`, or None if none was written.
+    """
+    from autograder.report.diagram_files import save_figure, save_page  # slow to import
+
+    option, lab = item.config.option, lab_name(item.path)
+    if not outcome.trace.events:
+        return None
+    if option.figures is not None:
+        save_figure(Path(option.figures), lab, verdict, outcome)
+    if option.pictures is None:
+        return None
+    return save_page(Path(option.pictures), lab, verdict, outcome)
+
+
+def _parameter_names(item: pytest.Function) -> list[str]:
+    return list(inspect.signature(item.obj).parameters)
+
+
+def _build_verdict(
+    session: SuiteSession, item: pytest.Function, outcomes: list[Outcome], plan: Plan | None
+) -> TestVerdict:
+    """Combine the outcomes of a test's runs into its verdict."""
+    reported, max_points = shortest_failure(outcomes), points_of(item.obj)
+    passed = reported.verdict is Verdict.PASS
+    evidence = "" if passed else reported.seen
+    if is_optional(item.obj) and (stub := STUB.match(evidence)):
+        evidence = f"{NOT_ATTEMPTED} {stub[1]} is still a stub"
+    lower = lab_at_fault(evidence) if is_optional(item.obj) else ""
+    return TestVerdict(
+        name=item.name,
+        points=max_points if passed else 0,
+        max_points=max_points,
+        verdict=reported.verdict,
+        promise=" ".join((inspect.getdoc(item.obj) or item.name).split()),
+        evidence=evidence,
+        seed=reported.seed,
+        command=session.command(item, reported.seed, plan),
+        virtual_seconds=round(sum(o.virtual_seconds for o in outcomes), 6),
+        real_seconds=round(sum(o.real_seconds for o in outcomes), 6),
+        rule=f"the rules in labs/{lower}/README.md"
+        if lower
+        else cite_rules(item.obj, lab_name(item.path)),
+        infinite_loop=reported.infinite_loop,
+        optional=is_optional(item.obj),
+    )
+
+
+def _with_minimized_run(
+    verdict: TestVerdict, failed: Outcome, minimized: Candidate, command: str
+) -> TestVerdict:
+    """Return the verdict with the failure message and repeat command of the minimized run."""
+    return msgspec.structs.replace(
+        verdict,
+        evidence=minimized.outcome.seen,
+        command=command,
+        smaller=describe_reduction(failed, minimized),
+    )

@@ -1,0 +1,112 @@
+"""The state that the cluster tests of one pytest run share, and the commands that repeat a run."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from autograder.catalog import GIVEN, REPOSITORY
+from autograder.cluster.replay_plan import Plan
+from autograder.cluster.runner.runs import (
+    CLOCKS,
+    Outcome,
+    Runner,
+    Settings,
+)
+from autograder.cluster.runner.secret import course_secret
+from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
+from autograder.cluster.shrinking.shrinker import Shrinker
+from autograder.grading.instructor_tests import InstructorModule, lab_name
+from autograder.grading.plans import plan_option
+from autograder.grading.run_logs import run_logs
+from autograder.grading.selection import is_course_file, solution_dir_for
+from autograder.project import default_solution_dir, is_package
+from autograder.shell import quote, quote_path, quote_test, relative_path
+from autograder.suites.seeds import SEEDS
+
+
+class SuiteSession:
+    """The settings, seeds and runner that all cluster tests of one pytest run share.
+
+    It is created when the first such test runs.
+    """
+
+    def __init__(self, config: pytest.Config) -> None:
+        option = config.option
+        root = option.root or default_solution_dir()
+        if root is None:
+            raise pytest.UsageError(
+                "found no labs to test. Put this file next to your solution, or add --root DIR"
+            )
+        self.settings = Settings(
+            Path(os.path.abspath(root)),
+            GIVEN,
+            option.host,
+            option.clock or CLOCKS[option.host][0],
+            tuple(SANDBOX_LEVELS) if option.sandbox == BEST else (option.sandbox,),
+            transcripts=run_logs(config).enabled,
+            log_level=run_logs(config).level,
+        )
+        if problem := self.settings.problem():
+            raise pytest.UsageError(problem)
+        self.seed: int | None = option.seed
+        self.number: int = option.seeds or (SEEDS if option.seed is None else 1)
+        self.display_name: str | None = option.display_name
+        self.secret = course_secret()
+        self.plan = plan_option(option)
+        self.runner = Runner(self.settings, worker_cpu(config))
+        self.shrinker = Shrinker(self.runner, option.minimize)
+        # The runs of each test that passed without its fallback, by the node ID of the optional
+        # test that would repeat them.
+        self.passed_runs: dict[str, list[Outcome]] = {}
+
+    def command(self, item: pytest.Item, seed: int, plan: Plan | None) -> str:
+        """Return the command that repeats a run, to be entered in the project or the current directory."""
+        root, lab = self.settings.root, lab_name(item.path)
+        if str(item.path.parent) in item.config.option.hidden_tests:
+            return ""  # students cannot run it
+        if is_students_test(item):
+            target = quote_test(relative_path(item.path), item.nodeid.partition("::")[2])
+            target += "" if solution_dir_for(item.path) == root else f" --root {quote_path(root)}"
+        elif self.display_name is not None:
+            target = quote_test(f"{self.display_name}/{lab}", item.name)
+        elif root.is_relative_to(REPOSITORY):
+            target = quote_test(root.relative_to(REPOSITORY) / lab, item.name)
+        elif is_package() or root.is_relative_to(Path.cwd()) or not is_course_file(item.path):
+            target = quote_test(relative_path(root / lab), item.name)
+        else:
+            test = quote_test(item.path.relative_to(REPOSITORY), item.name)
+            target = f"{test} --root {quote_path(root)}"
+        options = [f"--seed {seed}"] + ([] if plan is None else [f"--plan {quote(str(plan))}"])
+        options += [f"--host {self.settings.host}"] if self.settings.host != "process" else []
+        default_clock = CLOCKS[self.settings.host][0]
+        options += (
+            [f"--clock {self.settings.clock}"] if self.settings.clock != default_clock else []
+        )
+        return f"pytest {target} {' '.join(options)}"
+
+
+def is_students_test(item: pytest.Item) -> bool:
+    """Return whether a test belongs to neither a suite nor the instructor."""
+    return not is_course_file(item.path) and not isinstance(item.parent, InstructorModule)
+
+
+def worker_cpu(config: pytest.Config) -> int | None:
+    """Return the CPU for this worker process, or None if the process should not be pinned."""
+    worker = getattr(config, "workerinput", {}).get("workerid")
+    if worker is None or not hasattr(os, "sched_getaffinity"):
+        return None
+    processors = sorted(os.sched_getaffinity(0))
+    return processors[int(worker.removeprefix("gw")) % len(processors)]
+
+
+SESSION_KEY = pytest.StashKey[SuiteSession]()
+
+
+def suite_session(config: pytest.Config) -> SuiteSession:
+    """Return the `SuiteSession` of a pytest run, creating it on first use."""
+    if SESSION_KEY not in config.stash:
+        config.stash[SESSION_KEY] = SuiteSession(config)
+    return config.stash[SESSION_KEY]
