@@ -19,7 +19,7 @@ from autograder.checkers.histories.models import MODELS, TRANSACTIONS, Initial
 from autograder.checkers.histories.times import UNITS
 from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.cli import check_output, exits
-from autograder.cli.options import Output
+from autograder.cli.options import Output, option_with_default
 from autograder.report.failure_text import wrap
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import Verdict
@@ -112,12 +112,11 @@ class Options:
     metavar="[FILE]",
     help="Write the results as JSON to FILE. Without FILE, print them instead of the text.",
 )
-@click.option(
+@option_with_default(
     "--budget",
-    type=click.IntRange(1),
-    default=DEFAULT_BUDGET,
-    show_default=True,
-    help="The number of states that a search may visit before it gives up. A long history of "
+    click.IntRange(1),
+    DEFAULT_BUDGET,
+    "The number of states that a search may visit before it gives up. A long history of "
     "transactions gets this budget for every 10,000 of them.",
 )
 @click.option(

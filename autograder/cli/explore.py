@@ -14,7 +14,7 @@ from time import monotonic
 import click
 
 from autograder.cli.exits import RIGHT, UNDECIDED, WRONG, emit, exit_with
-from autograder.cli.options import Number, Output
+from autograder.cli.options import Number, Output, option_with_default
 from autograder.cli.runtime import InputError, input_errors
 from autograder.explorer import loading, session
 from autograder.explorer.report import DEFAULT_SECONDS, DEFAULT_WIDTH, OWN_CODE, describe
@@ -45,13 +45,7 @@ _PIPE_INTERVAL = 5.0  # real seconds between two progress lines if there is no t
     type=click.IntRange(0, session.MAX_FAULTS),
     help="Try every schedule with up to this many faults.  [default: 1 or 2, by scenario]",
 )
-@click.option(
-    "--seconds",
-    type=Number(min=0, min_open=True),
-    default=DEFAULT_SECONDS,
-    show_default=True,
-    help="The time budget.",
-)
+@option_with_default("--seconds", Number(min=0, min_open=True), DEFAULT_SECONDS, "The time budget.")
 @click.option(
     "--random/--no-random",
     default=True,

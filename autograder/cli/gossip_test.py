@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any
 
 import click
 from click.core import ParameterSource
@@ -20,7 +20,7 @@ from autograder.checkers.transactions import LEVELS
 from autograder.cli import exits
 from autograder.cli.gossip_files import as_json, draw_failure, output_directory, write_files
 from autograder.cli.gossip_output import headline, print_result
-from autograder.cli.options import Folder, Number, Output
+from autograder.cli.options import Folder, Number, Output, option_with_default
 from autograder.cli.runtime import InputError
 from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault, Unsupported
@@ -77,38 +77,37 @@ _FAULTS_HELP = "\b\nFaults for --nemesis:\n" + "\n".join(
     show_default=True,
     help="Number of clients. 4n means four per node.",
 )
-@click.option(
-    "--rate", type=Number(0), default=5.0, show_default=True, help="Operations per second."
+@option_with_default("--rate", Number(0), 5.0, "Operations per second.")
+@option_with_default(
+    "--time-limit",
+    Number(0, _MAX_TIME_LIMIT, min_open=True),
+    60.0,
+    "Duration of the load, in seconds.",
 )
-@click.option(
-    "--time-limit", type=Number(0, _MAX_TIME_LIMIT, min_open=True), default=60.0, show_default=True,
-    help="Duration of the load, in seconds.",
-)  # fmt: skip
-@click.option(
-    "--latency", type=Number(0, 60_000), default=0.0, show_default=True,
-    help="Mean latency of messages between nodes, in milliseconds.",
-)  # fmt: skip
-@click.option(
+@option_with_default(
+    "--latency", Number(0, 60_000), 0.0, "Mean latency of messages between nodes, in milliseconds."
+)
+@option_with_default(
     "--latency-dist",
-    type=click.Choice(sorted(DISTRIBUTIONS)),
-    default="constant",
-    show_default=True,
-    help="Distribution of the latency.",
+    click.Choice(sorted(DISTRIBUTIONS)),
+    "constant",
+    "Distribution of the latency.",
 )
 @click.option(
     "--nemesis", metavar="FAULT,..",
     help="Comma-separated faults to inject, from the list below.",
 )  # fmt: skip
-@click.option(
-    "--nemesis-interval", type=Number(0, _MAX_TIME_LIMIT, min_open=True), default=10.0, show_default=True,
-    help="Mean duration of a fault, and of the gap between faults, in seconds.",
-)  # fmt: skip
-@click.option(
+@option_with_default(
+    "--nemesis-interval",
+    Number(0, _MAX_TIME_LIMIT, min_open=True),
+    10.0,
+    "Mean duration of a fault, and of the gap between faults, in seconds.",
+)
+@option_with_default(
     "--topology",
-    type=click.Choice(sorted(TOPOLOGIES)),
-    default="grid",
-    show_default=True,
-    help="Neighbors that the broadcast workload suggests.",
+    click.Choice(sorted(TOPOLOGIES)),
+    "grid",
+    "Neighbors that the broadcast workload suggests.",
 )
 @click.option(
     "--availability", metavar="total|FRACTION", help="Fraction of operations that must succeed."
@@ -127,8 +126,12 @@ _FAULTS_HELP = "\b\nFaults for --nemesis:\n" + "\n".join(
 @click.option("--log-stderr", is_flag=True, help="Print what nodes write to standard error.")
 @click.option("--log-net-send", is_flag=True, help="Print messages as they are sent.")
 @click.option("--log-net-recv", is_flag=True, help="Print messages as they arrive.")
-@click.option("--test-count", type=click.IntRange(1, 10_000), default=1, show_default=True,
-              help="Number of runs. Stops at the first that is not valid.")  # fmt: skip
+@option_with_default(
+    "--test-count",
+    click.IntRange(1, 10_000),
+    1,
+    "Number of runs. Stops at the first that is not valid.",
+)
 @click.option("--recovery-time", "--calm", type=Number(0, 3_600), help="Recovery time before the "
               "final reads, in seconds, if the workload has any.  [default: 10]")  # fmt: skip
 @click.option("--seed", type=int, help="Seed for all random choices.  [default: random]")
@@ -301,12 +304,8 @@ class LiveLog:
 @contextmanager
 def _interrupt_on_signals() -> Iterator[None]:
     """Turn SIGINT, SIGTERM and SIGHUP into `KeyboardInterrupt`, so that partial results are kept."""
-
-    def interrupt(number: int, frame: object) -> NoReturn:
-        raise KeyboardInterrupt
-
     numbers = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-    old = [signal.signal(number, interrupt) for number in numbers]
+    old = [signal.signal(number, signal.default_int_handler) for number in numbers]
     try:
         yield
     finally:

@@ -19,7 +19,7 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
-from autograder.cli.options import ASSIGNMENT, Output
+from autograder.cli.options import ASSIGNMENT, Output, option_with_default
 from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
 from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
@@ -57,12 +57,8 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     type=click.IntRange(min=1),
     help=f"The number of runs per test.  [default: {SEEDS}, or 1 with --seed]",
 )
-@click.option(
-    "--clock",
-    type=click.Choice(["virtual", "wall"]),
-    default="virtual",
-    show_default=True,
-    help="Run in virtual time or in real time.",
+@option_with_default(
+    "--clock", click.Choice(["virtual", "wall"]), "virtual", "Run in virtual time or in real time."
 )
 @click.option(
     "--jobs",
@@ -71,12 +67,8 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     help="The number of tests to run in parallel.  [default: one per CPU, up to 8; 1 on Windows]",
 )
 @click.option("--json", "json_file", type=Output(), help="Write the verdicts to this JSON file.")
-@click.option(
-    "--sandbox",
-    type=click.Choice([BEST, *SANDBOX_LEVELS]),
-    default=BEST,
-    show_default=True,
-    help="The sandbox level for nodes.",
+@option_with_default(
+    "--sandbox", click.Choice([BEST, *SANDBOX_LEVELS]), BEST, "The sandbox level for nodes."
 )
 @click.option(
     "--html",

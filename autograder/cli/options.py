@@ -38,9 +38,16 @@ def solution_dir_option(programs: str) -> Callable[[Command], Command]:
     return click.option("--root", type=FOLDER, default=_default_root, help=help)
 
 
+def option_with_default(
+    name: str, kind: Any, default: object, help: str
+) -> Callable[[Command], Command]:
+    """Return an option of the click type `kind`, whose help shows its default."""
+    return click.option(name, type=kind, default=default, show_default=True, help=help)
+
+
 def directory_option(name: str, default: str, help: str) -> Callable[[Command], Command]:
     """Return an option that names a directory and has a default."""
-    return click.option(name, type=FOLDER, default=Path(default), show_default=True, help=help)
+    return option_with_default(name, FOLDER, Path(default), help)
 
 
 def settings_option(default: str) -> Callable[[Command], Command]:
@@ -81,10 +88,7 @@ class Output(click.Path):
         super().__init__(path_type=Path)
 
     def convert(
-        self,
-        value: str | os.PathLike[str],
-        parameter: click.Parameter | None,
-        context: click.Context | None,
+        self, value: Any, parameter: click.Parameter | None, context: click.Context | None
     ) -> Path:
         """See `click.ParamType.convert`."""
         file = Path(os.fsdecode(super().convert(value, parameter, context)))
@@ -113,10 +117,7 @@ class Folder(click.Path):
         super().__init__(path_type=Path, file_okay=False)
 
     def convert(
-        self,
-        value: str | os.PathLike[str],
-        parameter: click.Parameter | None,
-        context: click.Context | None,
+        self, value: Any, parameter: click.Parameter | None, context: click.Context | None
     ) -> Path:
         """See `click.ParamType.convert`."""
         folder = Path(os.fsdecode(super().convert(value, parameter, context)))

@@ -14,7 +14,7 @@ import click
 from autograder.catalog import GIVEN
 from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.cli.kv.options import DEFAULT_ADDRESS, format_address, load_errors
-from autograder.cli.options import FOLDER, Number
+from autograder.cli.options import FOLDER, Number, option_with_default
 from autograder.cli.runtime import InputError, RunError, parse_address
 from autograder.project import default_solution_dir
 from autograder.services.kv.client import GrpcCaller, open_channel
@@ -50,12 +50,11 @@ version_option = click.option(
     required=True,
     help="The key's current version, or 0 to create the key.",
 )
-timeout_option = click.option(
+timeout_option = option_with_default(
     "--timeout",
-    type=Number(0, _MAX_TIMEOUT, min_open=True),
-    default=10.0,
-    show_default=True,
-    help="Seconds to wait for a connection, and then for a reply.",
+    Number(0, _MAX_TIMEOUT, min_open=True),
+    10.0,
+    "Seconds to wait for a connection, and then for a reply.",
 )
 
 

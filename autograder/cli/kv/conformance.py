@@ -16,6 +16,7 @@ from rich.text import Text
 
 from autograder.catalog import GIVEN
 from autograder.cli.kv.options import load_errors, root_option
+from autograder.cli.options import option_with_default
 from autograder.services.kv.solution import Solution, find_backend
 from autograder.suites.storage.conformance import CHECKS, Check, guarantee_of
 from autograder.suites.storage.crash_checks import CRASH_CHECKS, CrashCheck
@@ -37,14 +38,10 @@ class Guarantee(NamedTuple):
 @click.command("conformance")
 @root_option
 @click.argument("storage", metavar="memory|file|lmdb|FILE.py:Class")
-@click.option(
-    "--kills",
-    type=click.IntRange(min=0),
-    default=100,
-    show_default=True,
-    help="How many times to kill a real server process.",
+@option_with_default(
+    "--kills", click.IntRange(min=0), 100, "How many times to kill a real server process."
 )
-@click.option("--seed", type=int, default=1, show_default=True, help="The random seed.")
+@option_with_default("--seed", int, 1, "The random seed.")
 def conformance(root: Path, storage: str, kills: int, seed: int) -> None:
     """Check a storage backend against the storage lab's guarantees.
 

@@ -16,7 +16,7 @@ from pathlib import Path
 import click
 
 from autograder.cli.kv.options import DEFAULT_ADDRESS, format_address, load_errors, root_option
-from autograder.cli.options import FOLDER, Number
+from autograder.cli.options import FOLDER, Number, option_with_default
 from autograder.cli.runtime import InputError, RunError, open_listener, parse_address
 from autograder.services.kv.loss import RandomLoss
 from autograder.services.kv.server import IsolatedHost, Server
@@ -47,7 +47,7 @@ from labs.node.hosts.standalone_base import explain
     default=0.0,
     help="The percentage of requests and replies to drop.",
 )
-@click.option("--seed", type=int, default=1, show_default=True, help="The random seed for --loss.")
+@option_with_default("--seed", int, 1, "The random seed for --loss.")
 @click.option("--until-stdin-ends", is_flag=True, help="Also stop when standard input is closed.")
 def serve(
     root: Path,

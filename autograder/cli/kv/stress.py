@@ -13,7 +13,7 @@ import msgspec
 from rich.console import Console
 
 from autograder.cli.kv.options import load_errors, root_option
-from autograder.cli.options import Output
+from autograder.cli.options import Output, option_with_default
 from autograder.cli.runtime import InputError, RunError, input_errors, interruptible
 from autograder.services.kv.solution import BACKENDS, Solution
 from autograder.services.kv.stress.client import total_stats
@@ -49,7 +49,7 @@ def _print_example(context: click.Context, _: click.Parameter, requested: bool) 
     help="The storage backend, or `all` to compare memory, file and lmdb. Default: none; "
     "kv/server.py keeps the entries in memory.",
 )
-@click.option("--seed", type=int, default=1, show_default=True, help="The random seed.")
+@option_with_default("--seed", int, 1, "The random seed.")
 @click.option("--json", "json_file", type=Output(), help="Write the results to this file as JSON.")
 @click.option(
     "--example",

@@ -19,7 +19,7 @@ from rich.progress import BarColumn, MofNCompleteColumn, Progress, TextColumn, T
 
 from autograder.cli.mapreduce.solution import load_solution
 from autograder.cli.mapreduce.stress import run_stress
-from autograder.cli.options import FOLDER, Number, solution_dir_option
+from autograder.cli.options import FOLDER, Number, option_with_default, solution_dir_option
 from autograder.cli.runtime import InputError, interruptible, open_listener, parse_address
 from labs.node.hosts.tcp import TcpHost
 
@@ -40,12 +40,8 @@ _set_option = click.option(
     metavar="NAME=VALUE",
     help="A setting of the application. Can be repeated.",
 )
-_reduces_option = click.option(
-    "--reduces",
-    type=click.IntRange(min=1),
-    default=10,
-    show_default=True,
-    help="The number of reduce tasks.",
+_reduces_option = option_with_default(
+    "--reduces", click.IntRange(min=1), 10, "The number of reduce tasks."
 )
 _folder_option = click.option(
     "--folder",
@@ -69,20 +65,13 @@ def mapreduce() -> None:
 @_root_option
 @_app_option
 @_set_option
-@click.option(
+@option_with_default(
     "--host",
-    type=click.Choice(["inline", "thread", "process"]),
-    default="process",
-    show_default=True,
-    help="Run each node as an asyncio task (inline), a thread or a process.",
+    click.Choice(["inline", "thread", "process"]),
+    "process",
+    "Run each node as an asyncio task (inline), a thread or a process.",
 )
-@click.option(
-    "--workers",
-    type=click.IntRange(min=1),
-    default=2,
-    show_default=True,
-    help="The number of workers.",
-)
+@option_with_default("--workers", click.IntRange(min=1), 2, "The number of workers.")
 @_reduces_option
 @click.option(
     "--out",
@@ -198,9 +187,7 @@ def worker(root: Path, place: str, name: str, settings: tuple[str, ...], folder:
     help="Start no new jobs after this many seconds. Default: 30, unless --runs is given.",
 )
 @click.option("--runs", type=click.IntRange(min=1), help="The number of jobs on each host.")
-@click.option(
-    "--seed", type=int, default=1, show_default=True, help="The random seed of the first job."
-)
+@option_with_default("--seed", int, 1, "The random seed of the first job.")
 def stress(root: Path, seconds: float | None, runs: int | None, seed: int) -> None:
     """Run jobs while killing workers at random, and check the output.
 

@@ -16,7 +16,7 @@ from rich.live import Live
 from rich.table import Table
 
 from autograder.cli.kv.options import load_errors
-from autograder.cli.options import Number, Output
+from autograder.cli.options import Number, Output, option_with_default
 from autograder.cli.runtime import RunError, interruptible
 from autograder.cli.store.options import root_option
 from autograder.services.store.client import find_leader, run_client
@@ -44,26 +44,15 @@ _SHARD_SYMBOL = "\N{BLACK SQUARE} "
 
 @click.command()
 @root_option
-@click.option(
-    "--seconds",
-    type=Number(1, 3_600),
-    default=20.0,
-    show_default=True,
-    help="How long the shop stays open.",
+@option_with_default("--seconds", Number(1, 3_600), 20.0, "How long the shop stays open.")
+@option_with_default(
+    "--kills", click.IntRange(0, 100), 2, "How many times to kill a leader automatically."
 )
-@click.option(
-    "--kills",
-    type=click.IntRange(0, 100),
-    default=2,
-    show_default=True,
-    help="How many times to kill a leader automatically.",
-)
-@click.option(
+@option_with_default(
     "--groups",
-    type=click.IntRange(1, len(GROUP_NAMES)),
-    default=1,
-    show_default=True,
-    help="Shard the seats across this many groups, which join and leave during the demo.",
+    click.IntRange(1, len(GROUP_NAMES)),
+    1,
+    "Shard the seats across this many groups, which join and leave during the demo.",
 )
 @click.option(
     "--clients",

@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from autograder.cli.options import directory_option, solution_dir_option
+from autograder.cli.options import directory_option, option_with_default, solution_dir_option
 from autograder.cli.runtime import InputError, parse_address
 from labs.node.hosts.tcp import Address
 
@@ -56,10 +56,4 @@ sharded_option = click.option(
     is_flag=True,
     help="Use a sharded store. --peers is then the group that stores the configuration.",
 )
-peers_option = click.option(
-    "--peers",
-    type=Peers(),
-    default=_DEFAULT_PEERS,
-    show_default=True,
-    help="All servers of the group.",
-)
+peers_option = option_with_default("--peers", Peers(), _DEFAULT_PEERS, "All servers of the group.")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from autograder.cli.options import Number
+from autograder.cli.options import Number, option_with_default
 from autograder.cli.runtime import InputError, RunError
 from autograder.cli.store.options import (
     check_member,
@@ -34,12 +34,8 @@ from labs.node.hosts.tcp import Address
     metavar="NAME",
     help="Another server whose process you know is not running. Can be repeated.",
 )
-@click.option(
-    "--timeout",
-    type=Number(0, 86_400, min_open=True),
-    default=10.0,
-    show_default=True,
-    help="Seconds to wait for a leader.",
+@option_with_default(
+    "--timeout", Number(0, 86_400, min_open=True), 10.0, "Seconds to wait for a leader."
 )
 def recover(
     peers: dict[str, Address],

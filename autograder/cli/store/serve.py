@@ -17,6 +17,7 @@ import click
 
 from autograder.cli.kv.options import format_address, load_errors
 from autograder.cli.kv.serve import announce, check_writable, is_loopback
+from autograder.cli.options import option_with_default
 from autograder.cli.runtime import InputError, RunError, input_errors, open_listener, parse_address
 from autograder.cli.store.options import (
     check_member,
@@ -46,12 +47,11 @@ from labs.node.hosts.tcp import Address
 @peers_option
 @id_option
 @folder_option
-@click.option(
+@option_with_default(
     "--max-log",
-    type=click.IntRange(min=0),
-    default=1_000_000,
-    show_default=True,
-    help="Take a snapshot when the log has more bytes than this and than the last snapshot; 0 for never.",
+    click.IntRange(min=0),
+    1_000_000,
+    "Take a snapshot when the log has more bytes than this and than the last snapshot; 0 for never.",
 )
 @click.option(
     "--grpc",

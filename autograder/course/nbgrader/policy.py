@@ -21,7 +21,7 @@ from nbformat.v4 import new_markdown_cell
 from nbgrader.api import Gradebook, SubmittedAssignment
 from nbgrader.coursedir import CourseDirectory
 from nbgrader.plugins import CsvExportPlugin, LateSubmissionPlugin
-from nbgrader.preprocessors import AssignLatePenalties, NbGraderPreprocessor
+from nbgrader.preprocessors import AssignLatePenalties
 from sqlalchemy import text
 from traitlets import List
 from traitlets.config import LoggingConfigurable
@@ -35,6 +35,7 @@ from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.term import Term
 from autograder.course.nbgrader.due_dates import sync_due_date
 from autograder.course.nbgrader.feedback_html import escape_all
+from autograder.course.nbgrader.generate_feedback import FeedbackPreprocessor
 from autograder.course.nbgrader.jobs import RESULTS_DIR
 from autograder.course.nbgrader.paths import step_directory, student_of
 from autograder.course.nbgrader.points import load_course_settings
@@ -159,10 +160,8 @@ def _refresh(parent: LoggingConfigurable, assignment: str) -> Ledger | None:
     return apply_policy(course, assignment, parent.log)
 
 
-class ExplainGrade(NbGraderPreprocessor):  # type: ignore[misc]  # nbgrader has no types
+class ExplainGrade(FeedbackPreprocessor):
     """A feedback preprocessor that states what was deducted and why. It runs before `GetGrades`."""
-
-    display_data_priority: Any = List().tag(config=True)  # nbconvert sets this on each one
 
     def __init__(self, **options: Any) -> None:
         super().__init__(**options)

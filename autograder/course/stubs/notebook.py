@@ -166,14 +166,17 @@ def _code_cell(lab: Lab, source: str) -> Cell:
     return _add_nbgrader_metadata(cell, check_id(module), points=points)
 
 
+def _check_call(source: str) -> ast.Call | None:
+    match ast.parse("" if source.startswith("%") else source).body:
+        case [ast.Expr(ast.Call(ast.Name("check")) as call)]:
+            return call
+    return None
+
+
 def named_check(source: str) -> tuple[str, list[str]] | None:
     """Parse a cell `check("raft", tests=[...])` into its lab and test names, or return None."""
-    match ast.parse("" if source.startswith("%") else source).body:
-        case [
-            ast.Expr(
-                ast.Call(ast.Name("check"), [ast.Constant(str(lab))], [ast.keyword("tests", names)])
-            )
-        ]:
+    match _check_call(source):
+        case ast.Call(_, [ast.Constant(str(lab))], [ast.keyword("tests", names)]):
             return lab, list(ast.literal_eval(names))
     return None
 
@@ -188,12 +191,8 @@ def _validate_named_check(lab: Lab, checked_lab: str, names: list[str]) -> None:
 
 def _checked_module(lab: Lab, source: str) -> str | None:
     """Return the test module of a cell such as `check("kv", "losses")`, or None for other cells."""
-    match ast.parse("" if source.startswith("%") else source).body:
-        case [
-            ast.Expr(
-                ast.Call(ast.Name("check"), [ast.Constant(str(name)), ast.Constant(str(part))])
-            )
-        ]:
+    match _check_call(source):
+        case ast.Call(_, [ast.Constant(str(name)), ast.Constant(str(part))]):
             if name != lab.name:
                 raise StubsError(f"the notebook of {lab.name} checks {name!r}.")
             if part == OWN_LAYERS:

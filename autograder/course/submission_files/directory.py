@@ -168,8 +168,5 @@ def format_path(parts: PathParts) -> str:
 def format_paths(paths: Collection[PathParts]) -> str:
     """Format the first few paths for a warning, and count the rest."""
     listed = ", ".join(format_path(path) for path in islice(paths, _MAX_LISTED_PATHS))
-    return (
-        listed
-        if len(paths) <= _MAX_LISTED_PATHS
-        else f"{listed} and {len(paths) - _MAX_LISTED_PATHS:,} more"
-    )
+    more = len(paths) - _MAX_LISTED_PATHS
+    return f"{listed} and {more:,} more" if more > 0 else listed

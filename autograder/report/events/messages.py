@@ -168,10 +168,8 @@ class MessageIndex:
         last, before[signature] = before.get(signature), number
         if last is None or not fields:
             return False
-        return (
-            self._reply_times.get(last, self.transmissions[number].sent)
-            >= self.transmissions[number].sent
-        )
+        sent = self.transmissions[number].sent
+        return self._reply_times.get(last, sent) >= sent
 
 
 def _operations_by_sender(
@@ -206,11 +204,8 @@ def _describe_message(
     name, request_type, code = line(message.type, 32), line(request_type, 32), content.get("code")
     request = f"{request_type} {key}".strip()
     if name == "error" and isinstance(code, int):
-        return (
-            f"{request} → {labels.describe_error(code)}"
-            if request_type
-            else labels.describe_error(code)
-        )
+        error = labels.describe_error(code)
+        return f"{request} → {error}" if request_type else error
     fields = _describe_fields(message, name, content, find_origin)
     if request_type and name == f"{request_type}_ok":
         return f"{request} → {fields or 'ok'}"
