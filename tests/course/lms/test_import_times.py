@@ -166,7 +166,7 @@ def test_students_are_late_by_the_deadline_in_the_settings() -> None:
 
 
 def test_an_import_succeeds_if_its_time_cannot_be_recorded(monkeypatch) -> None:
-    def deny(file: Path) -> None:
+    def deny(file: Path, value: object) -> None:
         raise PermissionError(13, "Permission denied", str(file))
 
     monkeypatch.setattr("autograder.course.submissions.collection_times.write_json", deny)
