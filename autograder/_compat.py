@@ -555,17 +555,18 @@ NAMES: dict[str, str] = {
         Item=Guarantee KILLED=_SIGKILL_GUARANTEE keeps=_check_and_print killed=_under_sigkill
         on_folder=_on_directory _on_simulated_disk problem_of=_find_violation _writes_to_disk""",
     "commands.gossip_test": """
-        _CALM FAULTS_IN_WORDS=_FAULTS_HELP LONGEST=_MAX_TIME_LIMIT _NODES Tail=LiveLog
+        CALM=_RECOVERY_TIME FAULTS_IN_WORDS=_FAULTS_HELP LONGEST=_MAX_TIME_LIMIT _NODES Tail=LiveLog
         _UNREPEATED calm_of=_recovery_time interrupting=_interrupt_on_signals
         put_through=_run_and_report read=_build_config repeating=_reproduce_command""",
     "commands.grade": """
         EVERY=_ALL_FAILURES choose_labs=_select_labs grade_onto_page=_grade_to_html
         _grade_with_progress write_down=autograder.grading.grade:append_to_journal""",
     "commands.grade_class": """
-        INTERRUPTED=_EXIT_INTERRUPTED Ours=_InternalError Rate=_RateColumn
-        ended_by_interrupt=_saving_on_interrupt others=_describe_other_records
-        place_of=_open_grader progress_of=_progress_callback progress_on=_show_progress
-        refuse_secret_among=check_secret_location refusing=reporting_errors show=_print_summary
+        INTERRUPTED=_EXIT_INTERRUPTED Ours=_InternalError
+        Rate=autograder.cli.grade_class_output:_RateColumn ended_by_interrupt=_saving_on_interrupt
+        others=autograder.cli.grade_class_output:_describe_other_records place_of=_open_grader
+        progress_of=autograder.cli.grade_class_output:_progress_callback progress_on=show_progress
+        refuse_secret_among=check_secret_location refusing=reporting_errors show=print_summary
         warnings=security_warnings write_some=_write_partial_tables""",
     "commands.handout": "fill=_write_directory",
     "commands.kv": "VERBS=_COMMANDS",
@@ -601,7 +602,7 @@ NAMES: dict[str, str] = {
     "course.batch": """
         Grade=Grader _grade_student keep=autograder.course._released:keep noted=_with_note""",
     "course.chosen": """
-        Chosen=LoadedSettings NAME=_FILE_NAME choose=find_settings shown=_display_path""",
+        Chosen=LoadedSettings NAME=_FILE_NAME choose=find_settings shown=display_path""",
     "course.elsewhere": """
         ANSWER=_CONNECT_TIMEOUT AT_ONCE=MAX_IN_FLIGHT Errand=_Task Location=_SchedulerFile
         OPEN=_TCP SAFE=_TLS STARTED=_FIRST_WORKER_TIMEOUT address_in=_read_address
@@ -641,6 +642,7 @@ NAMES: dict[str, str] = {
     "course.process": """
         Ended=ExitInfo GRACE=_KILL_TIMEOUT TAIL=_STDERR_TAIL_BYTES end=_kill_group run=run_grader
         tail=_read_tail""",
+    "course.result_store": "atomic_write=autograder.course.files:atomic_write",
     "course.rows": """
         FORMULA=autograder.course.spreadsheets.cells:_FORMULA_PREFIXES
         safe=autograder.course.spreadsheets.cells:escape_cell
@@ -657,8 +659,8 @@ NAMES: dict[str, str] = {
         own_loops=count_dominant_loops spinning=_has_busy_descendant verdicts_in=_count_verdicts""",
     "course.store": """
         Kept=StoredStudent Named=RecordOwner Store=ResultStore UNFINISHED=TEMP_PREFIX
-        Version=_FormatHeader key_of=cache_key read_record=decode_record
-        read_version=decode_format writing=atomic_write""",
+        Version=_FormatHeader key_of=cache_key read_record=decode_record read_version=decode_format
+        writing=autograder.course.files:atomic_write""",
     "course.submission_times": """
         Times=autograder.course.submissions.receipts:Times
         read_times=autograder.course._released:read_times""",
@@ -741,6 +743,7 @@ NAMES: dict[str, str] = {
     "gossip.workloads.transactions": "Keys=KeyGenerator",
     "grading.grade": "Collector=VerdictCollector Order=GradingRequest shown=_display_path",
     "grading.provenance": "digest=_hash_contents weakest=_weakest_level",
+    "grading.sweep.tally": "count_of=counted",
     "handin": "HandIn=Submission",
     "handin.archives": """
         BROKEN=ZIP_ERRORS ENTRY=_ZIP_ENTRY_SIGNATURE OUTSIDE=_ESCAPING_PATH
@@ -926,10 +929,20 @@ NAMES: dict[str, str] = {
         cells_of=parse_cells decoded=_decode_table _regularity table_in=_parse_table""",
     "platforms.whose": "letters=unaccented_name",
     "plugin": """
-        JUDGE=_SESSION_KEY Judge=SuiteSession OWN_HOST=_DEFAULT_HOST arguments=_parameter_names
-        draw_failure=_write_diagrams explain=format_failure judge_of=suite_session
-        judge_test=_run_seeds make_verdict=_build_verdict plan_of=plan_option
-        processor=worker_cpu show_smaller=_with_minimized_run test_of=_bind_arguments""",
+        JUDGE=SESSION_KEY Judge=autograder.grading.suite_session:SuiteSession OWN_HOST=_DEFAULT_HOST
+        arguments=autograder.grading.cluster_runs:_parameter_names
+        draw_failure=autograder.grading.cluster_runs:_write_diagrams
+        explain=autograder.report.failure_text:format_failure judge_of=suite_session
+        judge_test=autograder.grading.cluster_runs:_run_seeds
+        make_verdict=autograder.grading.cluster_runs:_build_verdict
+        plan_of=autograder.grading.plans:plan_option
+        processor=autograder.grading.suite_session:worker_cpu
+        show_smaller=autograder.grading.cluster_runs:_with_minimized_run
+        test_of=autograder.grading.cluster_runs:_bind_arguments
+        SEEDS=autograder.suites.seeds:SEEDS
+        SuiteSession=autograder.grading.suite_session:SuiteSession
+        format_failure=autograder.report.failure_text:format_failure
+        worker_cpu=autograder.grading.suite_session:worker_cpu""",
     "processors": """
         FORKS=CAN_FORK MARK=SOCKET_PREFIX MOST_JOBS=_MAX_JOBS OwnProcessor=CpuReservation""",
     "project": """
@@ -1420,13 +1433,17 @@ MEMBERS: dict[str, str] = {
     "cluster.network:Network": "demand=validate passes_on=may_forward",
     "cluster.replay:FaultReplay": "happened=recorded_plan",
     "cluster.runner.runs:Outcome": "in_brief=without_trace",
+    "cluster.runner.runs:Settings": "rungs=sandbox_levels",
     "cluster.scheduler:Scheduler": "absorb=handle_report",
     "cluster.shrinking.search:Search": "go=run",
+    "course.runner.dask_workers:_Task": "hand_in=submission terms=config",
     "course.runner.dask_workers:Workers": "settled=resolved",
     "course.runner.grade_one:GradingResult": "own_loops=infinite_loop_count",
     "course.runner.grade_one:GradingStatus": "FAULT=INTERNAL_ERROR OVERTIME=TIMED_OUT",
     "course.runner.grader_process:ExitInfo": "said=stderr",
-    "course.settings.grading_config:GradingConfig": "settled=resolved",
+    "course.settings.course_toml:CourseSettings": "terms=grading_config",
+    "course.settings.course_toml:LoadedSettings": "said=message",
+    "course.settings.grading_config:GradingConfig": "settled=resolved smaller=minimize",
     "course.nbgrader.autograde:SuiteAutograde": """
         chosen_lab=find_lab grading_on=create_context log_troubles=log_review_list
         make_known=register_assignment prepare_all=stage_submissions
@@ -1441,7 +1458,10 @@ MEMBERS: dict[str, str] = {
     "course.submission_files.contents:Contents": "findings=warnings",
     "course.submission_files.directory:Directory": "findings=warnings",
     "course.submission_files.selection:Submission": "findings=warnings",
+    "grading.grade:GradingRequest": "shown=display_name smaller=minimize",
     "grading.grade:VerdictCollector": "rungs=sandbox_levels trouble=errors",
+    "grading.suite_session:SuiteSession": "shown=display_name",
+    "report.diagram_input:Scene": "smaller=minimized",
     "report.events.messages:MessageIndex": """
         homes=by_sender is_again=is_retry journeys=transmissions room=body_limit told=describe""",
     "report.events.model:DiagramEvent": "said=label",
@@ -1570,6 +1590,7 @@ PARAMETERS: dict[str, str] = {
     "checkers.transactions.words:anomaly": "made=index",
     "checkers.transactions.words:evidence": "made=index",
     "checkers.unique:at": "operation=microseconds",
+    "cli.options:solution_dir_option": "whose=programs",
     "commands.conformance:keeps": "item=guarantee folder=directory",
     "commands.conformance:problem_of": "item=guarantee folder=directory",
     "commands.gossip_test:put_through": "order=config",
@@ -1586,6 +1607,7 @@ PARAMETERS: dict[str, str] = {
     "commands.kv_client:ask_clerk": "lab=solution question=operation",
     "commands.kv_serve:ending": "problem=error",
     "commands.kv_serve:serve_until_told": "make=make_server",
+    "commands.kv_stress:print_example": "wanted=requested",
     "commands.kv_stress:run_all": "lab=solution",
     "commands.mapreduce:finish": "shown=bars",
     "commands.mapreduce:inputs_below": "folder=directory",
@@ -1595,20 +1617,39 @@ PARAMETERS: dict[str, str] = {
     "commands.store_groups:must_be_ready": "code=solution",
     "commands.store_serve:open_gateway": "code=solution place=address",
     "commands.store_serve:run_until_told": "lives=services",
-    "course.batch:grade_student": "terms=config",
+    "course.batch:grade_student": "terms=config again=retry_undecided",
     "course.batch:noted": "trouble=note",
     "course.elsewhere:run": "errand=task",
     "course.elsewhere:settle": "terms=config",
     "course.export:write": "folder=directory",
     "course.leash:hold": "descriptor=pipe folder=work_dir",
+    "course.lms.columns:find_column": "wanted=requested",
+    "course.lms.gradebook:plan": "wanted=requested",
+    "course.nbgrader.autograde:SuiteAutograde.create_context": "terms=config",
+    "course.nbgrader.jobs:compute_stamp": "hand_in=submission",
+    "course.nbgrader.jobs:create_job": "again=force",
+    "course.nbgrader.jobs:grade_or_reuse": "hand_in=submission terms=config again=force",
     "course.one:read": "folder=work_dir ended=exit_info hand_in=submission terms=config",
     "course.one:rename_root": "pictures=diagram_dir",
     "course.one:result": "trouble=error_message hand_in=submission terms=config",
+    "course.runner.batch:grade_all": "terms=config again=retry_undecided",
+    "course.runner.dask_workers:Workers.grade": "hand_in=submission terms=config",
+    "course.runner.dask_workers:Workers.resolved": "terms=config",
+    "course.runner.dask_workers:_Task.__new__": "hand_in=submission terms=config",
+    "course.runner.dask_workers:connect_to_workers": "terms=config",
+    "course.runner.grade_one:grade_files": "hand_in=submission terms=config",
+    "course.runner.grade_one:grade_submission": "terms=config",
+    "course.runner.grade_one:internal_error_result": "hand_in=submission terms=config",
+    "course.runner.result_store:cache_key": "hand_in=submission terms=config",
+    "course.settings.course_toml:LoadedSettings.__new__": "said=message",
     "course.settings:check_name": "place=key what=kind",
     "course.settings:check_test": "place=key",
     "course.settings:converted": "place=key",
     "course.settings:in_words": "said=message",
     "course.settings:lab_settings": "said=table",
+    "course.submission_files.contents:Contents.__init__": "wanted=expected",
+    "course.submission_files.directory:Directory.__init__": "wanted=expected",
+    "course.submission_files.selection:write": "hand_in=submission",
     "course.submissions:passed_over": "found=entries",
     "course.tables:write_page": "pictures=diagrams",
     "course.unread:entries": "folder=directory",
@@ -1632,7 +1673,9 @@ PARAMETERS: dict[str, str] = {
     "gossip.results:worst": "opinions=verdicts",
     "gossip.services:compared": "found=current",
     "gossip.trial:settings_of": "order=config",
+    "grading.provenance:provenance": "rungs=levels",
     "grading.provenance:weakest": "rungs=levels",
+    "grading.sweep.tally:count_of": "noun=thing",
     "handin.choice:completed": "inside=contents findings=warnings",
     "handin.choice:decide": "found=candidates",
     "handin.choice:find": "folder=contents",
@@ -1653,6 +1696,7 @@ PARAMETERS: dict[str, str] = {
     "kv.stress.run:read_again": "serving=options crowd=pool",
     "plugin:judge_test": "judge=session",
     "plugin:make_verdict": "judge=session",
+    "plugin:show_smaller": "smaller=minimized",
     "report.cycle:arrow": "one=source other=target",
     "report.cycle:edge_of": "away=gap",
     "report.drawing:cause": "number=row moment=event",
@@ -1661,9 +1705,11 @@ PARAMETERS: dict[str, str] = {
     "report.drawing:people": "found=events chosen=selected",
     "report.drawing:place": "places=lanes",
     "report.drawing:rows": "found=events places=lanes",
+    "report.events.timeline:Timeline.board": "told=events",
+    "report.events.timeline:Timeline.spans": "told=events",
     "report.failure:kept": "folder=directory",
     "report.figure:sample": "drawn=shape",
-    "report.happenings:happening": "who=lane",
+    "report.happenings:happening": "who=lane again=is_restart",
     "report.joined:joined": "found=events",
     "report.joined:says_more": "message=reply answer=result",
     "report.lasting:asked": "found=events",
@@ -1689,7 +1735,10 @@ PARAMETERS: dict[str, str] = {
     "report.raft.retelling:retell": "moment=event",
     "report.raft.weights:alike": "moment=event",
     "report.raft.weights:stopped": "moment=event",
+    "report.render.html:render_failure": "smaller=minimized",
+    "report.render.svg:render_shape": "told=row",
     "report.story:brief": "finding=message",
+    "report.summary:confinement": "rung=level",
     "report.svg:arrow": "told=row stops=fraction",
     "report.svg:band": "places=layout",
     "report.svg:board": "shown=board places=layout",
@@ -1711,6 +1760,7 @@ PARAMETERS: dict[str, str] = {
     "report.words:ending": "seen=value",
     "report.words:micro": "found=micro_op answered=has_result",
     "report.words:shown": "thing=value by=formatter",
+    "services.store.shards:GroupClient.__init__": "patience=timeout",
     "suites.exactly_once.refusals:why_refused": "refused=rejected",
     "suites.gossip.broadcasts:must_answer": "most=limit",
     "suites.kv.fates:fault": "met=attempts end=outcome right=reply",
@@ -1739,6 +1789,7 @@ PARAMETERS: dict[str, str] = {
     "suites.storage.real_kills:serve": "served=config",
     "suites.storage.real_kills:serve_crowd": "crowd=clients life=label",
     "suites.storage.test_disk:put_in_vain": "told=context",
+    "text_files:floats_to_ints": "said=data",
 }
 
 # A `--plan` argument hashes the descriptions of random network rules. This table maps each reworded

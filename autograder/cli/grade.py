@@ -19,13 +19,13 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
-from autograder.cli.options import ASSIGNMENT, Output
+from autograder.cli.options import ASSIGNMENT, Output, option_with_default
 from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
 from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.grading.course_points import PointsError, Practice, for_practice, is_working_in
 from autograder.grading.grade import GradingRequest, Progress, append_to_journal, exit_code, grade
-from autograder.grading.locations import has_labs, is_clone, lab_at, labs_in
+from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
 from autograder.report import terminal
@@ -57,12 +57,8 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     type=click.IntRange(min=1),
     help=f"The number of runs per test.  [default: {SEEDS}, or 1 with --seed]",
 )
-@click.option(
-    "--clock",
-    type=click.Choice(["virtual", "wall"]),
-    default="virtual",
-    show_default=True,
-    help="Run in virtual time or in real time.",
+@option_with_default(
+    "--clock", click.Choice(["virtual", "wall"]), "virtual", "Run in virtual time or in real time."
 )
 @click.option(
     "--jobs",
@@ -71,12 +67,8 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     help="The number of tests to run in parallel.  [default: one per CPU, up to 8; 1 on Windows]",
 )
 @click.option("--json", "json_file", type=Output(), help="Write the verdicts to this JSON file.")
-@click.option(
-    "--sandbox",
-    type=click.Choice([BEST, *SANDBOX_LEVELS]),
-    default=BEST,
-    show_default=True,
-    help="The sandbox level for nodes.",
+@option_with_default(
+    "--sandbox", click.Choice([BEST, *SANDBOX_LEVELS]), BEST, "The sandbox level for nodes."
 )
 @click.option(
     "--html",
@@ -85,6 +77,7 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     help="Write the report to this HTML file, with a diagram of each failure.",
 )
 @click.option(
+    "--minimize",
     "--smaller",
     type=click.IntRange(min=0),
     default=None,
@@ -99,7 +92,7 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
 @click.option("-v", "--verbose", is_flag=True, help="List every test, even for several labs.")
 @click.option("--figures", type=click.Path(path_type=Path), hidden=True)  # a directory for diagrams
 @click.option("--journal", type=Output(), hidden=True)  # see `append_to_journal`
-@click.option("--shown", hidden=True)  # the solution directory's name in reports
+@click.option("--display-name", "--shown", hidden=True)  # for the root in reports
 def grade_command(
     root: Path,
     names: tuple[str, ...],
@@ -110,11 +103,11 @@ def grade_command(
     json_file: Path | None,
     sandbox: str,
     html_file: Path | None,
-    smaller: int | None,
+    minimize: int | None,
     verbose: bool,
     figures: Path | None,
     journal: Path | None,
-    shown: str | None,
+    display_name: str | None,
     course: Path | None = None,
     own_layers: bool = False,
 ) -> None:
@@ -131,13 +124,16 @@ def grade_command(
     """
     if not CAN_FORK:
         _prepare_practice_grade(clock, sandbox)
-    root, names = _locate(root, names)
+    root, located = locate_labs(root)
+    names = names or ((located,) if located else ())
     practices = _apply_course(_select_labs(root, names), root, course)
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
-    if smaller is None:
-        smaller = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
+    if minimize is None:
+        minimize = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
     console = Console()
-    request = GradingRequest(root, labs, seed, seeds, clock, jobs, figures, sandbox, shown, smaller)
+    request = GradingRequest(
+        root, labs, seed, seeds, clock, jobs, figures, sandbox, display_name, minimize
+    )
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
     if html_file is None:
         result = _grade_with_progress(request, console, on_verdict)
@@ -203,15 +199,6 @@ def _grade_to_html(
         result = _grade_with_progress(replace(request, figures=figures), console, on_verdict)
         page.write_text(grade_page(result, figures_in(figures)), encoding="utf-8")
     return result
-
-
-def _locate(path: Path, names: tuple[str, ...]) -> tuple[Path, tuple[str, ...]]:
-    """Return the solution directory and labs to grade, if `path` is one level above or below them."""
-    if has_labs(path):
-        return path, names
-    if lab := lab_at(Path(os.path.abspath(path))):
-        return Path(os.path.normpath(path / os.pardir)), names or (lab.name,)
-    return labs_in(path) or path, names
 
 
 def _select_labs(root: Path, names: tuple[str, ...]) -> list[Lab]:

@@ -11,7 +11,7 @@ from pathlib import Path
 import click
 
 from autograder.checkers.labels import counted
-from autograder.cli.options import ASSIGNMENT, FOLDER
+from autograder.cli.options import ASSIGNMENT, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
 from autograder.course.grades.arrivals import Arrivals
@@ -39,26 +39,17 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
 @click.argument("downloads", metavar="FILE|FOLDER...", nargs=-1, required=True, type=FILE)
 @click.option("--lab", required=True, type=ASSIGNMENT, help="The lab to import, or LAB-MILESTONE.")
 @click.option("--roster", type=FILE, help="The class list or gradebook, as .csv or .xlsx.")
+@directory_option("--into", "submitted", "The directory that receives the submissions.")
 @click.option(
-    "--into",
-    type=FOLDER,
-    default=Path("submitted"),
-    show_default=True,
-    help="The directory that receives the submissions.",
-)
-@click.option(
+    "--owners",
     "--whose",
     type=click.Path(path_type=Path, dir_okay=False),
     default=Path("whose.csv"),
     show_default=True,
     help="The table in which you answer questions about who owns a submission.",
 )
-@click.option(
-    "--results",
-    type=FOLDER,
-    default=Path("results"),
-    show_default=True,
-    help="RESULTS/LAB/import.csv lists what happened to every file.",
+@directory_option(
+    "--results", "results", "RESULTS/LAB/import.csv lists what happened to every file."
 )
 @click.option(
     "--due",
@@ -66,17 +57,13 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
     metavar="'YYYY-MM-DD HH:MM'",
     help="Report submissions after this time as late, if the download has times.",
 )
-@click.option(
-    "--course",
-    type=click.Path(path_type=Path),
-    help="The settings file. Default: course.toml next to INTO, or in the current directory.",
-)
+@settings_option("course.toml next to INTO, or in the current directory")
 def import_command(
     downloads: tuple[Path, ...],
     lab: str,
     roster: Path | None,
     into: Path,
-    whose: Path,
+    owners: Path,
     results: Path,
     due: datetime | None,
     course: Path | None = None,
@@ -93,13 +80,13 @@ def import_command(
     try:
         people, sheet = read_roster(roster) if roster else ([], "")
         settings = find_settings(course, [into.parent, Path()]).settings
-        assignment, answers = settings.assignment(lab), Answers(whose, lab)
+        assignment, answers = settings.assignment(lab), Answers(owners, lab)
         deadline = due and _deadline(due, settings.zone)
         arrivals = Arrivals(settings, assignment, results)
         if Policy(settings, lab).rules.submitted_at:  # these times are for the code in every batch
             for failure in arrivals.record():
                 click.echo(line(failure, MAX_SENTENCE))
-        with opened(downloads, own=[into, whose, results, *filter(None, [roster])]) as files:
+        with opened(downloads, own=[into, owners, results, *filter(None, [roster])]) as files:
             done = import_downloads(
                 files, assignment, people, answers, into, results / lab, deadline, settings
             )
@@ -117,7 +104,7 @@ def import_command(
     if due and not due.tzinfo and not settings.zone:
         messages.append("--due is in this computer's time zone, because no timezone is set.")
     messages += [*_summary(done, into, due), *_absent(done, people, into, lab), *_warnings(done)]
-    for message in [*messages, *_questions(done, whose, lab)]:
+    for message in [*messages, *_questions(done, owners, lab)]:
         click.echo(line(message, sys.maxsize))
     worst = max([each.level for each in done.outcomes] + [level for level, _ in done.notes])
     if worst is Level.DAMAGED:
@@ -200,12 +187,12 @@ def _warnings(done: Imported) -> Iterator[str]:
     )
 
 
-def _questions(done: Imported, whose: Path, lab: str) -> Iterator[str]:
+def _questions(done: Imported, owners: Path, lab: str) -> Iterator[str]:
     if unconfirmed := done.assignment.unconfirmed:
-        title = f"Old answers from {whose} were used, but they may be from another lab:"
+        title = f"Old answers from {owners} were used, but they may be from another lab:"
         yield from _listed(title, [f"{_path(at)}: {answer}" for at, answer in unconfirmed.items()])
         yield (
-            f"In the lab column of {whose}, enter the lab that each answer was given for ({lab} to "
+            f"In the lab column of {owners}, enter the lab that each answer was given for ({lab} to "
             "confirm it). Then run the same command again."
         )
     if questions := done.assignment.questions:
@@ -216,7 +203,7 @@ def _questions(done: Imported, whose: Path, lab: str) -> Iterator[str]:
         ]
         yield from _listed(f"{counted(len(lines), 'question')} about who owns a submission:", lines)
         yield (
-            f"In the student column of {whose}, enter the owner, a team's members separated by "
+            f"In the student column of {owners}, enter the owner, a team's members separated by "
             "commas, or - for nobody. Then run the same command again."
         )
 

@@ -29,13 +29,31 @@ class _AssignmentName(click.Choice[str]):
 ASSIGNMENT = _AssignmentName(sorted(LABS))
 
 
-def solution_dir_option(whose: str) -> Callable[[Command], Command]:
-    """Return the `--root` option for a command. `whose` names the programs that it runs."""
+def solution_dir_option(programs: str) -> Callable[[Command], Command]:
+    """Return the `--root` option for a command. `programs` names the programs that it runs."""
     help = (
-        f"The solution directory whose {whose} to run. "
+        f"The solution directory whose {programs} to run. "
         "Default: solutions/ if it exists, otherwise your own files in labs/."
     )
     return click.option("--root", type=FOLDER, default=_default_root, help=help)
+
+
+def option_with_default(
+    name: str, kind: Any, default: object, help: str
+) -> Callable[[Command], Command]:
+    """Return an option of the click type `kind`, whose help shows its default."""
+    return click.option(name, type=kind, default=default, show_default=True, help=help)
+
+
+def directory_option(name: str, default: str, help: str) -> Callable[[Command], Command]:
+    """Return an option that names a directory and has a default."""
+    return option_with_default(name, FOLDER, Path(default), help)
+
+
+def settings_option(default: str) -> Callable[[Command], Command]:
+    """Return the `--course` option. `default` describes the file that is used without it."""
+    help = f"The settings file. Default: {default}."
+    return click.option("--course", type=click.Path(path_type=Path), help=help)
 
 
 def _default_root() -> Path:
@@ -70,10 +88,7 @@ class Output(click.Path):
         super().__init__(path_type=Path)
 
     def convert(
-        self,
-        value: str | os.PathLike[str],
-        parameter: click.Parameter | None,
-        context: click.Context | None,
+        self, value: Any, parameter: click.Parameter | None, context: click.Context | None
     ) -> Path:
         """See `click.ParamType.convert`."""
         file = Path(os.fsdecode(super().convert(value, parameter, context)))
@@ -102,10 +117,7 @@ class Folder(click.Path):
         super().__init__(path_type=Path, file_okay=False)
 
     def convert(
-        self,
-        value: str | os.PathLike[str],
-        parameter: click.Parameter | None,
-        context: click.Context | None,
+        self, value: Any, parameter: click.Parameter | None, context: click.Context | None
     ) -> Path:
         """See `click.ParamType.convert`."""
         folder = Path(os.fsdecode(super().convert(value, parameter, context)))

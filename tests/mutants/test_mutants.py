@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import LABS
-from autograder.plugin import worker_cpu
+from autograder.grading.suite_session import worker_cpu
 from autograder.testing import suite_of
 from tests.mutants import runner
 from tests.mutants.mutants import (

@@ -14,7 +14,7 @@ import click
 from autograder.catalog import GIVEN
 from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.cli.kv.options import DEFAULT_ADDRESS, format_address, load_errors
-from autograder.cli.options import FOLDER, Number
+from autograder.cli.options import FOLDER, Number, option_with_default
 from autograder.cli.runtime import InputError, RunError, parse_address
 from autograder.project import default_solution_dir
 from autograder.services.kv.client import GrpcCaller, open_channel
@@ -44,12 +44,17 @@ _server_option = click.option(
     metavar="HOST:PORT",
     help="The server's address.",
 )
-timeout_option = click.option(
+version_option = click.option(
+    "--version",
+    type=click.IntRange(min=0),
+    required=True,
+    help="The key's current version, or 0 to create the key.",
+)
+timeout_option = option_with_default(
     "--timeout",
-    type=Number(0, _MAX_TIMEOUT, min_open=True),
-    default=10.0,
-    show_default=True,
-    help="Seconds to wait for a connection, and then for a reply.",
+    Number(0, _MAX_TIMEOUT, min_open=True),
+    10.0,
+    "Seconds to wait for a connection, and then for a reply.",
 )
 
 
@@ -81,12 +86,7 @@ def get(root: Path | None, place: str, timeout: float, key: str) -> None:
 @_clerk_option
 @_server_option
 @timeout_option
-@click.option(
-    "--version",
-    type=click.IntRange(min=0),
-    required=True,
-    help="The key's current version, or 0 to create the key.",
-)
+@version_option
 @click.argument("key")
 @click.argument("value")
 def put(root: Path | None, place: str, timeout: float, version: int, key: str, value: str) -> None:

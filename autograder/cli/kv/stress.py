@@ -13,8 +13,8 @@ import msgspec
 from rich.console import Console
 
 from autograder.cli.kv.options import load_errors, root_option
-from autograder.cli.options import Output
-from autograder.cli.runtime import InputError, RunError, interruptible
+from autograder.cli.options import Output, option_with_default
+from autograder.cli.runtime import InputError, RunError, input_errors, interruptible
 from autograder.services.kv.solution import BACKENDS, Solution
 from autograder.services.kv.stress.client import total_stats
 from autograder.services.kv.stress.concurrency import measure_concurrency
@@ -34,8 +34,8 @@ from labs.node.hosts.standalone_base import explain
 _PROBE_SECONDS = 1.0  # the limit for each of the two concurrency measurements
 
 
-def _print_example(context: click.Context, _: click.Parameter, wanted: bool) -> None:
-    if wanted:
+def _print_example(context: click.Context, _: click.Parameter, requested: bool) -> None:
+    if requested:
         click.echo(EXAMPLE.read_text(encoding="utf-8"), nl=False)
         context.exit()
 
@@ -49,7 +49,7 @@ def _print_example(context: click.Context, _: click.Parameter, wanted: bool) -> 
     help="The storage backend, or `all` to compare memory, file and lmdb. Default: none; "
     "kv/server.py keeps the entries in memory.",
 )
-@click.option("--seed", type=int, default=1, show_default=True, help="The random seed.")
+@option_with_default("--seed", int, 1, "The random seed.")
 @click.option("--json", "json_file", type=Output(), help="Write the results to this file as JSON.")
 @click.option(
     "--example",
@@ -73,10 +73,8 @@ def stress_command(
     Exit codes: 0 linearizable and no writes lost, 1 a violation or a program failure, 2 invalid
     arguments or files, 3 undecided.
     """
-    try:
+    with input_errors(ConfigError):
         config = read_config(config_file)
-    except ConfigError as error:
-        raise InputError(str(error)) from None
     with load_errors():
         solution = Solution(root)
     console = Console()

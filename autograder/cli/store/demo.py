@@ -16,7 +16,7 @@ from rich.live import Live
 from rich.table import Table
 
 from autograder.cli.kv.options import load_errors
-from autograder.cli.options import Number, Output
+from autograder.cli.options import Number, Output, option_with_default
 from autograder.cli.runtime import RunError, interruptible
 from autograder.cli.store.options import root_option
 from autograder.services.store.client import find_leader, run_client
@@ -44,26 +44,15 @@ _SHARD_SYMBOL = "\N{BLACK SQUARE} "
 
 @click.command()
 @root_option
-@click.option(
-    "--seconds",
-    type=Number(1, 3_600),
-    default=20.0,
-    show_default=True,
-    help="How long the shop stays open.",
+@option_with_default("--seconds", Number(1, 3_600), 20.0, "How long the shop stays open.")
+@option_with_default(
+    "--kills", click.IntRange(0, 100), 2, "How many times to kill a leader automatically."
 )
-@click.option(
-    "--kills",
-    type=click.IntRange(0, 100),
-    default=2,
-    show_default=True,
-    help="How many times to kill a leader automatically.",
-)
-@click.option(
+@option_with_default(
     "--groups",
-    type=click.IntRange(1, len(GROUP_NAMES)),
-    default=1,
-    show_default=True,
-    help="Shard the seats across this many groups, which join and leave during the demo.",
+    click.IntRange(1, len(GROUP_NAMES)),
+    1,
+    "Shard the seats across this many groups, which join and leave during the demo.",
 )
 @click.option(
     "--clients",
@@ -103,18 +92,11 @@ def demo(
         if groups > 1:
             names += [(f"{group}1", f"{group}2", f"{group}3") for group in GROUP_NAMES[:groups]]
         ports = iter(free_ports(len(NAMES) * len(names)))
-        servers = [
-            stack.enter_context(
-                running(
-                    root.absolute(),
-                    Path(directory),
-                    members,
-                    number > 0,
-                    [*islice(ports, len(members))],
-                )
-            )
-            for number, members in enumerate(names)
-        ]
+        servers = []
+        for number, members in enumerate(names):
+            own_ports = [*islice(ports, len(members))]
+            group = running(root.absolute(), Path(directory), members, number > 0, own_ports)
+            servers.append(stack.enter_context(group))
         scenario = (
             ShardedDemo(servers, solution, clients or 0)
             if isinstance(solution, ShardedSolution)

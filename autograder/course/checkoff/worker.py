@@ -15,7 +15,6 @@ import msgspec
 
 from autograder.catalog import LABS, Lab
 from autograder.cluster.errors import HarnessFault
-from autograder.cluster.runner.discovery import module_of
 from autograder.course.checkoff.mutations import Source
 from autograder.course.checkoff.search import Search, Unsuitable
 from autograder.course.checkoff.sheet import QUESTIONS, Sheet, fill_from_bank, shuffled
@@ -23,7 +22,7 @@ from autograder.course.checkoff.topics import Topic, read_topics
 from autograder.course.checkoff.trials import Trials
 from autograder.course.runner.grader_main import exit_with_parent
 from autograder.course.runner.grader_process import REQUEST_FILE
-from autograder.grading.tests import tests_in
+from autograder.grading.tests import tests_of
 
 ROOT, SHEET_FILE = "root", "sheet.json"  # in the work directory
 
@@ -51,7 +50,7 @@ class Request(msgspec.Struct, frozen=True):
     def _covers(self, topic: Topic) -> bool:
         tests = {target.name for target in topic.tests}
         if topic.module:
-            tests |= {test.name for test in tests_in(module_of(LABS[self.lab], topic.module))}
+            tests |= {test.name for test in tests_of(LABS[self.lab], topic.module)}
         return not tests or not tests.issubset(self.skipped)
 
 
@@ -60,15 +59,15 @@ def generate(request: Request, root: Path) -> Sheet:
     lab = LABS[request.lab]
     topics = read_topics(lab)
     order = request.order()
-    wanted = min(QUESTIONS, sum(bool(topic.tests) for topic in order))
+    count = min(QUESTIONS, sum(bool(topic.tests) for topic in order))
     try:
-        sources = _parse(lab, root) if wanted else []
+        sources = _parse(lab, root) if count else []
         trials = Trials(lab, root, sources, request.seed, request.sandbox, topics.budget)
         with closing(trials):
             search = Search(lab, topics, request.skipped, trials, request.seed)
             try:
-                found = search.questions(order) if wanted else []
-                note = "" if len(found) == wanted else "The search found no more suitable changes."
+                found = search.questions(order) if count else []
+                note = "" if len(found) == count else "The search found no more suitable changes."
             except Unsuitable as reason:
                 found, note = [], str(reason)
             questions = fill_from_bank(found, order)

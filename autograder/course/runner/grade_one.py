@@ -102,7 +102,7 @@ class GradingResult(msgspec.Struct, frozen=True):
 
 
 def grade_submission(
-    submission: Path, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+    submission: Path, lab: Lab, config: GradingConfig, pictures: Path | None = None
 ) -> GradingResult:
     """Collect a student's files for a lab and grade them.
 
@@ -112,19 +112,19 @@ def grade_submission(
     Args:
         submission: The directory that contains the student's submission.
         lab: The lab to grade.
-        terms: The grading options, such as the time limit and the sandbox level.
+        config: The grading options, such as the time limit and the sandbox level.
         pictures: An empty directory for diagrams of the failures, or None for no diagrams. Read
             them with `autograder.report.diagram_files`.
     """
     try:
-        hand_in = collect_with_dependencies(submission, lab)
+        collected = collect_with_dependencies(submission, lab)
     except Exception as error:  # our bug must not cost points or stop other submissions
-        return internal_error_result(error, Submission({}, []), lab, terms)
-    return grade_files(hand_in, lab, terms, pictures)
+        return internal_error_result(error, Submission({}, []), lab, config)
+    return grade_files(collected, lab, config, pictures)
 
 
 def grade_files(
-    hand_in: Submission, lab: Lab, terms: GradingConfig, pictures: Path | None = None
+    submission: Submission, lab: Lab, config: GradingConfig, pictures: Path | None = None
 ) -> GradingResult:
     """Grade files that have already been collected. Otherwise the same as `grade_submission`."""
     try:
@@ -132,21 +132,21 @@ def grade_files(
             work_dir.chmod(0o711)  # at one sandbox level, nodes run as another user
             root = work_dir / "root"
             root.mkdir(0o755)
-            write(hand_in, root)
-            exit_info = run_grader(work_dir, build_request(root, lab, terms, pictures), terms)
+            write(submission, root)
+            exit_info = run_grader(work_dir, build_request(root, lab, config, pictures), config)
             _rewrite_diagram_paths(pictures, root)
-            return _read_result(work_dir, exit_info, hand_in, lab, terms)
+            return _read_result(work_dir, exit_info, submission, lab, config)
     except Exception as error:
-        return internal_error_result(error, hand_in, lab, terms)
+        return internal_error_result(error, submission, lab, config)
 
 
 def internal_error_result(
-    error: Exception, hand_in: Submission, lab: Lab, terms: GradingConfig
+    error: Exception, submission: Submission, lab: Lab, config: GradingConfig
 ) -> GradingResult:
     """Build the result for an exception raised outside the subprocess: every test is undecided."""
     message = "".join(traceback.format_exception(error, limit=-3))
     return _build_result(
-        GradingStatus.INTERNAL_ERROR, build_partial_grade(lab, {}), message, hand_in, lab, terms
+        GradingStatus.INTERNAL_ERROR, build_partial_grade(lab, {}), message, submission, lab, config
     )
 
 
@@ -161,8 +161,8 @@ def build_request(
         jobs=config.jobs,
         figures=None if diagram_dir is None else diagram_dir.absolute(),
         sandbox=config.sandbox,
-        shown=DISPLAY_DIR,
-        smaller=int(config.smaller),
+        display_name=DISPLAY_DIR,
+        minimize=int(config.minimize),
     )
 
 
@@ -172,7 +172,12 @@ def _rewrite_diagram_paths(diagram_dir: Path | None, root: Path) -> None:
     This also keeps the diagrams identical when the same submission is graded again.
     """
     for path in [] if diagram_dir is None else diagram_dir.iterdir():
-        path.write_bytes(path.read_bytes().replace(bytes(root), DISPLAY_DIR.encode()))
+        path.write_bytes(_with_display_dir(path.read_bytes(), root))
+
+
+def _with_display_dir(data: bytes, root: Path) -> bytes:
+    # The request's display name is not enough, because nodes print their own paths, as in `__file__`.
+    return data.replace(bytes(root), DISPLAY_DIR.encode())
 
 
 def _read_result(
@@ -182,13 +187,11 @@ def _read_result(
 
     If the subprocess timed out or left no valid grade, recover the verdicts from its journal.
     """
+    root = work_dir / "root"
     if exit_info.code is None:
         decided = _read_journal(work_dir / JOURNAL)
         grade = build_partial_grade(lab, decided)
-        if all(
-            test.name in decided for test in grade.labs[0].tests
-        ):  # only optional tests remained
-            root = work_dir / "root"
+        if all(test.name in decided for test in grade.labs[0].tests):  # only optional ones remained
             inputs = provenance(root, [lab], {config.sandbox})
             inputs = msgspec.structs.replace(inputs, secret=config.fingerprint())
             grade = Grade(DISPLAY_DIR, grade.labs, find_problems(root, lab), inputs)
@@ -201,10 +204,7 @@ def _read_result(
             grade = msgspec.structs.replace(grade, labs=[mark_not_run(grade.labs[0], loops)])
         return _build_result(GradingStatus.TIMED_OUT, grade, message, submission, lab, config)
     try:
-        data = read_with_size_limit(work_dir / GRADE_FILE).replace(
-            bytes(work_dir / "root"), DISPLAY_DIR.encode()
-        )
-        grade = decode_grade(data)
+        grade = decode_grade(_with_display_dir(read_with_size_limit(work_dir / GRADE_FILE), root))
     except (OSError, ValueError) as error:
         message = (
             f"The grader exited with code {exit_info.code} and no verdict ({error}).\n"

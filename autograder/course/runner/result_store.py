@@ -16,10 +16,10 @@ from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import (
     TEMP_PREFIX,
-    atomic_write,
     hash_files,
     locked_directory,
     read_with_size_limit,
+    write_json,
 )
 from autograder.course.runner.cached_jobs import hash_inputs
 from autograder.course.runner.grade_one import GradingResult
@@ -147,8 +147,7 @@ class ResultStore:
 
     def write(self, student: RecordOwner, record: Record) -> None:
         """Store a record atomically: a crash leaves either this record or the previous one."""
-        with atomic_write(self.file(student)) as file:
-            file.write(msgspec.json.encode(record).decode())
+        write_json(self.file(student), record)
 
     def locked(self) -> AbstractContextManager[None]:
         """Lock the directory against other grading runs, or raise `CourseError` if it is locked."""
@@ -164,18 +163,18 @@ def run_settings(lab: Lab, config: GradingConfig) -> RunSettings:
     return RunSettings(config.seeds, digests, optional)
 
 
-def cache_key(hand_in: Submission, lab: Lab, terms: GradingConfig, secret: str = "") -> str:
+def cache_key(submission: Submission, lab: Lab, config: GradingConfig, secret: str = "") -> str:
     """Hash all inputs that determine a result. `secret` replaces the current secret's fingerprint."""
     inputs: list[object] = [
         lab.name,
-        hash_files(hand_in.files),
-        [line(warning, MAX_SENTENCE) for warning in hand_in.warnings],
+        hash_files(submission.files),
+        [line(warning, MAX_SENTENCE) for warning in submission.warnings],
         suite_version(),
         platform.python_version(),
-        terms.sandbox,
-        run_settings(lab, terms),
-        terms.smaller,
-        secret or terms.fingerprint(),
+        config.sandbox,
+        run_settings(lab, config),
+        config.minimize,
+        secret or config.fingerprint(),
         lab.selected,
     ]
     return hash_inputs(inputs)

@@ -23,11 +23,10 @@ import jupytext
 import yaml
 
 from autograder.catalog import LABS, Lab
-from autograder.cluster.runner.discovery import module_of
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.notebook.cells import check_id, expected_ids, file_id
-from autograder.grading.tests import OWN_LAYERS, tests_in
+from autograder.grading.tests import OWN_LAYERS, tests_of
 
 _NBGRADER_SCHEMA = 3
 _BOOK_ONLY_TAG = "book"
@@ -163,18 +162,21 @@ def _code_cell(lab: Lab, source: str) -> Cell:
     module = _checked_module(lab, source)
     if module is None:
         return cell
-    points = sum(test.points for test in tests_in(module_of(lab, module)))
+    points = sum(test.points for test in tests_of(lab, module))
     return _add_nbgrader_metadata(cell, check_id(module), points=points)
+
+
+def _check_call(source: str) -> ast.Call | None:
+    match ast.parse("" if source.startswith("%") else source).body:
+        case [ast.Expr(ast.Call(ast.Name("check")) as call)]:
+            return call
+    return None
 
 
 def named_check(source: str) -> tuple[str, list[str]] | None:
     """Parse a cell `check("raft", tests=[...])` into its lab and test names, or return None."""
-    match ast.parse("" if source.startswith("%") else source).body:
-        case [
-            ast.Expr(
-                ast.Call(ast.Name("check"), [ast.Constant(str(lab))], [ast.keyword("tests", names)])
-            )
-        ]:
+    match _check_call(source):
+        case ast.Call(_, [ast.Constant(str(lab))], [ast.keyword("tests", names)]):
             return lab, list(ast.literal_eval(names))
     return None
 
@@ -182,19 +184,15 @@ def named_check(source: str) -> tuple[str, list[str]] | None:
 def _validate_named_check(lab: Lab, checked_lab: str, names: list[str]) -> None:
     if checked_lab != lab.name:
         raise StubsError(f"the notebook of {lab.name} checks {checked_lab!r}.")
-    known = {test.name for path in lab.suite for test in tests_in(module_of(lab, path.stem))}
+    known = {test.name for path in lab.suite for test in tests_of(lab, path.stem)}
     if unknown := [name for name in names if name not in known]:
         raise StubsError(f"{lab.name} has no test named {unknown[0]!r}.")
 
 
 def _checked_module(lab: Lab, source: str) -> str | None:
     """Return the test module of a cell such as `check("kv", "losses")`, or None for other cells."""
-    match ast.parse("" if source.startswith("%") else source).body:
-        case [
-            ast.Expr(
-                ast.Call(ast.Name("check"), [ast.Constant(str(name)), ast.Constant(str(part))])
-            )
-        ]:
+    match _check_call(source):
+        case ast.Call(_, [ast.Constant(str(name)), ast.Constant(str(part))]):
             if name != lab.name:
                 raise StubsError(f"the notebook of {lab.name} checks {name!r}.")
             if part == OWN_LAYERS:

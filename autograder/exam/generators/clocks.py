@@ -24,26 +24,16 @@ class Event(NamedTuple):
 
 def timestamps(dice: Dice) -> Problem:
     """Ask for the timestamps of two events, and whether one happens before the other."""
-    wanted = dice.chance()
+    is_ordered = dice.chance()
     while True:
         nodes = _exchange(dice)
         first, second, _ = (dice.pick(events) for events in dice.shuffled(nodes))
         chain = _chain(first, second)
         direct = any(a == first and b == second for a, b in pairwise(chain))
-        if 1 < first.lamport < second.lamport - 1 and bool(chain) == wanted and not direct:
+        if 1 < first.lamport < second.lamport - 1 and bool(chain) == is_ordered and not direct:
             break
     a, b = first.name, second.name
-    actions = zip_longest(*([event.action for event in events] for events in nodes), fillvalue="")
-    question = blocks(
-        "Each column lists the events of one node in order, so B2 is the second event of node B. "
-        "All clocks start at 0. Every send and every receive adds 1 to the node's own counter. A "
-        "receive first takes the maximum of the node's clock and the message's timestamp.",
-        grid(["Event", *NODES], ([n, *row] for n, row in enumerate(actions, 1))),
-        lettered(
-            f"Give the Lamport timestamps and the vector timestamps (A, B, C) of {a} and {b}.",
-            f"Does {a} happen before {b}? Which of the timestamps prove your answer?",
-        ),
-    )
+    question = _timestamps_question(nodes, a, b)
     if chain:
         reason = (
             f"No component of {a}'s vector exceeds {b}'s. One causal chain is "
@@ -56,7 +46,7 @@ def timestamps(dice: Dice) -> Problem:
         lettered(
             f"<b>{a} has {first.lamport} and {first.vector}, and {b} has {second.lamport} and "
             f"{second.vector}.</b> The table has the timestamps of all events.",
-            f"{yes_or_no(wanted)} The vector timestamps prove it. {reason} The Lamport timestamps "
+            f"{yes_or_no(is_ordered)} The vector timestamps prove it. {reason} The Lamport timestamps "
             f"show only that {b} does not happen before {a}.",
         ),
         grid(
@@ -64,9 +54,23 @@ def timestamps(dice: Dice) -> Problem:
             ([n, *row] for n, row in enumerate(zip_longest(*stamps, fillvalue=""), 1)),
         ),
     )
-    key = first.lamport, first.vector, second.lamport, second.vector, wanted
+    key = first.lamport, first.vector, second.lamport, second.vector, is_ordered
     given = {event.name: event.action for events in nodes for event in events}
     return Problem(question, answer, (given, a, b), key)
+
+
+def _timestamps_question(nodes: list[list[Event]], a: str, b: str) -> str:
+    actions = zip_longest(*([event.action for event in events] for events in nodes), fillvalue="")
+    return blocks(
+        "Each column lists the events of one node in order, so B2 is the second event of node B. "
+        "All clocks start at 0. Every send and every receive adds 1 to the node's own counter. A "
+        "receive first takes the maximum of the node's clock and the message's timestamp.",
+        grid(["Event", *NODES], ([n, *row] for n, row in enumerate(actions, 1))),
+        lettered(
+            f"Give the Lamport timestamps and the vector timestamps (A, B, C) of {a} and {b}.",
+            f"Does {a} happen before {b}? Which of the timestamps prove your answer?",
+        ),
+    )
 
 
 def _exchange(dice: Dice) -> list[list[Event]]:

@@ -35,22 +35,7 @@ def retries(dice: Dice) -> Problem:
         executed = {name: _executed(attempts, name) for name in DESIGNS}
         if len(executed["none"]) > len(executed["memory"]) and any(a.restarts for a in attempts):
             break
-    letter = dict(zip(DESIGNS, "abc", strict=True))[design]
-    rows = (
-        (number, f"{each.fate}{', and then the server restarts' * each.restarts}")
-        for number, each in enumerate(attempts, 1)
-    )
-    question = blocks(
-        f"A client deposits ${amount} into an empty account. It makes up to {len(attempts)} attempts, "
-        "all with the same request ID. The server saves the balance to disk before it replies, and the "
-        "network never duplicates a message. For (a) to (c), give the final balance with that server.",
-        grid(["Attempt", "What happens"], rows),
-        lettered(
-            *DESIGNS.values(),
-            "The client sees only timeouts and replies, and knows nothing of restarts. With server "
-            f"({letter}), what are the lowest and highest balances that it must consider possible?",
-        ),
-    )
+    question = _retries_question(amount, attempts, design)
     reasons = {
         "none": "A lost reply doesn't undo the deposit.",
         "memory": _explain_restarts(attempts, executed["memory"]),
@@ -73,6 +58,25 @@ def retries(dice: Dice) -> Problem:
     )
     balances = [amount * len(numbers) for numbers in executed.values()]
     return Problem(question, answer, (amount, attempts, design), (balances, bounds))
+
+
+def _retries_question(amount: int, attempts: list[Attempt], design: str) -> str:
+    letter = dict(zip(DESIGNS, "abc", strict=True))[design]
+    rows = (
+        (number, f"{each.fate}{', and then the server restarts' * each.restarts}")
+        for number, each in enumerate(attempts, 1)
+    )
+    return blocks(
+        f"A client deposits ${amount} into an empty account. It makes up to {len(attempts)} attempts, "
+        "all with the same request ID. The server saves the balance to disk before it replies, and the "
+        "network never duplicates a message. For (a) to (c), give the final balance with that server.",
+        grid(["Attempt", "What happens"], rows),
+        lettered(
+            *DESIGNS.values(),
+            "The client sees only timeouts and replies, and knows nothing of restarts. With server "
+            f"({letter}), what are the lowest and highest balances that it must consider possible?",
+        ),
+    )
 
 
 def _executed(attempts: list[Attempt], design: str) -> list[int]:
@@ -146,14 +150,14 @@ COMMITTED, ABORTED = "voted yes, then committed", "voted yes, then aborted"
 
 def in_doubt(dice: Dice) -> Problem:
     """Ask what prepared participants may do while their coordinator is down."""
-    wanted = dice.shuffled(["commit", "abort", "abort", "wait", "wait"])[:3]
+    actions = dice.shuffled(["commit", "abort", "abort", "wait", "wait"])[:3]
     cases: dict[str, dict[str, str]] = {}  # by reason, so that no two cases have the same one
-    while len(cases) < len(wanted):
+    while len(cases) < len(actions):
         states = _run_commit(dice)
         reachable = sorted(["A", *dice.shuffled("BCD")[: dice.between(2, 3)]])
         seen = {name: states[name] for name in reachable}
         action, why = _resolve(seen)
-        if action == wanted[len(cases)]:
+        if action == actions[len(cases)]:
             cases.setdefault(why.partition(" ")[2], seen)  # the first word names a participant
     columns = list(cases.values())
     rows = ((name, *(seen.get(name, "no reply") for seen in columns)) for name in "BCD")
@@ -166,15 +170,15 @@ def in_doubt(dice: Dice) -> Problem:
         "or must they wait? Explain why.",
     )
     answer = lettered(*(f"<b>{do.capitalize()}.</b> {why}" for do, why in map(_resolve, columns)))
-    return Problem(question, answer, columns, wanted)
+    return Problem(question, answer, columns, actions)
 
 
 def _run_commit(dice: Dice) -> dict[str, str]:
     """Return the participants' states at a moment when A is prepared."""
     votes = {name: dice.pick([*[PREPARED] * 4, WORKING, REFUSED]) for name in "BCD"}
     outcome = dice.pick([PREPARED, COMMITTED if {*votes.values()} == {PREPARED} else ABORTED])
-    told = {name: outcome for name in votes if votes[name] == PREPARED and dice.chance()}
-    return {"A": PREPARED, **votes, **told}
+    decided = {name: outcome for name in votes if votes[name] == PREPARED and dice.chance()}
+    return {"A": PREPARED, **votes, **decided}
 
 
 def _resolve(seen: dict[str, str]) -> tuple[str, str]:

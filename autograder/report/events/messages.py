@@ -168,10 +168,8 @@ class MessageIndex:
         last, before[signature] = before.get(signature), number
         if last is None or not fields:
             return False
-        return (
-            self._reply_times.get(last, self.transmissions[number].sent)
-            >= self.transmissions[number].sent
-        )
+        sent = self.transmissions[number].sent
+        return self._reply_times.get(last, sent) >= sent
 
 
 def _operations_by_sender(
@@ -206,11 +204,8 @@ def _describe_message(
     name, request_type, code = line(message.type, 32), line(request_type, 32), content.get("code")
     request = f"{request_type} {key}".strip()
     if name == "error" and isinstance(code, int):
-        return (
-            f"{request} → {labels.describe_error(code)}"
-            if request_type
-            else labels.describe_error(code)
-        )
+        error = labels.describe_error(code)
+        return f"{request} → {error}" if request_type else error
     fields = _describe_fields(message, name, content, find_origin)
     if request_type and name == f"{request_type}_ok":
         return f"{request} → {fields or 'ok'}"
@@ -272,17 +267,17 @@ def message_events(mail: MessageIndex) -> Iterator[DiagramEvent]:
     before: dict[str, int] = {}
     for number, transmission in enumerate(mail.transmissions):
         retry = ["retry"] if mail.is_retry(number, before) else []
-        again = [] if mail.is_heartbeat(number) else retry
+        retry_note = [] if mail.is_heartbeat(number) else retry
         for copy, when in enumerate(transmission.arrived, 1):
             late = when - transmission.sent > _LATE_MICROS
-            notes = [*again, *(["duplicate"] if copy > 1 else [])]
+            notes = [*retry_note, *(["duplicate"] if copy > 1 else [])]
             if late:
                 notes.append(f"delayed by {labels.format_duration(when - transmission.sent)}")
             looks = [*(["copy"] if copy > 1 else []), *(["late"] if late else []), *retry]
             yield _message_event(mail, number, when, notes, looks)
         for when, why in transmission.lost:
             note = _LOST if why in ("", _LOST) else f"{_LOST}: {line(why, MAX_DETAIL)}"
-            yield _message_event(mail, number, when, [*again, note], ["lost", *retry])
+            yield _message_event(mail, number, when, [*retry_note, note], ["lost", *retry])
         if not transmission.arrived and not transmission.lost:
             yield _message_event(mail, number, transmission.sent, ["still in flight"], ["pending"])
 

@@ -166,10 +166,10 @@ def test_students_are_late_by_the_deadline_in_the_settings() -> None:
 
 
 def test_an_import_succeeds_if_its_time_cannot_be_recorded(monkeypatch) -> None:
-    def deny(file: Path) -> None:
+    def deny(file: Path, value: object) -> None:
         raise PermissionError(13, "Permission denied", str(file))
 
-    monkeypatch.setattr("autograder.course.submissions.collection_times.atomic_write", deny)
+    monkeypatch.setattr("autograder.course.submissions.collection_times.write_json", deny)
     done = run_import(*canvas(A, 9))
     assert (done.exit_code, "time of this import was not recorded" in done.output) == (0, True)
 
@@ -178,8 +178,8 @@ def test_a_corrected_zone_applies_to_earlier_uploads() -> None:
     assert "computer's time zone" in run_import(*blackboard(A, 9)).output
     for zone, expected in ("Europe/Berlin", "09 11:00"), ("America/New_York", "09 17:00"):
         configure(zone)
-        said = run_import(*blackboard(A, 12), "--due", "2026-11-09 11:30").output
-        assert ("changed no code" in said, "0:30:00 after" in said, arrival()) == (
+        output = run_import(*blackboard(A, 12), "--due", "2026-11-09 11:30").output
+        assert ("changed no code" in output, "0:30:00 after" in output, arrival()) == (
             True,
             True,
             expected,
