@@ -507,6 +507,9 @@ NAMES: dict[str, str] = {
         Chance=FaultReplay HEALTHY=_ON_TIME Names=MessageNamer NoticedRandom=CountingRandom
         STRINGS=_JSON_STRING _short_name""",
     "cluster.client": "_decode_body read_reply=_decode_reply",
+    "cluster.cluster": """
+        FIRST_PID=autograder.cluster.simulation:FIRST_PID
+        START_LIMIT=autograder.cluster.simulation:START_LIMIT""",
     "cluster.complaints": """
         ERROR=_EXPECTED_ERROR MESSAGE=_EXPECTED_MESSAGE SHOWN=EXCERPT_BYTES endless=line_too_long
         misfit=invalid_reply see=cite shown=excerpt""",
@@ -523,9 +526,12 @@ NAMES: dict[str, str] = {
         FILES=MAX_FILES Intake=RunQuota LOOKS=SCAN_INTERVAL Quota=DirectoryQuota
         REPORTED=MAX_REPORT_BYTES STORED=MAX_STORED_BYTES sizes=disk_usage""",
     "cluster.hosts.process": """
-        _CLOCK_SLACK _DUMP_PAUSE Forked=ForkedProcess OUTPUT=_MAX_OUTPUT_BYTES
-        PATIENCE=POLL_INTERVAL SAID=_MAX_REASON_BYTES VirtualBody=SteppedHandle
-        WallBody=RealTimeHandle holds_up=_blocks_signal _require_confined""",
+        _CLOCK_SLACK Forked=ForkedProcess PATIENCE=POLL_INTERVAL VirtualBody=SteppedHandle
+        WallBody=RealTimeHandle _require_confined
+        DUMP_PAUSE=autograder.cluster.hosts.forked:_DUMP_PAUSE
+        OUTPUT=autograder.cluster.hosts.forked:_MAX_OUTPUT_BYTES
+        SAID=autograder.cluster.hosts.forked:_MAX_REASON_BYTES
+        holds_up=autograder.cluster.hosts.forked:blocks_signal""",
     "cluster.hosts.thread": "PARTING=_JOIN_TIMEOUT ThreadBody=ThreadHandle",
     "cluster.hosts.watch": "BACKSTOP=REAL_TIME_LIMIT BUSY=BUSY_STATES Watch=Watchdog",
     "cluster.member": """
@@ -744,6 +750,7 @@ NAMES: dict[str, str] = {
     "grading.grade": "Collector=VerdictCollector Order=GradingRequest shown=_display_path",
     "grading.provenance": "digest=_hash_contents weakest=_weakest_level",
     "grading.sweep.tally": "count_of=counted",
+    "grading.tests": "suite_of=autograder.cluster.runner.discovery:suite_of",
     "handin": "HandIn=Submission",
     "handin.archives": """
         BROKEN=ZIP_ERRORS ENTRY=_ZIP_ENTRY_SIGNATURE OUTSIDE=_ESCAPING_PATH
@@ -1131,15 +1138,19 @@ NAMES: dict[str, str] = {
         obstacles_in=find_blocking_problems problem_of=file_problem problems_of=find_problems""",
     "suites.exactly_once.appends": """
         END=_TERMINATOR check_old=_check_old_value find=_find_offsets said=describe""",
+    "suites.exactly_once.fakes": """
+        Address=autograder.suites.support.fake_clerk:Address FakeClerk=NumberingClerk""",
+    "suites.exactly_once.harness": "format_call=autograder.checkers.history:format_call",
     "suites.exactly_once.memory": "AT_ONCE=_BURST growth=limit_growth resting=_idle_memory",
     "suites.exactly_once.played": """
-        Asked=Request Done=TableEntry PlayedClerk=FakeClerk PlayedServer=FakeServer
-        RESULTS=_RESULT_FIELDS _TIMEOUT _decode_request""",
+        Asked=Request Done=TableEntry PlayedServer=FakeServer RESULTS=_RESULT_FIELDS _TIMEOUT
+        _decode_request Address=autograder.suites.support.fake_clerk:Address
+        PlayedClerk=NumberingClerk""",
     "suites.exactly_once.refusals": """
         Line=Envelope bodies=_sent_messages why_refused=explain_old_request""",
     "suites.exactly_once.store": """
         PATIENCE=OPERATION_TIMEOUT SHORTLY=DELIVERY_TIME TOGETHER=BATCH_TIMEOUT
-        each=run_concurrently show=format_call""",
+        each=run_concurrently show=autograder.checkers.history:format_call""",
     "suites.exactly_once.test_delays": "FAR=FAR_DELAY QUICK=TIME_LIMIT",
     "suites.exactly_once.test_losses": "AT_MOST=LOSS_LIMIT",
     "suites.exactly_once.test_sessions": "MANY=MANY_CLERKS",
@@ -1151,20 +1162,50 @@ NAMES: dict[str, str] = {
         must_count_around_news=check_additions_during_gossip
         must_count_beside_a_late_change=check_delayed_store_writes
         must_find_its_count=check_count_recovered must_survive_every_moment=check_crash_points""",
+    "suites.gossip.broadcast_scenarios": """
+        FaultScript=autograder.suites.gossip.broadcast_faults:FaultScript
+        run_broadcast=autograder.suites.gossip.broadcast_faults:run_broadcast
+        with_rule=autograder.suites.gossip.broadcast_faults:with_rule
+        isolate_each=autograder.suites.gossip.broadcast_faults:isolate_each
+        isolate_each_one_way=autograder.suites.gossip.broadcast_faults:isolate_each_one_way
+        crash_each=autograder.suites.gossip.broadcast_faults:crash_each
+        pause_each=autograder.suites.gossip.broadcast_faults:pause_each
+        lose_power_when_acknowledged=autograder.suites.gossip.broadcast_faults:lose_power_when_acknowledged
+        crash_busiest=autograder.suites.gossip.broadcast_faults:crash_busiest
+        Acknowledgement=autograder.suites.gossip.broadcast_faults:Acknowledgement
+        lose_power_in_writes=autograder.suites.gossip.broadcast_faults:lose_power_in_writes
+        check_performance=autograder.suites.gossip.broadcast_performance:check_performance
+        messages_per_operation=autograder.suites.gossip.broadcast_performance:messages_per_operation
+        busiest_since=autograder.suites.gossip.broadcast_performance:busiest_since""",
     "suites.gossip.broadcasts": """
-        ALONE=_MESSAGES_PER_NODE ANSWER=_EVENT_TIMEOUT APART=_PARTITION_TIME
-        BUSY=_BROADCAST_INTERVAL DOWN=_DOWNTIME HALVES=_MESSAGES_PER_SIDE LAST=UNUSED_MESSAGE
-        Plan=FaultScript UNHEARD=_ONE_WAY_TIME
+        ALONE=_MESSAGES_PER_NODE APART=_PARTITION_TIME BUSY=_BROADCAST_INTERVAL
+        HALVES=_MESSAGES_PER_SIDE LAST=UNUSED_MESSAGE UNHEARD=_ONE_WAY_TIME
         among_servers=autograder.maelstrom.nemesis:only_between_servers
-        cut_each_off=isolate_each cut_each_one_way=isolate_each_one_way happens=_wait_briefly
-        lose_the_busiest=crash_busiest must_answer=_check_response_times
-        must_be_cheap=check_performance must_catch_up_while_told_more=check_catch_up_under_load
+        must_catch_up_while_told_more=check_catch_up_under_load
         must_hold_among_survivors=check_survivors
         must_know_what_all_were_told=check_merge_after_isolation
         must_know_what_both_sides_were_told=check_merge_after_split
         must_know_what_is_told_next=check_broadcast_after_crash
-        must_tell_after_a_start=check_resends_after_restart put=run_broadcast takes=try_broadcast
-        took=_describe_response under=with_rule written=wait_for_write""",
+        must_tell_after_a_start=check_resends_after_restart takes=try_broadcast
+        ANSWER=autograder.suites.gossip.broadcast_faults:EVENT_TIMEOUT
+        DOWN=autograder.suites.gossip.broadcast_faults:_DOWNTIME
+        Plan=autograder.suites.gossip.broadcast_faults:FaultScript
+        put=autograder.suites.gossip.broadcast_faults:run_broadcast
+        under=autograder.suites.gossip.broadcast_faults:with_rule
+        cut_each_off=autograder.suites.gossip.broadcast_faults:isolate_each
+        cut_each_one_way=autograder.suites.gossip.broadcast_faults:isolate_each_one_way
+        crash_each=autograder.suites.gossip.broadcast_faults:crash_each
+        pause_each=autograder.suites.gossip.broadcast_faults:pause_each
+        lose_power_when_acknowledged=autograder.suites.gossip.broadcast_faults:lose_power_when_acknowledged
+        lose_the_busiest=autograder.suites.gossip.broadcast_faults:crash_busiest
+        Acknowledgement=autograder.suites.gossip.broadcast_faults:Acknowledgement
+        lose_power_in_writes=autograder.suites.gossip.broadcast_faults:lose_power_in_writes
+        written=autograder.suites.gossip.broadcast_faults:wait_for_write
+        happens=autograder.suites.gossip.broadcast_faults:_wait_briefly
+        must_be_cheap=autograder.suites.gossip.broadcast_performance:check_performance
+        messages_per_operation=autograder.suites.gossip.broadcast_performance:messages_per_operation
+        must_answer=autograder.suites.gossip.broadcast_performance:_check_response_times
+        took=autograder.suites.gossip.broadcast_performance:_describe_response""",
     "suites.gossip.log_scenarios": """
         Sent=autograder.suites.gossip.log_faults:Sent
         _DOWNTIME=autograder.suites.gossip.log_faults:_DOWNTIME
@@ -1219,11 +1260,27 @@ NAMES: dict[str, str] = {
         must_write_what_is_there=check_same_value_writes until_read=wait_for_value""",
     "suites.kv.fates": """
         Fate=Attempt Fates=ScriptedAttempts NOT_SAID=_NOT_FOR_UNAVAILABLE fault=expected_outcome""",
+    "suites.kv.harness": """
+        OPERATION_TIMEOUT=autograder.suites.support.versioned_clerk:OPERATION_TIMEOUT
+        MAX_PROCESS_RATE=autograder.suites.support.versioned_clerk:MAX_PROCESS_RATE
+        Result=autograder.suites.support.versioned_clerk:Result
+        EXPECTED=autograder.suites.support.versioned_clerk:EXPECTED
+        GET_RAISES=autograder.suites.support.versioned_clerk:GET_RAISES
+        PUT_RAISES=autograder.suites.support.versioned_clerk:PUT_RAISES
+        Entry=autograder.suites.support.versioned_clerk:Entry
+        format_entry=autograder.suites.support.versioned_clerk:format_entry
+        random_updates=autograder.suites.support.versioned_clerk:random_updates""",
     "suites.kv.played": "PATIENCE=_REPLY_TIMEOUT PlayedClerk=FakeClerk",
     "suites.kv.store": """
-        ANSWER=RECOVERY_LIMIT BUSIEST=MAX_REQUEST_RATE FLOOD=MAX_PROCESS_RATE
-        LONGEST_PAUSE=MAX_RETRY_INTERVAL PATIENCE=OPERATION_TIMEOUT SILENCE=OUTAGE
-        show=format_entry wander=random_updates""",
+        ANSWER=RECOVERY_LIMIT BUSIEST=MAX_REQUEST_RATE LONGEST_PAUSE=MAX_RETRY_INTERVAL
+        SILENCE=OUTAGE PATIENCE=autograder.suites.support.versioned_clerk:OPERATION_TIMEOUT
+        FLOOD=autograder.suites.support.versioned_clerk:MAX_PROCESS_RATE
+        Result=autograder.suites.support.versioned_clerk:Result
+        GET_RAISES=autograder.suites.support.versioned_clerk:GET_RAISES
+        PUT_RAISES=autograder.suites.support.versioned_clerk:PUT_RAISES
+        Entry=autograder.suites.support.versioned_clerk:Entry
+        show=autograder.suites.support.versioned_clerk:format_entry
+        wander=autograder.suites.support.versioned_clerk:random_updates""",
     "suites.kv.test_doubt": """
         BAD=FAILED_ATTEMPTS NEAR=SMALL_DELAY OvertakenByItsCopies=OvertakenByRetry
         asks_for_x=is_put_of_x fare=check_attempts told=describe_outcome""",
@@ -1283,6 +1340,7 @@ NAMES: dict[str, str] = {
         most_at_once=max_concurrency runs=read_calls runs_on=_pair_lines""",
     "suites.mapreduce.workers": "NEARLY=BEFORE_TIMEOUT",
     "suites.messages": "Fits=MessagePredicate KINDS=_MESSAGE_NOUNS lost=describe_losses",
+    "suites.quorum.harness": "PATIENCE=CANCEL_AFTER",
     "suites.raft.figure3": "Asked=_SentRequest ROOT=_LOG_START TOLD=_REPORT_DECODER",
     "suites.raft.group": """
         AGREEMENT=autograder.suites.raft.timing:APPLY_LIMIT
@@ -1316,14 +1374,22 @@ NAMES: dict[str, str] = {
     "suites.raft.test_snapshots": "_EVERY SMALL=_MAX_LOG_SIZE _install _restored",
     "suites.raft.wire": "_TYPES",
     "suites.replicated.group": """
-        AGREEMENT=_REPLICATION_DELAY ELECTION=_ELECTION_DELAY
         ANSWERS=autograder.suites.support.group:_REPLY_TYPES
-        LOOK=autograder.suites.support.group:_POLL_INTERVAL
-        OWN=_OWN_RAFT PAUSE=_THINK_TIME PlayedGroup=SimulatedGroup
-        Shop=Workload open_shop=start_workload read=_random_get""",
+        LOOK=autograder.suites.support.group:_POLL_INTERVAL OWN=_OWN_RAFT PlayedGroup=SimulatedGroup
+        Shop=Workload open_shop=start_workload read=_random_get
+        AGREEMENT=autograder.suites.support.simulated_group:_REPLICATION_DELAY
+        ELECTION=autograder.suites.support.simulated_group:_ELECTION_DELAY
+        PAUSE=autograder.suites.support.group:_THINK_TIME""",
+    "suites.replicated.harness": """
+        Step=autograder.suites.support.fake_raft:Step
+        Snapshot=autograder.suites.support.fake_raft:Snapshot
+        apply_after=autograder.suites.support.fake_raft:apply_after""",
     "suites.replicated.played": "Fate=Attempt PlayedGroup=FakeGroup",
+    "suites.replicated.requests": "call_text=autograder.checkers.history:format_call",
     "suites.replicated.stage": """
-        _ORDER ORDERED=FAKE_RAFT SOON=REPLY_LIMIT Stage=ManualGroup TOLD=_REPORT_DECODER""",
+        ORDERED=FAKE_RAFT SOON=REPLY_LIMIT Stage=ManualGroup
+        ORDER=autograder.suites.support.fake_raft:_ORDER
+        TOLD=autograder.suites.support.fake_raft:_REPORT_DECODER""",
     "suites.replicated.test_clerk": """
         AGAIN=_RECOVERY_LIMIT BUSIEST=_MAX_RATE FOUND=_FIND_LIMIT LONGEST=_MAX_OUTAGE _ROUNDS
         SILENT=FAILOVER_LIMIT""",
@@ -1332,9 +1398,12 @@ NAMES: dict[str, str] = {
         lose_one_after_the_other=_check_under_crashes over_the_stand_in=_run_on_fake_raft""",
     "suites.replicated.test_once": "_CALLER",
     "suites.replicated.test_snapshots": "ODD=_UNUSUAL_STRINGS RETRY=RETRY_LIMIT",
+    "suites.shards.harness": "LOG=autograder.suites.support.fake_log:FAKE_LOG",
     "suites.shards.played": "Board=ConfigStore Groups=FakeGroups",
     "suites.shards.played_moves": "Carried=MoveCheckingGroups _decode",
-    "suites.shards.stage": "PATIENCE=REPLY_TIMEOUT client=_attach_client",
+    "suites.shards.stage": """
+        PATIENCE=REPLY_TIMEOUT client=_attach_client
+        LOG=autograder.suites.support.fake_log:FAKE_LOG""",
     "suites.shards.test_clerk": """
         BUSIEST=_MAX_RATE _CLIENT LONG=_LONG_WAIT LOST=FAILOVER_LIMIT SOON=_FIND_LIMIT""",
     "suites.shards.test_deaths": """
@@ -1383,7 +1452,8 @@ NAMES: dict[str, str] = {
         change_leader=autograder.suites.twopc._released:change_leader
         restart=autograder.suites.twopc._released:restart
         restart_from_snapshot=autograder.suites.twopc._released:restart_from_snapshot
-        take_snapshot=autograder.suites.twopc._released:take_snapshot""",
+        take_snapshot=autograder.suites.twopc._released:take_snapshot
+        attach_client=autograder.suites.support.endpoints:attach_client""",
     "suites.twopc.scenarios": """
         CrashPoint=autograder.suites.twopc.crash_points:CrashPoint
         crash_everywhere=autograder.suites.twopc._released:crash_everywhere""",
@@ -1770,6 +1840,13 @@ PARAMETERS: dict[str, str] = {
     "suites.mapreduce.output:more": "what=adjective",
     "suites.mapreduce.witness:first_twice": "found=calls",
     "suites.mapreduce.witness:runs_on": "said=lines",
+    "suites.quorum.harness:Store.add_tasks": "patience=cancel_after",
+    "suites.raft.group:Group.agree": "patience=timeout",
+    "suites.raft.group:Group.leader": "patience=timeout",
+    "suites.raft.harness:Harness.ask": "patience=timeout",
+    "suites.raft.scripted_peers:ScriptedPeers.ask": "patience=timeout",
+    "suites.raft.scripted_peers:ScriptedPeers.next": "patience=timeout",
+    "suites.raft.scripted_peers:ScriptedPeers.until": "patience=timeout",
     "suites.raft.test_crashes:restart_after": "stage=harness strike=crash",
     "suites.raft.test_logs:holds": "asked=request",
     "suites.raft.test_snapshots:install": "stage=harness",
