@@ -44,9 +44,7 @@ SECTIONS = {
         "gossip": "autograder.cli.gossip:gossip",
         "check": "autograder.cli.check:check_command",
     },
-    "For course authors": {
-        "stubs": "autograder.cli.stubs:stubs_command",
-    },
+    "For course authors": {"stubs": "autograder.cli.stubs:stubs_command"},
 }
 _WINDOWS_COMMANDS = (*SECTIONS["For students"], "check")
 COMMANDS = {name: target for section in SECTIONS.values() for name, target in section.items()}

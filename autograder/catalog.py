@@ -13,7 +13,7 @@ SUITES = REPOSITORY / "autograder" / "suites"
 GIVEN = REPOSITORY / "labs"  # the provided files and the stubs
 # By lab, each former test name and the test that replaced it, or None if the test was removed.
 RENAMED_TESTS: dict[str, dict[str, str | None]] = {
-    "kv": {"test_given_up": "test_clerks_of_different_servers"},
+    "kv": {"test_given_up": "test_clerks_of_different_servers"}
 }
 
 

@@ -21,34 +21,22 @@ import pytest
 
 from autograder.catalog import GIVEN, LABS
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.cluster.runner.runs import (
-    CLOCKS,
-)
+from autograder.cluster.runner.runs import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.garbage import collect_less_often
-from autograder.grading.cluster_runs import (
-    run_cluster_test,
-)
+from autograder.grading.cluster_runs import run_cluster_test
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
 from autograder.grading.no_processes import NoProcesses
-from autograder.grading.node_states import (
-    BREAK_AT_HELP,
-    STATE_AT_HELP,
-    NodeStates,
-)
+from autograder.grading.node_states import BREAK_AT_HELP, STATE_AT_HELP, NodeStates
 from autograder.grading.optional_tests import OWN_LAYERS_HELP, OptionalTests
 from autograder.grading.own_tests import LabTestModule, make_labs_importable
 from autograder.grading.plans import PlanNotices
 from autograder.grading.run_logs import LOGS_HELP, RunLogs
 from autograder.grading.selection import is_course_file, substitute_suites
 from autograder.grading.source_warnings_plugin import Notices
-from autograder.grading.suite_session import (
-    SESSION_KEY,
-)
-from autograder.grading.suite_session import (
-    suite_session as suite_session,
-)
+from autograder.grading.suite_session import SESSION_KEY
+from autograder.grading.suite_session import suite_session as suite_session
 from autograder.grading.sweep.sweeps import CORES_HELP, SEEDS_HELP, Sweeps
 from autograder.grading.task_warnings import TaskWarnings
 from autograder.version import current_version

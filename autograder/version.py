@@ -61,11 +61,7 @@ def _head_commit(project: Path) -> str:
     command = ["git", f"--git-dir={git_dir}", "rev-list", "--format=%ct %H %D", "-n1", "HEAD", "--"]
     try:
         output = subprocess.run(
-            command,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            check=True,
-            timeout=_GIT_TIMEOUT,
+            command, stdin=subprocess.DEVNULL, capture_output=True, check=True, timeout=_GIT_TIMEOUT
         ).stdout.decode(errors="replace")
     except (OSError, subprocess.SubprocessError):
         return ""

@@ -135,11 +135,7 @@ def _explain_impossible_read(adds: Adds, read: Read, what: str) -> Finding:
 
 
 def _find_lost_element(
-    adds: Adds,
-    known: Mapping[Key, Operation],
-    reads: Iterable[Read],
-    quiet: int,
-    what: str,
+    adds: Adds, known: Mapping[Key, Operation], reads: Iterable[Read], quiet: int, what: str
 ) -> Finding | None:
     """Find a final read that misses an element that was acknowledged or that another read returned."""
     order = sorted(known, key=lambda key: _response_time(known[key]))

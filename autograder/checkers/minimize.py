@@ -17,9 +17,8 @@ from autograder.verdict import Verdict
 
 DEFAULT_EFFORT = 100_000  # the total number of operations that minimization may try
 _SMALL_SUBHISTORY = 50  # in a larger subhistory, relaxed operations may take effect repeatedly
-_INITIAL_WINDOW = (
-    8  # the initial number of operations on each side of the point where the search failed
-)
+# the initial number of operations on each side of the point where the search failed
+_INITIAL_WINDOW = 8
 
 
 class EffortExhausted(Exception):

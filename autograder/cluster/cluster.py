@@ -15,10 +15,7 @@ from autograder.cluster.errors import HarnessFault, Unsupported
 from autograder.cluster.member import Member, Program
 from autograder.cluster.replay import Loop
 from autograder.cluster.sessions import Session, decode_result
-from autograder.cluster.simulation import (
-    ResultT,
-    Simulation,
-)
+from autograder.cluster.simulation import ResultT, Simulation
 from autograder.cluster.trace import Event, Message
 from labs.node.hosts.control import SessionSpec
 

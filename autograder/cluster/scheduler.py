@@ -291,9 +291,8 @@ class Scheduler:
         told = [note for note in notes if note.kind == TOLD]
         for note in told:
             self._trace.add(note.now, TOLD, member.id, detail=note.text)
-        if (
-            told or member.log_was_read
-        ):  # otherwise, printing could wake the test and change the run
+        # otherwise, printing could wake the test and change the run
+        if told or member.log_was_read:
             self._cluster.notify()
         for note in notes:
             if note.kind == "fault":

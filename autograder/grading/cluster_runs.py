@@ -26,29 +26,17 @@ from autograder.cluster.runner.decorators import (
 )
 from autograder.cluster.runner.judgment import STUB
 from autograder.cluster.runner.recording import with_states
-from autograder.cluster.runner.runs import (
-    Outcome,
-    Test,
-    seeds_for,
-    shortest_failure,
-)
+from autograder.cluster.runner.runs import Outcome, Test, seeds_for, shortest_failure
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.grading.instructor_tests import lab_name
-from autograder.grading.node_states import (
-    node_states,
-    summarize_state,
-)
+from autograder.grading.node_states import node_states, summarize_state
 from autograder.grading.optional_tests import fail, note_fallback
 from autograder.grading.own_tests import with_error_locations
 from autograder.grading.plans import ran_whole_seed, run_plan
 from autograder.grading.run_logs import run_logs
-from autograder.grading.suite_session import (
-    SuiteSession,
-    is_students_test,
-    suite_session,
-)
+from autograder.grading.suite_session import SuiteSession, is_students_test, suite_session
 from autograder.grading.sweep.sweeps import sweeps_of
 from autograder.grading.task_warnings import attach_warning
 from autograder.grading.validation import find_blocking_problems

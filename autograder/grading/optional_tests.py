@@ -13,11 +13,7 @@ from typing import NoReturn
 
 import pytest
 
-from autograder.cluster.runner.decorators import (
-    ON_OWN_LAYERS,
-    WITHOUT_FALLBACK,
-    is_optional,
-)
+from autograder.cluster.runner.decorators import ON_OWN_LAYERS, WITHOUT_FALLBACK, is_optional
 from autograder.cluster.runner.runs import Outcome
 from autograder.report.failure_text import format_fields, wrap, wrap_fields
 from autograder.verdict import TestVerdict, Verdict

@@ -9,12 +9,7 @@ import pytest
 
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.runs import (
-    CLOCKS,
-    Outcome,
-    Runner,
-    Settings,
-)
+from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings
 from autograder.cluster.runner.secret import course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.shrinker import Shrinker

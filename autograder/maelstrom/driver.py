@@ -90,8 +90,7 @@ class Run:
             if op.returned is None or op.error is not None:
                 request = f"{op.client}'s {op} (sent at {op.invoked / 1e6:.3f} s)"
                 raise Violation(
-                    f"{op.node} {no_answer(op, request)}; expected every request to succeed",
-                    [op],
+                    f"{op.node} {no_answer(op, request)}; expected every request to succeed", [op]
                 )
 
     def net(self) -> dict[str, dict[str, Any]]:

@@ -45,12 +45,7 @@ _CLASS_DEFINITION = re.compile(r"^class (\w+)", re.MULTILINE)
 _MIN_LIN_KV_TIMEOUT = 1.0  # seconds; otherwise ten times the mean latency
 _TOTAL = "total"
 _DASHES = "\u2010\u2011\u2012\u2013\u2014\u2015\u2212"
-WITHOUT_FINAL_READS = {
-    "echo",
-    "unique-ids",
-    "lin-kv",
-    "lock",
-}
+WITHOUT_FINAL_READS = {"echo", "unique-ids", "lin-kv", "lock"}
 MAX_NODES = 200
 
 

@@ -15,13 +15,7 @@ import msgspec
 from autograder.cluster import Cluster, seeds
 from autograder.cluster.trace import Message
 from autograder.maelstrom.compatibility import return_address
-from autograder.maelstrom.stores import (
-    LastWriteWins,
-    Linearizable,
-    Sequential,
-    Store,
-    Value,
-)
+from autograder.maelstrom.stores import LastWriteWins, Linearizable, Sequential, Store, Value
 from labs.node.errors import (
     KeyDoesNotExist,
     MalformedRequest,

@@ -24,10 +24,8 @@ from autograder.maelstrom.overload import Monitor
 from autograder.verdict import Verdict
 from labs.node.errors import CallTimeout, NodeError
 
-_STARTUP_ALLOWANCE, _COMPLETION_ALLOWANCE = (
-    60.0,
-    120.0,
-)  # seconds for node startup and for late operations
+# seconds for node startup and for late operations
+_STARTUP_ALLOWANCE, _COMPLETION_ALLOWANCE = (60.0, 120.0)
 _MAX_EVENTS = 1 << 40  # effectively unlimited, because the time limit bounds a run
 NEVER = 1 << 62  # as the end of the recovery time, it means that no read is a final read
 STARVED = 2.5  # seconds without a processor that excuse a slow start

@@ -50,9 +50,8 @@ SPACED = re.compile(
 # A line that starts like an event, and so must not be skipped like the other lines of a log.
 EVENT_START = re.compile(r"c?\d+\s+:\S")
 STRUCTURED = re.compile(r"[\s\[(]*(?:[{;]|#\S)")
-JSON_GAP = re.compile(
-    r"[\s,\ufeff\x1a\x1e]*"
-)  # includes the byte order marks in concatenated files
+# includes the byte order marks in concatenated files
+JSON_GAP = re.compile(r"[\s,\ufeff\x1a\x1e]*")
 ERROR_CODE = re.compile(r"[0-9]{1,6}")
 NEMESIS = "nemesis"  # the Jepsen process that injects faults
 

@@ -62,10 +62,7 @@ CasStore = Model(
     leads=_can_lead_to,
     anew={"write": 1, "cas": 2},
     decide=lambda part, initial: chains.decide(part, initial, _effect),
-    refusals={
-        "read": frozenset({MISSING.code}),
-        "cas": frozenset({MISSING.code, MISMATCH.code}),
-    },
+    refusals={"read": frozenset({MISSING.code}), "cas": frozenset({MISSING.code, MISMATCH.code})},
 )
 """A key/value store in which each key is an independent `CasRegister`.
 

@@ -92,10 +92,7 @@ VersionedStore = Model(
     reads=frozenset({"get"}),
     initial=(None, 0),
     apply=apply,
-    refusals={
-        "get": frozenset({MISSING.code}),
-        "put": frozenset({MISSING.code, MISMATCH.code}),
-    },
+    refusals={"get": frozenset({MISSING.code}), "put": frozenset({MISSING.code, MISMATCH.code})},
     response=response,
     doubts=frozenset({MAYBE}),
     tell=_describe,

@@ -10,11 +10,7 @@ import socket
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import ClusterError, NodeFault
 from autograder.cluster.hosts.base import ExitStatus, ReportHandler
-from autograder.cluster.hosts.forked import (
-    POLL_INTERVAL,
-    ForkedProcess,
-    require_confined,
-)
+from autograder.cluster.hosts.forked import POLL_INTERVAL, ForkedProcess, require_confined
 from autograder.cluster.hosts.quotas import RunQuota
 from labs.node.hosts import control
 from labs.node.hosts.control import DIED, ChannelClosed, Ended, Report, Resume, Start

@@ -9,9 +9,7 @@ from types import ModuleType
 from typing import Any
 
 from autograder.catalog import LABS, Lab
-from autograder.cluster.runner.decorators import (
-    is_optional,
-)
+from autograder.cluster.runner.decorators import is_optional
 
 Test = Callable[..., Coroutine[Any, Any, None]]
 

@@ -20,9 +20,8 @@ from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import Verdict
 from labs.node.errors import NodeError
 
-STUB = re.compile(
-    r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours to write)"
-)  # the failure of a stub
+# the failure of a stub
+STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours to write)")
 _LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
 _MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure message
 

@@ -301,11 +301,7 @@ class Runner:
         )
 
     def cluster(
-        self,
-        seed: int,
-        folder: Path,
-        root: Path | None = None,
-        chance: FaultReplay | None = None,
+        self, seed: int, folder: Path, root: Path | None = None, chance: FaultReplay | None = None
     ) -> Cluster:
         """Create the cluster for one run."""
         settings = self.settings
@@ -315,14 +311,7 @@ class Runner:
         engine = self._engine(seed)
         host = self._host(engine, seed, folder)
         return Cluster(
-            host,
-            engine,
-            seed,
-            root,
-            settings.given,
-            folder.resolve(),
-            own_files(),
-            chance,
+            host, engine, seed, root, settings.given, folder.resolve(), own_files(), chance
         )
 
     def _engine(self, seed: int) -> Engine:

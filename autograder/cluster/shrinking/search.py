@@ -15,10 +15,8 @@ from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.shrinking.same_failure import same_failure
 
-_START_COST, _EVENT_COST = (
-    0.02,
-    0.0001,
-)  # estimated CPU seconds per node start and per event
+# estimated CPU seconds per node start and per event
+_START_COST, _EVENT_COST = (0.02, 0.0001)
 _MAX_SIZE_RATIO = 0.75  # a larger result is not worth showing instead of the original
 _DEADLINE_FACTOR = 4  # on a busy machine, stop after this multiple of the budget in real time
 

@@ -71,10 +71,7 @@ def open_graded_class(name: str, results: Path, source: str | None) -> GradedCla
     Raises:
         CourseError: If the assignment has not been graded.
     """
-    directories = {
-        NBGRADER: results.parent / VERDICTS / name,
-        GRADE_CLASS: results / name,
-    }
+    directories = {NBGRADER: results.parent / VERDICTS / name, GRADE_CLASS: results / name}
     for tool, directory in directories.items():
         if source in (None, tool) and any(directory.glob("students/*.json")):
             return GradedClass(name, tool, results.parent, ResultStore(directory))

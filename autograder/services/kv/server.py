@@ -16,15 +16,7 @@ from autograder.services.kv.messages import SERVICE, Method
 from autograder.services.kv.node_loop import NodeLoop, SharedLoop, ThreadLoop
 from autograder.services.kv.solution import Store
 from autograder.services.kv.status_codes import ERROR_CODE, status_of
-from labs.node import (
-    Crashed,
-    Disk,
-    MalformedRequest,
-    Message,
-    Node,
-    RPCError,
-    UsageError,
-)
+from labs.node import Crashed, Disk, MalformedRequest, Message, Node, RPCError, UsageError
 from labs.node.disk import FolderDisk
 from labs.node.errors import source_location
 from labs.node.handlers import handlers_of

@@ -171,9 +171,8 @@ async def test_strange_requests(cluster: Cluster) -> None:
         ("append", "put", "get"), (0, -1, HUGE_NUMBER, 1, 0, HUGE_NUMBER - 1)
     ):
         body = {**EMPTY, "type": type, "client": f"mallory-{type}", "number": number}
-        await error_code_of(
-            cluster.call(store.server, body)
-        )  # any reply is allowed, and so is none
+        # any reply is allowed, and so is none
+        await error_code_of(cluster.call(store.server, body))
     await clerk.must_append("k", "b", old="a")
     await clerk.must_get("k", "ab")
     for type in ("append", "put", "get"):

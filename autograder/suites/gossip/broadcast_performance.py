@@ -6,11 +6,7 @@ from collections import Counter
 
 from autograder.checkers import Operation
 from autograder.maelstrom.latency import between_servers
-from autograder.testing import (
-    Cluster,
-    Run,
-    Violation,
-)
+from autograder.testing import Cluster, Run, Violation
 
 
 def check_performance(run: Run, messages: float, median: float, longest: float) -> None:
@@ -27,10 +23,7 @@ def check_performance(run: Run, messages: float, median: float, longest: float) 
         f"nodes sent each other {sent:.2f} messages per operation; expected at most {messages:g}"
     )
     latencies = stats["stable-latencies"]
-    for which, quantile, limit in (
-        ("median", 0.5, median),
-        ("maximum", 1.0, longest),
-    ):
+    for which, quantile, limit in (("median", 0.5, median), ("maximum", 1.0, longest)):
         assert latencies[quantile] <= limit, (
             f"the {which} broadcast latency was {latencies[quantile]:.1f} ms; "
             f"expected at most {limit:g} ms"

@@ -10,20 +10,10 @@ from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.broadcast_faults import (
-    EVENT_TIMEOUT,
-    UNUSED_MESSAGE,
-    others,
-    servers,
-)
+from autograder.suites.gossip.broadcast_faults import EVENT_TIMEOUT, UNUSED_MESSAGE, others, servers
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point
-from autograder.testing import (
-    Cluster,
-    Member,
-    Run,
-    Violation,
-)
+from autograder.testing import Cluster, Member, Run, Violation
 from labs.node import RPCError
 
 _EXTREME_MESSAGES = (2**32, -1)

@@ -34,27 +34,15 @@ from labs.node import RPCError
 _REPLY_TIMEOUT = 5.0  # seconds, without faults
 _MIN_SUCCESS_RATE = 0.99  # without faults
 
-_MANY_MESSAGES, _BATCH_SIZE = (
-    500,
-    50,
-)  # messages for one key, and how many are sent concurrently
+# messages for one key, and how many are sent concurrently
+_MANY_MESSAGES, _BATCH_SIZE = (500, 50)
 _POLL_LAG = 3.0  # seconds until polls must return every message
 _POLL_LAG_AFTER_FAULT = 10.0  # seconds
 RECOVERY_TIME = 5.0  # seconds after a fault until every node must accept messages
 _IDENTICAL_ROUNDS = 10
 _SLOW_LINK_DELAY = 0.02  # seconds
 
-_UNUSUAL_MESSAGES: list[Any] = [
-    0,
-    "",
-    None,
-    False,
-    [],
-    {},
-    {"k": 99},
-    "a\nb\u2028c\x85",
-    1,
-]
+_UNUSUAL_MESSAGES: list[Any] = [0, "", None, False, [], {}, {"k": 99}, "a\nb\u2028c\x85", 1]
 
 
 async def run_kafka(

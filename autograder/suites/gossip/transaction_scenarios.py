@@ -90,8 +90,7 @@ async def wait_for_value(
         await asyncio.sleep(0.1)
     last = cluster.history.last(client_of(node))
     raise Violation(
-        f"{node} still read {seen} under key {key} after 10 s; expected {value}",
-        [last],
+        f"{node} still read {seen} under key {key} after 10 s; expected {value}", [last]
     )
 
 

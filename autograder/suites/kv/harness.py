@@ -9,11 +9,7 @@ from autograder.checkers import VersionedStore
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
-from autograder.suites.support.versioned_clerk import (
-    MAX_REQUEST_RATE,
-    MAX_RETRY_INTERVAL,
-    Clerk,
-)
+from autograder.suites.support.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL, Clerk
 from autograder.testing import Cluster, Member, assert_linearizable
 
 RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the network heals

@@ -28,11 +28,7 @@ from labs.node import RPCError
 
 SMALL_DELAY = 0.002  # seconds added to each message, so that some put is always in flight
 LATE = 1.2  # seconds; longer than the first timeout that the handout recommends
-FAILED_ATTEMPTS = (
-    Attempt.UNAVAILABLE,
-    Attempt.REQUEST_LOST,
-    Attempt.REPLY_LOST,
-)
+FAILED_ATTEMPTS = (Attempt.UNAVAILABLE, Attempt.REQUEST_LOST, Attempt.REPLY_LOST)
 
 
 @points(3)

@@ -127,9 +127,8 @@ async def test_release_by_another(cluster: Cluster) -> None:
         await two.invoke("acquire_in_vain", "b")
         await asyncio.wait([acquiring], timeout=1)
     await holders.release(two, "b")
-    await holders.must_get(
-        acquiring, one, EXPIRY_LIMIT
-    )  # the canceled acquire may have taken the lease
+    # the canceled acquire may have taken the lease
+    await holders.must_get(acquiring, one, EXPIRY_LIMIT)
     await holders.must_wait(three, "b", cluster.now + 1)
 
 

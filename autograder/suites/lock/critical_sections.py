@@ -216,12 +216,7 @@ async def start(
 
 
 async def start_on_store(
-    cluster: Cluster,
-    store: str,
-    clerk: str,
-    clients: int,
-    processes: int = 2,
-    share: bool = False,
+    cluster: Cluster, store: str, clerk: str, clients: int, processes: int = 2, share: bool = False
 ) -> CriticalSections:
     """Start clients that use the student's locks on the node `store`, through the clerk class `clerk`.
 

@@ -64,10 +64,7 @@ class Job(Workers):
             **naps: The seconds that every call of a kind sleeps, as in `map=1`.
         """
         self.coordinator = await self.cluster.start(
-            COORDINATOR,
-            self._name("coordinator"),
-            files=self.inputs,
-            n_reduce=self.n_reduce,
+            COORDINATOR, self._name("coordinator"), files=self.inputs, n_reduce=self.n_reduce
         )
         for _ in range(workers):
             await self.add_worker(wild, **naps)

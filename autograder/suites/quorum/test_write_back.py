@@ -6,15 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from autograder.suites.quorum.conditions import Spread, add_shared_clerk, run_cases
-from autograder.suites.quorum.harness import (
-    FAST,
-    Clerk,
-    Pending,
-    Sizes,
-    Store,
-    sizes,
-    start_clerks,
-)
+from autograder.suites.quorum.harness import FAST, Clerk, Pending, Sizes, Store, sizes, start_clerks
 from autograder.suites.quorum.monitor import WRITE_BACK
 from autograder.testing import Cluster, cases, enforces, points, rules, variants
 

@@ -17,12 +17,7 @@ from autograder.suites.raft import wire
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import MEMBER, RAFT, ServerStatus
 from autograder.suites.raft.scripted_peers import Responder, ScriptedPeers, accepted, agree, silence
-from autograder.suites.raft.timing import (
-    APPLY_LIMIT,
-    ELECTION_LIMIT,
-    REACTION_TIME,
-    REPLY_LIMIT,
-)
+from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, REACTION_TIME, REPLY_LIMIT
 from autograder.suites.raft.wire import (
     Appended,
     AppendEntries,

@@ -340,9 +340,8 @@ async def replies_in_flight(harness: Harness, interlude: Step) -> None:
         lambda: bool(held), ELECTION_LIMIT, "n1 was elected, but sent n4 no heartbeat"
     )
     await harness.submit("x")
-    await asyncio.sleep(
-        MAX_HEARTBEAT_GAP - 5 * REACTION_TIME
-    )  # the leader may send x again meanwhile
+    # the leader may send x again meanwhile
+    await asyncio.sleep(MAX_HEARTBEAT_GAP - 5 * REACTION_TIME)
     await harness.submit("y")
     await asyncio.sleep(3 * REACTION_TIME)
     await _release(harness, held[::-1])

@@ -27,9 +27,8 @@ from autograder.suites.raft.wire import (
 from autograder.testing import cases
 from labs.node import RPCError
 
-RequestBuilder = Callable[
-    [Peer, int], Request
-]  # builds n3's request from the server's log and a term
+# builds n3's request from the server's log and a term
+RequestBuilder = Callable[[Peer, int], Request]
 Requests = Mapping[str, RequestBuilder]
 
 # The requests that a server handles in step 1, 2 and 4 of the lab.
@@ -161,9 +160,8 @@ async def later_term_in_a_reply(
         if request.peer == "n3" and chosen and not answered and body.term > old:
             answered.append(refuse(request, harness.next_term()))
             return answered[0]
-        if isinstance(
-            body, RequestVote
-        ):  # a candidate may wait for all replies before it reads any
+        # a candidate may wait for all replies before it reads any
+        if isinstance(body, RequestVote):
             return Vote(body.term, False)
         return None if answered else follow(request)
 

@@ -229,9 +229,8 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
             f"n1 was the leader of term {term} and rejected a candidate of that term; now it "
             f"reports {status}; expected no change"
         )
-        end = cluster.now + MAX_ELECTION_TIMEOUT * (
-            become is become_candidate
-        )  # until its next election
+        # until its next election
+        end = cluster.now + MAX_ELECTION_TIMEOUT * (become is become_candidate)
         while cluster.now < end:
             await _must_keep_own_vote(harness, term)
             await asyncio.sleep(HEARTBEAT_INTERVAL)

@@ -184,9 +184,8 @@ async def _crash_while_compacting(cluster: Cluster) -> None:
     harness = await start(cluster, every=interval)
     injector, length = crash_scenarios.CrashInjector(cluster), 0
     for crash_point in injector.crash_points():
-        new = entries(
-            length + 1, length + interval + 1
-        )  # the last one is committed in the next round
+        # the last one is committed in the next round
+        new = entries(length + 1, length + interval + 1)
         await harness.must_accept("n2", 1, *new, after=(length, min(length, 1)))
         length += interval
         injector.arm(crash_point)
@@ -256,9 +255,8 @@ async def test_no_way_back(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.must_accept("n2", 1, *entries(1, 5), after=(0, 0), commit=5)
     await harness.must_apply(1, 2, 3, 4, 5)
-    await harness.must_accept(
-        "n2", 1, after=(1, 1), commit=6
-    )  # n2 has six entries, and confirms only one
+    # n2 has six entries, and confirms only one
+    await harness.must_accept("n2", 1, after=(1, 1), commit=6)
     await _install(harness, 3, 1)
     assert not _restored(harness), (
         f"n1 had applied five entries, and restored a snapshot up to entry {_restored(harness)[0]}; "

@@ -8,9 +8,7 @@ from autograder.suites.replicated.harness import SERVER, start
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_group import start_own_group
 from autograder.suites.support.own_layers import uses_own_layers
-from autograder.suites.support.simulated_group import (
-    SimulatedGroup,
-)
+from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.suites.support.versioned_clerk import Clerk, random_updates
 from autograder.testing import Cluster
 

@@ -6,12 +6,7 @@ import asyncio
 from typing import Any
 
 from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.fake_raft import (
-    FAKE_RAFT,
-    Entry,
-    Server,
-    start_server,
-)
+from autograder.suites.support.fake_raft import FAKE_RAFT, Entry, Server, start_server
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.requests import REPLY_LIMIT, Request
 from autograder.testing import Cluster

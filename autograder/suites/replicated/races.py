@@ -22,9 +22,8 @@ ResultT = TypeVar("ResultT")
 Race = Callable[[KVGroup, int], Awaitable[None]]
 
 _ARRIVAL = 0.001  # seconds within which a request arrives
-_POLL = (
-    REPLY_LIMIT  # seconds within which the timer is due with which a server checks its leadership
-)
+# seconds within which the timer is due with which a server checks its leadership
+_POLL = REPLY_LIMIT
 
 
 async def race(

@@ -21,17 +21,8 @@ from autograder.suites.support.scripted_group import (
 )
 from autograder.testing import Cluster, cases, enforces, optional, points, variants
 
-_UNUSUAL_STRINGS = (
-    "",
-    "a\nb",
-    "a\tb",
-    " a",
-    '"a"',
-    "a: b, c",
-    "1",
-    "null",
-    "\u00e4\u2028",
-)  # keys and values
+# keys and values
+_UNUSUAL_STRINGS = ("", "a\nb", "a\tb", " a", '"a"', "a: b, c", "1", "null", "\u00e4\u2028")
 _OPERATIONS, _MAX_GROWTH = 200, 100  # of rule 6; the growth is in characters
 _MAIN_STATES = {
     "after a compaction": compact,

@@ -18,10 +18,8 @@ from autograder.testing import Event
 
 _SHARD = re.compile(r"\bshard \d+")
 _CLIENT_REQUESTS = "get", "put"
-_INSTALLED, _FROZEN = (
-    "install_ok",
-    "freeze_ok",
-)  # a group's replies on gaining and losing a shard
+# a group's replies on gaining and losing a shard
+_INSTALLED, _FROZEN = ("install_ok", "freeze_ok")
 _WRONG_GROUP_LABEL = describe_error(1005)  # the generic label for that error code
 _CONTROLLER_REQUESTS = "freeze", "install", "delete"
 _OWNERSHIP_LABELS = {_INSTALLED: "now owns {}", _FROZEN: "no longer owns {}"}

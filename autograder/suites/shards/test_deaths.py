@@ -9,12 +9,10 @@ from autograder.suites.shards.test_moves import join_initial_groups
 from autograder.suites.support.own_layers import on_own_layers
 from autograder.testing import Cluster, Event, Member, SessionLost, enforces, points
 
-_WRITE_TIME = (
-    0.3  # seconds for clients to write to the moved shards before the next controller starts
-)
-_MESSAGES = (
-    16  # approximate number of messages in a reconfiguration; each is tried as a crash point
-)
+# seconds for clients to write to the moved shards before the next controller starts
+_WRITE_TIME = 0.3
+# approximate number of messages in a reconfiguration; each is tried as a crash point
+_MESSAGES = 16
 
 
 def _crash_at_message(cluster: Cluster, controller: Member, number: int) -> None:

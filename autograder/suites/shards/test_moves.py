@@ -23,9 +23,8 @@ _STEP_DELAY = 0.02, 0.1  # range of delays in seconds for a step, so that many o
 _FREEZE_DELAY = 0.1, 0.2
 _DROPPED_REPLIES_LABEL = "each Freeze is delayed, and replies to puts are lost meanwhile"
 _DELAYED_STEPS_LABEL = "each Freeze, Install and Delete is delayed"
-_OPERATION_LIMIT = (
-    1.0  # seconds for an operation on a shard that does not move, including finding it
-)
+# seconds for an operation on a shard that does not move, including finding it
+_OPERATION_LIMIT = 1.0
 _OPERATIONS = 50  # operations to run while the reconfiguration is blocked
 _OWN_FAULTS = 8  # for each group
 _INVARIANTS = "What must always hold"

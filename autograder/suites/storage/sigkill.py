@@ -183,9 +183,8 @@ def kill_repeatedly(config: ServerConfig, times: int, seed: int) -> History:
                 _run_clients(
                     server, clients, f"incarnation {n + 1}", random.uniform(0, _MAX_UPTIME)
                 )
-        if (
-            n % _CHECK_INTERVAL == _CHECK_INTERVAL - 1
-        ):  # check early, so that a failing history is short
+        # check early, so that a failing history is short
+        if n % _CHECK_INTERVAL == _CHECK_INTERVAL - 1:
             assert_linearizable(clients.history, VersionedStore)
     with incarnation(config, times + 1) as server:
         _read_all(server, clients)

@@ -25,9 +25,8 @@ LAYERS = {
     "raft": ("Raft", ("raft/raft.py",)),
     "replicated": ("Rsm", ("replicated/rsm.py",)),
 }
-_GROUP = (
-    "Your Group is at fault: "  # the class in replicated/clerk.py, which one test of `shards` uses
-)
+# the class in replicated/clerk.py, which one test of `shards` uses
+_GROUP = "Your Group is at fault: "
 _SOURCE = re.compile(r"\b(\w+)/(\w+)\.py:\d")
 _clusters: WeakSet[Cluster] = WeakSet()
 

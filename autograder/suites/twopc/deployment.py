@@ -25,9 +25,8 @@ END_LIMIT = 60.0  # seconds within which a transaction must end after the last f
 _CALM_LIMIT = 20.0  # seconds for five gets and a commit, which rule 9 allows 3 s each
 _FAULTY_PERIOD = 15.0  # seconds after which a random workload's faults end at the latest
 _TRANSACTION_TIME = 0.02  # seconds that a transaction takes at most without faults
-_OWN_SLACK = (
-    10.0  # seconds added to a limit on the student's Raft, for an election and slow commits
-)
+# seconds added to a limit on the student's Raft, for an election and slow commits
+_OWN_SLACK = 10.0
 _IN_FLIGHT = 4.0  # seconds; longer than any random delay of a message
 
 Step = list[Any]  # a read or an append, as `Client.txn` in `apps/users.py` takes it

@@ -27,9 +27,8 @@ from autograder.testing import Cluster, Event, Message
 
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log
-_MIN_VOTE_TIMEOUT = (
-    0.9  # seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
-)
+# seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
+_MIN_VOTE_TIMEOUT = 0.9
 _LEADER_REPORTS = '["leading"', '["following"', '["resigned"'  # from the fake log or a watched Raft
 
 

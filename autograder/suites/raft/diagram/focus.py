@@ -18,12 +18,7 @@ _OLD_TERM = "§5.1: at "  # the start of the failure that `Figure3` records as t
 _INDEX = re.compile(r"(?:entry |index |prevLogIndex=)(\d{1,9})\b")
 _TERM = re.compile(r"\bterm (\d{1,9})\b")
 _WORD = re.compile(r"[\w-]+")
-_LOCAL_EVENTS = {
-    "disk",
-    "question",
-    "command",
-    "",
-}  # invisible to peers; "" is the failure
+_LOCAL_EVENTS = {"disk", "question", "command", ""}  # invisible to peers; "" is the failure
 # The words with which a failure message refers to an action, by the name of its event.
 _MENTIONED_ACTIONS = {
     "restored": "restored",

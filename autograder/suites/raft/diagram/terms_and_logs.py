@@ -202,9 +202,8 @@ def _rows_with_board(
     changes = sorted(
         {cell.first for cell in cells} | {cell.last for cell in cells if cell.last > 0}
     )
-    change_counts = [
-        bisect_right(changes, row) for row in selected
-    ]  # the number of changes up to each row
+    # the number of changes up to each row
+    change_counts = [bisect_right(changes, row) for row in selected]
     drawn = 0
     for position, row in enumerate(selected):
         after = min(position + _LOOKAHEAD_ROWS, len(selected) - 1)
