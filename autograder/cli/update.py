@@ -46,7 +46,7 @@ def update_command(
     longer has them, removed. A file that you edited is never changed: if the course changed it too,
     the new version is saved next to it as NAME.new.
 
-    This command downloads nothing, so run `pip install --upgrade git+URL` first.
+    This command downloads nothing, so upgrade the package first, as the directory's README explains.
     """
     requested = [lab for lab in LABS.values() if (lab.name in names if names else lab.has_suite)]
     try:

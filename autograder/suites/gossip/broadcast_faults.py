@@ -6,7 +6,6 @@ import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable
 
-from autograder.cluster.rules import Rule
 from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
@@ -43,7 +42,7 @@ async def run_broadcast(cluster: Cluster, program: str, load: Load, *plans: Faul
     return await drive(cluster, Broadcast(), program, load, meanwhile=run_scripts)
 
 
-def with_rule(rule: Rule, what: str, load: Load, *plans: FaultScript) -> FaultScript:
+def with_rule(rule: rules.Rule, what: str, load: Load, *plans: FaultScript) -> FaultScript:
     """Return a fault script that runs `plans` in order, with `rule` applied for the whole workload.
 
     A fault script is a coroutine function that injects faults into the cluster. `what` is the

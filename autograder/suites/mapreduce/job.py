@@ -10,7 +10,6 @@ from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
 
-from autograder.cluster.rules import Rule
 from autograder.suites.mapreduce.faults import OutputWatcher
 from autograder.suites.mapreduce.inputs import count_words
 from autograder.suites.mapreduce.output import check_output, missing_outputs
@@ -82,7 +81,7 @@ class Job(Workers):
         await asyncio.sleep(5)
         await self.add_worker()
 
-    def lose_final_messages(self, seconds: float) -> Rule:
+    def lose_final_messages(self, seconds: float) -> rules.Rule:
         """Return a rule that drops the coordinator's messages for `seconds` after the last output."""
 
         def rule(message: Message, random: Random) -> Sequence[float]:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster.rules import duplicate, unreliable
 from autograder.suites.raft.group import INVARIANTS, REQUEST_TYPES, start
 from autograder.suites.raft.timing import LOSSY_ELECTION_LIMIT
-from autograder.testing import Cluster, enforces, points
+from autograder.testing import Cluster, enforces, points, rules
 
 _MAX_REQUESTS = 42  # requests that eleven commands would take one by one in a group of three
 _LARGE_COMMAND = 5_000  # bytes
@@ -92,8 +91,10 @@ async def test_poor_network(cluster: Cluster) -> None:
     group = await start(cluster, 5)
     group.make_busy()
     with (
-        cluster.network.rule(unreliable(), what="one message in ten is lost, and all are delayed"),
-        cluster.network.rule(duplicate(0.2)),
+        cluster.network.rule(
+            rules.unreliable(), what="one message in ten is lost, and all are delayed"
+        ),
+        cluster.network.rule(rules.duplicate(0.2)),
         cluster.network.long_reordering(),
     ):
         for _ in cluster.rounds(10):

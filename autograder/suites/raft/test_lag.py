@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from autograder.cluster.rules import unreliable
 from autograder.suites.raft.group import start
-from autograder.testing import Cluster, enforces, points
+from autograder.testing import Cluster, enforces, points, rules
 
 _SNAPSHOT_INTERVAL = 10  # commands between two snapshots
 _MAX_LOG_SIZE = 2_000  # limit in bytes on the log between two snapshots
@@ -44,7 +43,9 @@ async def test_all_crash_with_snapshots(cluster: Cluster) -> None:
     """§7: after all servers lose power at once, each recovers its snapshot and the later entries."""
     group = await start(cluster, 5, _SNAPSHOT_INTERVAL)
     group.make_busy()
-    with cluster.network.rule(unreliable(), what="one message in ten is lost, and all are delayed"):
+    with cluster.network.rule(
+        rules.unreliable(), what="one message in ten is lost, and all are delayed"
+    ):
         # this server crashes first, so that it needs a snapshot
         victim = group.choose(*group.servers)
         await cluster.crash(victim)
