@@ -83,7 +83,9 @@ class LogNode(Node):
         self._committed: dict[str, int] = {}
         if not self.disk.exists(FILE):
             self.disk.open(FILE, "wb")
-            self.disk.sync()
+        # A killed process may have left records, or the file's name, readable but not yet durable.
+        self.disk.open(FILE, "ab").fsync()
+        self.disk.sync()
         for record in self._records():
             self._apply(record)
         # END SOLUTION

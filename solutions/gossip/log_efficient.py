@@ -141,7 +141,9 @@ class EfficientLog(Node):
         self._failures = dict.fromkeys(self._nodes, 0)  # failed fetches in a row, by node
         if not self.disk.exists(_FILE):
             self.disk.open(_FILE, "wb")
-            self.disk.sync()
+        # A killed process may have left records, or the file's name, readable but not yet durable.
+        self.disk.open(_FILE, "ab").fsync()
+        self.disk.sync()
         for record in self._records():
             self._apply(record)
         # END SOLUTION
