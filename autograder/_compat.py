@@ -527,7 +527,7 @@ NAMES: dict[str, str] = {
         REPORTED=MAX_REPORT_BYTES STORED=MAX_STORED_BYTES sizes=disk_usage""",
     "cluster.hosts.process": """
         _CLOCK_SLACK Forked=ForkedProcess PATIENCE=POLL_INTERVAL VirtualBody=SteppedHandle
-        WallBody=RealTimeHandle _require_confined
+        WallBody=RealTimeHandle require_confined=autograder.cluster.hosts.forked:require_confined
         DUMP_PAUSE=autograder.cluster.hosts.forked:_DUMP_PAUSE
         OUTPUT=autograder.cluster.hosts.forked:_MAX_OUTPUT_BYTES
         SAID=autograder.cluster.hosts.forked:_MAX_REASON_BYTES

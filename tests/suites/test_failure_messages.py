@@ -60,7 +60,7 @@ def test_an_early_return_is_reported_with_the_replies_that_arrived(tmp_path: Pat
 def test_the_plainest_case_has_a_label(tmp_path: Path) -> None:
     root = apply(read(HERE / "quorum/waits_for_every_replica.toml"), SOLUTIONS, tmp_path / "root")
     seen = run_on(root, suite_of("quorum")["test_minority_down"], host="inline").seen
-    assert seen.startswith("[N=3, R=2, W=2; a new key] put(")
+    assert seen.startswith("[N=3, R=2, W=2; a new key] c4's put(")
 
 
 @pytest.mark.parametrize(

@@ -20,7 +20,7 @@ from autograder.suites.raft.diagram.labels import relabel_events
 from autograder.suites.raft.diagram.relevance import Selector
 from autograder.suites.raft.diagram.terms_and_logs import log_board, term_spans
 
-# The group of the first server in a message from `suites/own_layers.py`.
+# The group of the first server in a message from `support/own_layers.py`.
 _AT_FAULT = re.compile(r"Your Raft is at fault: .*?\b([A-Z]+|n)\d+\b")
 
 
