@@ -1,7 +1,7 @@
 """Fast paths: near-linear-time linearizability checks, each specialized for one data type.
 
 A fast path raises `DoesNotApply` if a history does not meet its assumptions, and `check` then uses
-the general search. `conflict.py` defines the interface. Throughout this package, an operation is
+the general search. `../conflict.py` defines the interface. Throughout this package, an operation is
 represented by its index in the `Timeline`, and time is measured in slots: slot i lasts from the
 invocation of operation i to the next invocation.
 

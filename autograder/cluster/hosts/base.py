@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import NamedTuple, Protocol, runtime_checkable
 
+from autograder.cluster.errors import Unsupported
 from labs.node.disk import Perform
 from labs.node.hosts.control import Report, Resume, Sleep, Start, Tasks
 
@@ -27,15 +28,14 @@ class NodeHandle(Protocol):
     """The interface through which the cluster starts, resumes, pauses and kills one node.
 
     The node's output comes back as `Report`s, through the `absorb` callback of `Host.spawn`.
+
+    Attributes:
+        pid: The node's process ID, or None if it has no process of its own.
+        ready: Whether the node can be marked as up. False for an executable until it answers `init`.
     """
 
-    @property
-    def pid(self) -> int | None:
-        """The node's process ID, or None if it has no process of its own."""
-
-    @property
-    def ready(self) -> bool:
-        """Whether the node can be marked as up. False for an executable until it answers `init`."""
+    pid: int | None = None
+    ready: bool = True
 
     def begin(self) -> None:
         """Start the node. In virtual time, its first report is handled before this returns."""
@@ -47,13 +47,16 @@ class NodeHandle(Protocol):
         """Kill the node if it is still running, reap it and release its resources."""
 
     def pause(self) -> None:
-        """Suspend the node. In virtual time this does nothing."""
+        """Suspend the node. A stepped node needs no action, because it runs only when resumed."""
+        return
 
     def go_on(self) -> None:
         """Undo `pause`."""
+        return
 
     def limit_file_size(self, size: int) -> None:
         """Make the kernel kill the node when it writes a file past `size`, if the host can."""
+        raise Unsupported("a torn write needs --host process")
 
 
 @runtime_checkable

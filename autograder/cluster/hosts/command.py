@@ -22,7 +22,7 @@ import msgspec
 from autograder.cluster import protocol_errors
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import ClusterError, NodeFault, Unsupported
-from autograder.cluster.hosts.base import ExitStatus, ReportHandler
+from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
 from autograder.cluster.hosts.message_ids import MessageIdMapper, with_envelope_id
 from autograder.cluster.hosts.pipes import LineReader, LineWriter
 from autograder.cluster.hosts.quotas import MAX_REPORT_BYTES
@@ -110,10 +110,9 @@ def environment() -> dict[str, str]:
     return {**os.environ, "PYTHONPATH": path}
 
 
-class CommandHandle:
+class CommandHandle(NodeHandle):
     """The handle of a running executable."""
 
-    pid: int | None = None
     ready = False  # whether it has answered `init`
 
     def __init__(self, host: CommandHost, start: Start, absorb: ReportHandler) -> None:
@@ -260,9 +259,6 @@ class CommandHandle:
 
     def go_on(self) -> None:
         self._signal(signal.SIGCONT)
-
-    def limit_file_size(self, size: int) -> None:
-        raise Unsupported("a torn write needs --host process")
 
 
 def _time_without_processor(pid: int | None) -> float:

@@ -28,7 +28,7 @@ import msgspec
 
 from autograder.cluster.errors import NodeFault, Unsupported
 from autograder.cluster.hosts import posix_files
-from autograder.cluster.hosts.base import ExitStatus, RanAhead, ReportHandler
+from autograder.cluster.hosts.base import ExitStatus, NodeHandle, RanAhead, ReportHandler
 from autograder.cluster.hosts.loop_guard import LoopGuard
 from autograder.shell import WINDOWS
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
@@ -239,11 +239,8 @@ def _as_received(value: ResultT, kind: type[ResultT]) -> ResultT:
         return value
 
 
-class InlineHandle:
+class InlineHandle(NodeHandle):
     """The handle of a node that is stepped by a function call."""
-
-    pid: int | None = None
-    ready = True
 
     def __init__(
         self, host: InlineHost, process: InlineProcess, start: Start, absorb: ReportHandler
@@ -332,12 +329,3 @@ class InlineHandle:
             self._process.recorder.close()
         self._host.abandon(self._process)
         return ExitStatus(None, 9)
-
-    def pause(self) -> None:
-        """Do nothing, because a stepped node runs only when it is resumed."""
-
-    def go_on(self) -> None:
-        """See `pause`."""
-
-    def limit_file_size(self, size: int) -> None:
-        raise Unsupported("a torn write needs --host process")

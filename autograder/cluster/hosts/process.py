@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import NodeFault
-from autograder.cluster.hosts.base import ExitStatus, ReportHandler
+from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
 from autograder.cluster.hosts.forked import (
     POLL_INTERVAL,
     ForkedProcess,
@@ -120,10 +120,8 @@ def _precompile_frame(start: Start, programs: tuple[str, ...]) -> Start:
     )
 
 
-class SteppedHandle:
+class SteppedHandle(NodeHandle):
     """The handle of a process in virtual time, which answers each `resume` with one report."""
-
-    ready = True
 
     def __init__(
         self,
@@ -138,7 +136,7 @@ class SteppedHandle:
         self._answer: Resume | None = None  # for a disk operation, if it has not been sent yet
         self._start = start
         self._forked = forked
-        self.pid = forked.pid
+        self.pid: int = forked.pid
         self._channel = forked.channel
         self._absorb = absorb
         self._quota = intake
@@ -293,12 +291,6 @@ class SteppedHandle:
 
     def end(self) -> ExitStatus:
         return self._forked.end()
-
-    def pause(self) -> None:
-        """Do nothing, because a stepped process runs only when it is resumed."""
-
-    def go_on(self) -> None:
-        """See `pause`."""
 
     def limit_file_size(self, size: int) -> None:
         self._size_limited = True

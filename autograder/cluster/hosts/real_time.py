@@ -9,17 +9,15 @@ import socket
 
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import ClusterError, NodeFault
-from autograder.cluster.hosts.base import ExitStatus, ReportHandler
+from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
 from autograder.cluster.hosts.forked import POLL_INTERVAL, ForkedProcess, require_confined
 from autograder.cluster.hosts.quotas import RunQuota
 from labs.node.hosts import control
 from labs.node.hosts.control import DIED, ChannelClosed, Ended, Report, Resume, Start
 
 
-class RealTimeHandle:
+class RealTimeHandle(NodeHandle):
     """The handle of a process that runs freely and reports asynchronously."""
-
-    ready = True
 
     def __init__(
         self,
@@ -31,7 +29,7 @@ class RealTimeHandle:
     ) -> None:
         self._start = start
         self._forked = forked
-        self.pid = forked.pid
+        self.pid: int = forked.pid
         self._channel = forked.channel
         self._absorb = absorb
         self._quota = intake

@@ -18,8 +18,8 @@ from functools import partial
 from typing import Any, cast
 
 from autograder.cluster.engine import WallEngine
-from autograder.cluster.errors import ClusterError, Unsupported
-from autograder.cluster.hosts.base import ExitStatus, ReportHandler
+from autograder.cluster.errors import ClusterError
+from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
 from labs.node import messages
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import load, node_logging
@@ -138,11 +138,8 @@ class ThreadProcess(Process):
             self._engine.fail(error)
 
 
-class ThreadHandle:
+class ThreadHandle(NodeHandle):
     """The handle of a node that runs freely in its own thread."""
-
-    pid: int | None = None
-    ready = True
 
     def __init__(
         self, host: ThreadHost, start: Start, absorb: ReportHandler, perform: Perform
@@ -228,6 +225,3 @@ class ThreadHandle:
 
     def go_on(self) -> None:
         self._unpaused.set()
-
-    def limit_file_size(self, size: int) -> None:
-        raise Unsupported("a torn write needs --host process")

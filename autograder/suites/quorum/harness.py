@@ -13,7 +13,7 @@ from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.suites.quorum.fakes import Entry, FakeReplica, Timestamp
 from autograder.suites.quorum.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
-from autograder.suites.support.pending import PendingOperation, operation_name
+from autograder.suites.support.pending import PendingOperation, operation_name, overdue
 from autograder.testing import (
     Cluster,
     InstalledRule,
@@ -117,7 +117,7 @@ class Pending(PendingOperation):
             state = f" ({faults})" if faults else ""
             state += f": {self._store.monitor.describe(self._progress)}"
             when = when or f"with any R = {r} and W = {w} replicas"
-            raise self.overdue(seconds, f"it to return {when} (rules 6 and 7)", state)
+            raise self.failure(overdue(seconds, f"it to return {when} (rules 6 and 7)", state))
         await asyncio.sleep(_GAP)
         try:
             return self.task.result()

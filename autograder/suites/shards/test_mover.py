@@ -11,7 +11,6 @@ from string import ascii_uppercase
 from typing import Any
 
 from autograder.checkers import MAYBE
-from autograder.checkers.history import format_call
 from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
@@ -25,6 +24,7 @@ from autograder.suites.support.fake_store import (
     no_faults,
     unreliable,
 )
+from autograder.suites.support.pending import operation_name
 from autograder.suites.support.requests import OK, Request
 from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import (
@@ -72,7 +72,7 @@ class ControllerHarness:
     def begin(self, mover: Member, name: str, group: str = "") -> Request:
         """Have a controller start a `join`, a `leave` or a `finish`."""
         args: list[Any] = [] if name == "finish" else [group]
-        text = f"{mover.id}'s {format_call(name, *args)}"
+        text = operation_name(mover.id, name, *args)
         if name == "join":
             args.append(self.groups.servers[group])
         return Request(text, self.cluster.ask(mover, name, *args, type=None))

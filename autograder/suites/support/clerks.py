@@ -8,7 +8,7 @@ from typing import Any
 
 from autograder.checkers import MAYBE
 from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.pending import PendingOperation, operation_name
+from autograder.suites.support.pending import operation_name, overdue
 from autograder.testing import Cluster, Member, Session, Violation
 from labs.node import CallTimeout, RPCError
 
@@ -34,8 +34,10 @@ class ClerkHandle:
         """Run an operation, which must end in time and may raise only the error codes in `raises`."""
         try:
             if isinstance(self.session, FakeClerk) and self.session.timeout <= seconds:
-                return await self.session.invoke(name, *args)  # this spares a task and a timer
-            return await self._finish(self._begin(type, name, *args), seconds)
+                return await self.session.invoke(name, *args)  # this spares a timer
+            return await self._invoke(seconds, type, name, *args)
+        except TimeoutError:
+            raise self._failure(overdue(seconds), name, *args) from None
         except RPCError as error:
             if error.code in raises:
                 raise
@@ -43,17 +45,9 @@ class ClerkHandle:
             problem = self._describe_error(error, allowed if raises else "no error")
             raise self._failure(f"raised {problem}", name, *args) from None
 
-    def _begin(self, type: Any, name: str, *args: Any) -> PendingOperation:
-        call = self.session.invoke(name, *args, type=type)
-        subject = operation_name(self.id, name, *args)
-        return PendingOperation(subject, call, lambda: [self.session.last])
-
-    async def _finish(self, operation: PendingOperation, seconds: float) -> Any:
-        try:
-            async with asyncio.timeout(seconds):
-                return await operation.task
-        except TimeoutError:
-            raise operation.overdue(seconds) from None
+    async def _invoke(self, seconds: float, type: Any, name: str, *args: Any) -> Any:
+        async with asyncio.timeout(seconds):
+            return await self.session.invoke(name, *args, type=type)
 
     def _describe_error(self, error: RPCError, expected: str) -> str:
         kind = "Maybe" if error.code == MAYBE else type(error).__name__

@@ -1,7 +1,6 @@
 """Fake clerks, which let a student's server earn points without the student's clerk.
 
-A fake clerk sends each request once and reports the reply, as a correct clerk does on a reliable
-network.
+By default, a fake clerk sends each request once, as a correct clerk does on a reliable network.
 """
 
 from __future__ import annotations

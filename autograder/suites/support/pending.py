@@ -1,4 +1,4 @@
-"""An operation that a test has started, and the wording of its failures in every suite."""
+"""An operation that a test has started, and the wording of its failures in all store labs."""
 
 from __future__ import annotations
 
@@ -14,6 +14,11 @@ from autograder.testing import Violation
 def operation_name(client: str, name: str, *args: Any) -> str:
     """Return the subject of a failure message, such as "c1's get('x')"."""
     return f"{client}'s {format_call(name, *args)}"
+
+
+def overdue(seconds: float, expected: str = "it to return", state: str = "") -> str:
+    """Return the rest of the message for a missed deadline. `state` extends the observation."""
+    return f"was still waiting after {seconds:g} s{state}; expected {expected}"
 
 
 class PendingOperation:
@@ -39,10 +44,6 @@ class PendingOperation:
         """Wait for at most `seconds`, and return whether the operation has ended."""
         await asyncio.wait([self.task], timeout=seconds)
         return self.task.done()
-
-    def overdue(self, seconds: float, expected: str = "it to return", state: str = "") -> Violation:
-        """Return the failure for a missed deadline. `state` is appended to the observation."""
-        return self.failure(f"was still waiting after {seconds:g} s{state}; expected {expected}")
 
     def failure(self, predicate: str) -> Violation:
         """Return a failure whose message is the operation's name followed by `predicate`."""

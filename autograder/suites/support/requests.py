@@ -7,7 +7,7 @@ from typing import Any
 from autograder.checkers import MAYBE
 from autograder.checkers.history import error_name, short
 from autograder.cluster.client import Client
-from autograder.suites.support.pending import PendingOperation, operation_name
+from autograder.suites.support.pending import PendingOperation, operation_name, overdue
 from autograder.testing import Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
@@ -54,7 +54,7 @@ class Request(PendingOperation):
     ) -> Any:
         """Return the result or the `RPCError`, which must come within `seconds`."""
         if not (self.task.done() or await self.ends_within(seconds)):
-            raise self.overdue(seconds, wanted)
+            raise self.failure(overdue(seconds, wanted))
         try:
             return self.task.result()
         except RPCError as error:

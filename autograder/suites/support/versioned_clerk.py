@@ -9,7 +9,7 @@ from autograder.checkers import MAYBE
 from autograder.checkers.history import short
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.fake_clerk import FakeClerk
-from autograder.suites.support.pending import PendingOperation
+from autograder.suites.support.pending import PendingOperation, operation_name, overdue
 from autograder.testing import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 
@@ -73,12 +73,15 @@ class Clerk(ClerkHandle):
     async def outcome_of(self, name: str, *args: Any) -> Any:
         """Run an operation, and return its result or the `RPCError` that it raises."""
         try:
-            return await self._finish(self._begin(Any, name, *args), self.timeout)
+            return await self._invoke(self.timeout, Any, name, *args)
         except RPCError as error:
             return error
 
-    async def _finish(self, operation: PendingOperation, seconds: float) -> Any:
-        """Wait for an operation's result, and check its process's request rate every second."""
+    async def _invoke(self, seconds: float, type: Any, name: str, *args: Any) -> Any:
+        """Run an operation, and check its process's request rate every second meanwhile."""
+        call = self.session.invoke(name, *args, type=type)
+        subject = operation_name(self.id, name, *args)
+        operation = PendingOperation(subject, call, lambda: [self.session.last])
         end = self._cluster.now + seconds
         while self._cluster.now < end:
             if await operation.ends_within(1.0):
@@ -89,7 +92,7 @@ class Clerk(ClerkHandle):
                     f"has not returned, and its process sent {sent} requests in one second; "
                     f"expected at most {self.max_rate} for each operation"
                 )
-        raise operation.overdue(seconds)
+        raise operation.failure(overdue(seconds))
 
     def violation(self, sentence: str) -> Violation:
         """Return a `Violation` for the clerk's last operation, with the clerk's ID before `sentence`."""
