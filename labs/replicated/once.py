@@ -23,6 +23,8 @@ class OnceStore:
         """Execute a command and return its result. For a duplicate, return the original result."""
         raise NotImplementedError("OnceStore.do is not implemented")
 
+    # Your code here.
+
     def snapshot(self) -> str:
         """Serialize the whole state to a string."""
         raise NotImplementedError("OnceStore.snapshot is not implemented")

@@ -78,7 +78,7 @@ class Clerk:
         try:
             await self._group.ask(Put(key, value, version), doubts)
         except (KeyDoesNotExist, PreconditionFailed) as rejection:
-            # An earlier attempt may have succeeded, and so caused this rejection.
+            # An earlier attempt may have been applied, or may still be.
             if doubts:
                 raise Maybe(f"a retry was rejected: {rejection}") from None
             raise

@@ -32,13 +32,27 @@ class OnceStore:
     def do(self, command: Any) -> Any:
         """Execute a command and return its result. For a duplicate, return the original result."""
         # BEGIN SOLUTION
-        kind, key, value, client, number = command
+        match command:
+            case ["get", key, _, client, number]:
+                return self._get(key, client, number)
+            case ["put" | "append" as kind, key, value, client, number]:
+                return self._write(kind, key, value, client, number)
+            case _:
+                raise ValueError(f"unknown command: {command!r:.80}")
+        # END SOLUTION
+
+    # BEGIN SOLUTION
+    def _get(self, key: str, client: str, number: int) -> str:
+        """Return a key's value. A get changes no value, so a duplicate may simply read again."""
+        previous = self._last_requests.get(client)
+        # Only a later request shows that the client no longer needs its stored result.
+        if previous is not None and number > previous.number:
+            self._last_requests[client] = _LastRequest(number)
+        return self._values.get(key, "")
+
+    def _write(self, kind: str, key: str, value: str, client: str, number: int) -> str:
+        """Execute a put or an append unless it is a duplicate. An append returns the old value."""
         last = self._last_requests.get(client)
-        if kind == "get":  # it changes no value, so a duplicate may simply read again
-            # Only a later request shows that the client no longer needs its stored result.
-            if last is not None and number > last.number:
-                self._last_requests[client] = _LastRequest(number)
-            return self._values.get(key, "")
         # A client's numbers only grow, so this write was executed or its client has given it up.
         if last is not None and number <= last.number:
             # The stored result belongs to the latest request, and would be wrong for an older one.
@@ -50,8 +64,8 @@ class OnceStore:
         self._values[key] = old + value
         self._last_requests[client] = _LastRequest(number, old)
         return old
-        # END SOLUTION
 
+    # END SOLUTION
     def snapshot(self) -> str:
         """Serialize the whole state to a string."""
         # BEGIN SOLUTION

@@ -103,7 +103,10 @@ class Decisions:
         return last.decision
 
     def _decide(self, client: str, number: int, proposal: _Decision) -> tuple[_Decision, list[str]]:
-        """Record a decision unless there is one. Return the decision and the groups that need it."""
+        """Record a decision unless there is one. Return the decision and the groups that need it.
+
+        A clerk waits for each outcome, so an undecided transaction is always its client's latest.
+        """
         record = self._open.get(f"{client}/{number}")
         if record is None:  # every group has acknowledged the decision
             # If the client has moved on, this is its later outcome, but no one waits for the reply.

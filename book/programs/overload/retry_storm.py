@@ -61,7 +61,7 @@ class Simulation:
         self.latencies: list[float] = []  # of all handled attempts
         self.queue: deque[Attempt] = deque()
         self._now = 0
-        self._patience = round(self.timeout * CAPACITY)
+        self._timeout_ticks = round(self.timeout * CAPACITY)
         self._timeouts: defaultdict[int, list[Attempt]] = defaultdict(list)
         self._retries: defaultdict[int, list[int]] = defaultdict(list)
         self._budget = None if self.budget is None else RetryBudget(self.budget)
@@ -97,7 +97,7 @@ class Simulation:
             self._retry(attempt)
         else:
             self.queue.append(attempt)
-            self._timeouts[self._now + self._patience].append(attempt)
+            self._timeouts[self._now + self._timeout_ticks].append(attempt)
 
     def _retry(self, failed: Attempt) -> None:
         if failed.number >= self.attempts or (self._budget and not self._budget.allow_retry()):
@@ -108,13 +108,13 @@ class Simulation:
     def _serve_next(self) -> None:
         while self.queue:
             attempt = self.queue.popleft()
-            if not self.deadlines or self._now + 1 <= attempt.sent + self._patience:
+            if not self.deadlines or self._now + 1 <= attempt.sent + self._timeout_ticks:
                 self._serve(attempt)
                 return
 
     def _serve(self, attempt: Attempt) -> None:
         ticks = self._now + 1 - attempt.sent
         self.latencies.append(ticks / CAPACITY)
-        if ticks <= self._patience:
+        if ticks <= self._timeout_ticks:
             attempt.answered = True
             self.goodput[self._now // CAPACITY] += 1
