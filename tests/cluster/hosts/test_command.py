@@ -190,7 +190,7 @@ def test_paused_program_replies_after_resuming(root: Path) -> None:
 
 
 def test_standard_error_is_truncated(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("autograder.cluster.cluster.OUTPUT", 1_000)
+    monkeypatch.setattr("autograder.cluster.simulation.OUTPUT", 1_000)
     loud = PLAIN.replace(
         "me = None", "me = None\nfor n in range(10_000): print(n, file=sys.stderr)"
     )
