@@ -124,25 +124,35 @@ class InlineHost:
 
     def run_as(self, process: InlineProcess, code: Callable[[], ResultT]) -> ResultT:
         """Call `code` with a node's event loop, clocks, modules and loggers, and capture its output."""
-        outer, self._running = self._running, process
-        replaced = node_logging.apply(process.globals)
-        depth = sys.get_coroutine_origin_tracking_depth()
-        sys.set_coroutine_origin_tracking_depth(1)  # to locate a forgotten `await`
+        outer, depth = self._running, sys.get_coroutine_origin_tracking_depth()
+        replaced = [(target, name, getattr(target, name)) for target, name, _ in process.globals]
         self._install_modules(process)
         known = len(sys.modules)
         if self.loop_guard is not None:
             self.loop_guard.reset()
         try:
-            with running(process.loop):
-                return code()
-        finally:
-            if new := max(0, len(sys.modules) - known):  # the node's imports come last
-                process.modules |= load.lab_modules(islice(reversed(sys.modules), new))
-            self._running = outer
-            if outer is not None:
-                self._install_modules(outer)
-            sys.set_coroutine_origin_tracking_depth(depth)
-            node_logging.apply(replaced)
+            try:
+                self._switch_to(process, process.globals, depth=1)  # to locate a forgotten `await`
+                with running(process.loop):
+                    return code()
+            finally:
+                if new := max(0, len(sys.modules) - known):  # the node's imports come last
+                    process.modules |= load.lab_modules(islice(reversed(sys.modules), new))
+                if outer is not None:
+                    self._install_modules(outer)
+                self._switch_to(outer, replaced, depth)
+        except KeyboardInterrupt:  # it may have cut the `finally` short, and a notebook lives on
+            self._switch_to(outer, replaced, depth)
+            raise
+
+    def _switch_to(
+        self, process: InlineProcess | None, settings: list[node_logging.Patch], depth: int
+    ) -> None:
+        """Set the running node, the interpreter's settings and the depth of coroutines' origins."""
+        self._running = process
+        for target, name, value in settings:
+            setattr(target, name, value)
+        sys.set_coroutine_origin_tracking_depth(depth)
 
     def _install_modules(self, process: InlineProcess) -> None:
         """Put a node's modules into `sys.modules`. They stay there after its step."""
