@@ -100,7 +100,8 @@ def _server(port: int, *options: str) -> Iterator[subprocess.Popen[bytes]]:
     """Run a Redis server without persistence."""
     with TemporaryDirectory() as directory:
         defaults = ["--port", str(port), "--bind", LOOPBACK, "--save", "", "--dir", directory]
-        defaults += ["--repl-diskless-sync-delay", "0"]
+        # Redis 8 ends a diskless sync by closing a connection, whose last bytes `relay` would lose.
+        defaults += ["--repl-diskless-sync", "no"]
         process = subprocess.Popen(["redis-server", *defaults, *options], stdout=subprocess.DEVNULL)
         try:
             yield process
