@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.gossip.log_faults import crash_each, lose_power_at
+from autograder.suites.gossip.log_retries import check_retried_commit
 from autograder.suites.gossip.log_scenarios import (
     check_availability,
     check_commit_never_decreases,
@@ -54,3 +55,4 @@ async def test_log_after_crashes(cluster: Cluster) -> None:
     run = await run_kafka(cluster, NODE, load, *plans)
     run.check()
     await check_crash_points(cluster, NODE)
+    await check_retried_commit(cluster)

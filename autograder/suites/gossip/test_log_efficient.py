@@ -10,6 +10,7 @@ from autograder.suites.gossip.log_faults import (
     unreliable_network,
 )
 from autograder.suites.gossip.log_outage import check_long_outage
+from autograder.suites.gossip.log_retries import check_retried_commit
 from autograder.suites.gossip.log_scenarios import (
     check_accepts_sends,
     check_appended_once,
@@ -91,6 +92,7 @@ async def test_efficient_log_when_nodes_crash(cluster: Cluster) -> None:
     await check_accepts_sends(run)
     await lose_power_in_a_write(cluster)  # later records must survive the next crashes
     await check_appended_once(run)
+    await check_retried_commit(cluster)
 
 
 @points(1)
