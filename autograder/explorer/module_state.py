@@ -21,6 +21,8 @@ _STATELESS_BUILTINS = {
 }  # fmt: skip
 # A named tuple's field; a logger, which cannot affect a run; a table whose entries die with the run.
 _STATELESS_CLASSES = "_tuplegetter", "Logger", "RootLogger", "WeakKeyDictionary"
+# The functions that compute annotations since Python 3.14. Their closure is a class's whole namespace.
+_ANNOTATORS = "__annotate__", "__annotate_func__"
 _EMPTY = CellType()
 _address = object.__hash__  # the inline host replaces `id` inside nodes
 
@@ -114,7 +116,7 @@ def _without_dunders(namespace: Mapping[str, object]) -> dict[str, object]:
     return {
         name: value
         for name, value in namespace.items()
-        if name[-2:] != "__" or type(value) is FunctionType
+        if name[-2:] != "__" or (type(value) is FunctionType and name not in _ANNOTATORS)
     }
 
 
