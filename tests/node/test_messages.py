@@ -171,7 +171,7 @@ UNPARSABLE = {
     "a lone surrogate": b'{"type":"get","msg_id":1,"key":"\\ud800"}',
     "NaN": b'{"type":"append","msg_id":1,"entries":[],"index":{"1":NaN}}',
     "deep nesting": b'{"type":"get","msg_id":1,"key":"x","more":%s}'
-    % (b"[" * 99999 + b"]" * 99999),
+    % (b"[" * 10**6 + b"]" * 10**6),  # Python 3.14 parses as deep as its stack allows
     "half an object": b'{"type":"get","msg_id":1,"key":"x"',
     "no type": b'{"msg_id":1,"key":"x"}',
     "a number for a type": b'{"type":3,"msg_id":1,"key":"x"}',
