@@ -29,6 +29,13 @@ def test_exit_at_end_of_test_is_omitted() -> None:
     assert not [row for row in drawing.rows if row.text.startswith("exits")]
 
 
+def test_exit_has_its_reason_in_parentheses() -> None:
+    story = started("n1", "n2")
+    story.happens(1, "exit", "n1", "code 3")
+    story.happens(9, "crash", "n2")
+    assert "exits (code 3)" in [row.text for row in draw(story.scene("test")).drawing.rows]
+
+
 def test_rules_of_the_network_are_rows_across_all_lanes(snapshot: SnapshotAssertion) -> None:
     (rule,) = rows(scenes.stale_read(), "network")
     assert rule.text == snapshot

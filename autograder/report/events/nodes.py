@@ -110,6 +110,8 @@ def _name_and_text(event: Event, kind: str, is_restart: bool) -> tuple[str, str]
         text = f"the test calls {detail}"
     elif event.kind == "told":
         text = f"reports {detail}"
+    elif event.kind == "exit" and detail:
+        text = f"{verb} ({detail})"
     elif kind == "heal":
         text = f"end of network fault ({detail})"
     elif kind == "crash":
