@@ -300,6 +300,13 @@ def test_cache_key_includes_warnings(findings: list[str]) -> None:
     assert cache_key(other, LOCK, CONFIG) != cache_key(SUBMISSION, LOCK, CONFIG)
 
 
+def test_stating_the_default_seeds_keeps_the_cache_key() -> None:
+    unset, default, more = (
+        cache_key(SUBMISSION, LOCK, GradingConfig(seeds=seeds)) for seeds in (None, 3, 4)
+    )
+    assert unset == default != more
+
+
 def test_cache_key_includes_file_names_and_contents() -> None:
     keys = {
         cache_key(Submission(files, []), LOCK, CONFIG)

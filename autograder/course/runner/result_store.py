@@ -29,6 +29,7 @@ from autograder.grading import instructor_tests
 from autograder.grading.provenance import suite_version
 from autograder.grading.tests import list_tests
 from autograder.sanitize import MAX_SENTENCE, line
+from autograder.suites.seeds import SEEDS
 
 FORMAT = 1  # the version of the record format; a record without `format` has this version
 
@@ -37,6 +38,7 @@ class RunSettings(msgspec.Struct, frozen=True):
     """The settings that can change a verdict.
 
     Attributes:
+        seeds: The number of runs per test, or None if it equals the default.
         own_tests: The digests of the instructor's tests.
         optional: For each optional test that has a weight and runs, whether it counts.
     """
@@ -160,7 +162,7 @@ def run_settings(lab: Lab, config: GradingConfig) -> RunSettings:
     tests = list_tests(lab, optional=True) if lab.weights else []
     optional = {test.name: test.counts for test in tests if test.name in dict(lab.weights)}
     digests = [each and instructor_tests.digest(Path(each)) for each in own]
-    return RunSettings(config.seeds, digests, optional)
+    return RunSettings(None if config.seeds == SEEDS else config.seeds, digests, optional)
 
 
 def cache_key(submission: Submission, lab: Lab, config: GradingConfig, secret: str = "") -> str:
