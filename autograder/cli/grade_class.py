@@ -102,7 +102,7 @@ def grade_class_command(
     """Grade all submissions in the directory SUBMITTED.
 
     Each student's files are in SUBMITTED/STUDENT/, or in SUBMITTED/STUDENT/LAB/ as with nbgrader.
-    The results go to RESULTS/LAB/: class.csv, class.json, and a record and an HTML report per
+    The results go to RESULTS/LAB/: class.csv, .xlsx and .json, and a record and an HTML report per
     student. If the command is interrupted, run it again to continue. Changed submissions are
     regraded, and every grade that changes is listed with the reason.
 

@@ -75,7 +75,7 @@ def import_command(
     student uploaded several times, the latest version of each file counts.
 
     Exit codes: 0 done, 2 unusable arguments or files, 3 something needs your attention, such as a
-    question in WHOSE. Answer it and run the same command again.
+    question in whose.csv. Answer it and run the same command again.
     """
     try:
         people, sheet = read_roster(roster) if roster else ([], "")
