@@ -97,8 +97,9 @@ def test_the_scenario_of_the_guide(tmp_path, encoding):
     file = tmp_path / "my scenarios.py"
     options = SOLUTIONS, "--scenario", file.name, "--no-random", "--seconds", 600
     file.write_text(EXAMPLE, encoding, newline="\r\n")
-    assert explore(*options)[0] == 0
-    file.write_text(EXAMPLE.replace(', never_duplicate=["put"]', ""), encoding)
+    code, output = explore(*options)
+    assert (code, "Warning" in output) == (0, False)
+    file.write_text(EXAMPLE.replace('"delay"', '"delay", "duplicate"'), encoding)
     code, output = explore(*options)
     assert (code, explore(*replay_of(output))[0]) == (1, 1)
 
@@ -115,9 +116,13 @@ def test_the_scenario_of_the_guide(tmp_path, encoding):
         ("store.check()", "import pytest; pytest.fail('no')", "the scenario itself raised"),
         ("store.check()", "cluster.memory(store.server)", "the scenario itself raised"),
         ("twice(cluster)", "twice()", "must take one argument"),
-        ('["put"]', "[kv.Clerk]", "never_duplicate must list message types"),
-        ('["put"]', '["put"], max_faults="3"', "max_faults must be"),
-        ('["put"]', '["put"], downtime=-1', "downtime must be"),
+        (
+            '"delay"',
+            '"delay", never_duplicate=[kv.Clerk]',
+            "never_duplicate must list message types",
+        ),
+        ('"delay"', '"delay", max_faults="3"', "max_faults must be"),
+        ('"delay"', '"delay", downtime=-1', "downtime must be"),
     ],
 )
 def test_a_mistake_in_a_scenario_is_explained(tmp_path, old, new, message):
