@@ -41,6 +41,11 @@ def test_workspaces_have_every_file_test_and_rule(site, lab):
         assert len({step["id"] for step in workspace["steps"]}) == len(workspace["steps"])
 
 
+def test_commands_are_disabled_until_the_editor_has_loaded(site):
+    disabled = {button["id"] for button in site.page("workspace-first").select("button[disabled]")}
+    assert disabled >= {"run", "run-all", "export", "import"}
+
+
 def test_steps_have_their_checks_hints_and_working_links(site):
     anchors = {f"{name}.html": ids(page) for name, page in site.pages.items()}
     for name in ("first", *LABS):

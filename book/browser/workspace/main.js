@@ -48,7 +48,10 @@ function setUpCommands() {
     export: exportWork,
     import: chooseUploads,
   };
-  for (const [id, command] of Object.entries(commands)) byId(id).addEventListener("click", command);
+  for (const [id, command] of Object.entries(commands)) {
+    byId(id).addEventListener("click", command);
+    byId(id).disabled = false;
+  }
   addEventListener("keydown", (event) => {
     if (event.defaultPrevented || !(event.ctrlKey || event.metaKey)) return;
     if (event.key === "Enter") runStep();
