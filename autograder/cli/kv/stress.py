@@ -77,6 +77,8 @@ def stress_command(
         config = read_config(config_file)
     with load_errors():
         solution = Solution(root)
+        if storage == "all":
+            solution.backend("lmdb")  # report its missing package before the other backends run
     console = Console()
     with interruptible(), _run_errors():
         results = asyncio.run(_run_all(solution, config, root.absolute(), storage, seed, console))

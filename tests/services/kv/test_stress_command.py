@@ -83,6 +83,14 @@ def test_reference_is_linearizable_and_durable(tmp_path: Path, config: Path) -> 
         assert 0 < latency["p50"] <= latency["p90"] <= latency["p99"] <= latency["max"]
 
 
+def test_missing_lmdb_is_reported_before_any_run(config: Path, monkeypatch) -> None:
+    monkeypatch.setattr("autograder.services.kv.solution.find_spec", lambda name: None)
+    result = stress(config, "--storage", "all")
+    assert result.exit_code == 2
+    [message] = result.output.splitlines()
+    assert "pip install lmdb" in message
+
+
 def test_all_backends_are_compared(tmp_path: Path, config: Path) -> None:
     result = stress(config, "--storage", "all", "--json", tmp_path / "found.json")
     assert result.exit_code == 0, result.output
