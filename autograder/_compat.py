@@ -1036,9 +1036,11 @@ NAMES: dict[str, str] = {
     "report.raft.logs": "Logs=LogTracker",
     "report.raft.reading": "Reader=TraceReader body_of=_decode_rpc read=infer_history",
     "report.raft.retelling": """
-        BALLOTS=_ELECTION_MESSAGES OVER=_TEST_OVER _QUOTES applied_in=_applied_entry
+        BALLOTS=_ELECTION_MESSAGES _QUOTES applied_in=_applied_entry
         applies=_describe_applied deletes=_describe_loss elections=_election_events
-        is_over=_is_final_exit joined=_merge_applied retell=_relabel retold=relabel_events""",
+        OVER=autograder.report.events.nodes:_TEST_OVER
+        is_over=autograder.report.events.nodes:_is_final_exit
+        joined=_merge_applied retell=_relabel retold=relabel_events""",
     "report.raft.weights": """
         CHANGES=_LOG_CHANGES FATAL=_DISRUPTIONS FEW=_MIN_OPEN Judge=Selector KINDS=_BASE_SCORES
         LEAST=_MIN_SCORE NEVER=_NEVER_SHOWN NOISE=_ROUTINE OFTEN=_MANY_REPEATS OPEN=_MAX_OPEN

@@ -24,6 +24,7 @@ def test_exit_at_end_of_test_is_omitted() -> None:
     story = started("n1", "n2")
     story.happens(1, "crash", "n1")
     story.happens(9, "exit", "n2", "the test is over")
+    story.happens(10, "told", "n2", "the end of its last step")
     drawing = draw(story.scene("test")).drawing
     assert [(span.look, span.last) for span in drawing.spans] == [("band down", -1)]
     assert not [row for row in drawing.rows if row.text.startswith("exits")]

@@ -35,6 +35,7 @@ _VERBS = {
 }
 # The call through which a test controls the fake Raft. It is hidden because the fake reports the effect.
 _FAKE_RAFT_CONTROL = "order_of_the_test"
+_TEST_OVER = "the test is over"  # the reason in the trace when the harness stops a node
 
 
 def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
@@ -56,9 +57,11 @@ def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
             seen_nodes.add(event.node)
             continue
         lane = mail.lane(event.node)
-        yield _node_event(
+        row = _node_event(
             event, lane, is_restart=event.kind == "start" and event.node in seen_nodes
         )
+        if not _is_final_exit(row):  # a node's last step can end after the test does
+            yield row
         seen_nodes.add(event.node)
 
 
@@ -119,6 +122,11 @@ def _name_and_text(event: Event, kind: str, is_restart: bool) -> tuple[str, str]
             lambda match: f"before it can {_describe_file_operation(match[1])}", text
         )
     return name, text
+
+
+def _is_final_exit(event: DiagramEvent) -> bool:
+    source = event.source
+    return isinstance(source, Event) and (source.kind, source.detail) == ("exit", _TEST_OVER)
 
 
 def _is_fake_raft_control(event: Event) -> bool:

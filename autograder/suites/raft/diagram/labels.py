@@ -26,7 +26,6 @@ from autograder.suites.raft.wire import (
 from autograder.testing import Event, Message
 
 _MAX_NAME = 24  # characters in a server's name
-_TEST_OVER = "the test is over"  # the reason in the trace when the harness stops a node
 _QUOTES = "'\""
 _ELECTION_MESSAGES = {"request_vote", "vote"}
 
@@ -133,18 +132,12 @@ class Applied:
 
 
 def relabel_events(moments: Sequence[DiagramEvent], group: GroupHistory) -> list[DiagramEvent]:
-    """Relabel Raft events, add the elections and remove the exits at the end of a test."""
+    """Relabel Raft events, and add the elections."""
     losses = {(loss.server, loss.at): loss for loss in reversed(group.losses)}
-    kept = [event for event in moments if not _is_final_exit(event)]
-    for moment in kept:
+    for moment in moments:
         _relabel(moment, group, losses)
-    events = [*_merge_applied(kept, group), *_election_events(group)]
+    events = [*_merge_applied(moments, group), *_election_events(group)]
     return sorted(events, key=lambda moment: (moment.at, moment.rank))
-
-
-def _is_final_exit(event: DiagramEvent) -> bool:
-    source = event.source
-    return isinstance(source, Event) and (source.kind, source.detail) == ("exit", _TEST_OVER)
 
 
 def _relabel(
