@@ -8,6 +8,7 @@ import sys
 from autograder.catalog import REPOSITORY
 
 PROGRAM = """
+import pdb  # on Python 3.14, it could not be imported under a false platform
 import sys
 
 sys.platform = "emscripten"

@@ -80,10 +80,11 @@ def seccomp_filters(emptying: bool = True) -> tuple[bytes, bytes] | None:
 
 @functools.cache
 def python_paths() -> tuple[str, ...]:
-    """Return the paths of this Python's modules and of the system libraries."""
+    """Return the paths of this Python's modules and time zones, and of the system libraries."""
     kinds = ("stdlib", "platstdlib", "purelib", "platlib")
-    own = {sysconfig.get_path(kind) for kind in kinds} | {os.path.join(sys.base_prefix, "lib")}
-    present = [path for path in (*sorted(own), *_LIBRARIES) if Path(path).exists()]
+    own = {sysconfig.get_path(kind) for kind in kinds}
+    own |= {os.path.join(sys.base_prefix, name) for name in ("lib", "share/zoneinfo")}
+    present = [path for path in dict.fromkeys([*sorted(own), *_LIBRARIES]) if Path(path).exists()]
     return tuple(path for path in present if not _is_inside_another(path, present))
 
 
