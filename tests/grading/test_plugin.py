@@ -175,7 +175,8 @@ def test_debugger_stops_in_student_code_on_the_inline_host(root: Path) -> None:
     result = run("--root", root, *ONE, "--host", "inline")
     assert "coordinator.py" in result.stdout
     assert "(Pdb)" in result.stdout
-    assert "return Exit()" in result.stdout
+    line = "breakpoint()" if sys.version_info >= (3, 13) else "return Exit()"
+    assert f"-> {line}" in result.stdout
 
 
 def test_breakpoint_in_a_process_suggests_the_inline_host(root: Path) -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import msgspec
 
 from autograder.catalog import REPOSITORY
@@ -12,7 +14,8 @@ SCHEMA = REPOSITORY / "docs" / "verdict.schema.json"
 
 def test_documented_schema_matches_the_code() -> None:
     schema = msgspec.json.format(msgspec.json.encode(msgspec.json.schema(Grade)), indent=2)
-    assert SCHEMA.read_text() == schema.decode() + "\n"
+    indent = re.compile(r"(?<=\\n) +")  # Python 3.13 removes it from docstrings
+    assert indent.sub("", SCHEMA.read_text()) == indent.sub("", schema.decode()) + "\n"
 
 
 def test_every_field_is_documented() -> None:
