@@ -79,6 +79,7 @@ class Workload:
         self.group = group
         self._visits = visits
         self._faults: list[tuple[int, int]] = []  # start and end times, in microseconds
+        self._thinking: list[asyncio.Event] = []  # each wakes a client between two operations
 
     async def run_during(self, meanwhile: Coroutine[Any, Any, None]) -> None:
         """Run each client a few times per second until the coroutine `meanwhile` has finished."""
@@ -90,28 +91,45 @@ class Workload:
         self, visit: Callable[[], Awaitable[None]], faults: asyncio.Future[None]
     ) -> None:
         while not faults.done():
-            await asyncio.sleep(self.group.cluster.random.uniform(0, 2 * _THINK_TIME))
+            await self._think(self.group.cluster.random.uniform(0, 2 * _THINK_TIME))
             await visit()
+
+    async def _think(self, seconds: float) -> None:
+        wake = asyncio.Event()
+        timer = asyncio.get_running_loop().call_later(seconds, wake.set)
+        self._thinking.append(wake)
+        try:
+            await wake.wait()
+        finally:
+            timer.cancel()
+            self._thinking.remove(wake)
 
     @contextmanager
     def fault(self) -> Iterator[None]:
-        """Record that a fault is active during the block, for `must_overlap_faults`."""
+        """Record that a fault is active during the block, for `must_overlap_faults`.
+
+        Brief faults can all fall between operations. If the earlier ones did, a client starts now.
+        """
+        if self._faults and self._thinking and not self._count_overlapping():
+            self._thinking[0].set()
         engine = self.group.cluster.engine
         begin = engine.now
         yield
         self._faults.append((begin, engine.now))
 
-    def must_overlap_faults(self) -> None:
-        """Raise an internal error if no operation overlapped a fault, since the run then proves nothing."""
-        cluster = self.group.cluster
-        overlapping = sum(
+    def _count_overlapping(self) -> int:
+        return sum(
             any(
                 operation.invoked < end and operation.returned > begin
                 for begin, end in self._faults
             )
-            for operation in cluster.history
+            for operation in self.group.cluster.history
             if operation.returned is not None
         )
+
+    def must_overlap_faults(self) -> None:
+        """Raise an internal error if no operation overlapped a fault, since the run then proves nothing."""
+        cluster, overlapping = self.group.cluster, self._count_overlapping()
         print(f"{overlapping} of {len(cluster.history)} operations overlapped a fault")
         cluster.count_rounds()
         if not overlapping:
