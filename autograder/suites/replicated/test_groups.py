@@ -7,7 +7,7 @@ import asyncio
 from autograder.checkers import VersionedStore
 from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
 from autograder.suites.replicated.services import MAX_LOG
-from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.support.versioned_clerk import Clerk
 from autograder.testing import Cluster, assert_linearizable, enforces, fallback, optional, points
@@ -93,9 +93,10 @@ async def test_all_are_killed(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 async def test_everything_at_once(cluster: Cluster) -> None:
     """The store stays linearizable under lost and delayed messages, crashes, partitions and snapshots."""
-    workload = await start_workload(await start_group(cluster, 5, MAX_LOG), 12)
+    group = await start_group(cluster, 5, MAX_LOG)
+    group.operation_limit = LOSSY_OPERATION_LIMIT
+    workload = await start_workload(group, 12)
     cluster.network.unreliable()
-
     await workload.run_during(all_faults(workload))
     assert_linearizable(cluster.history, VersionedStore)
     workload.must_overlap_faults()

@@ -11,7 +11,7 @@ from random import Random
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.support.fake_store import unreliable
-from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.own_group import watch_rsm
 from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
 from autograder.testing import Cluster, Message, enforces, fallback, optional, points, rules
@@ -118,6 +118,8 @@ async def _crash_leaders(group: Group, is_own: bool) -> None:
 async def _check_under_crashes(deployment: Deployment, changes: str, is_own: bool = False) -> None:
     """Apply changes under a workload while messages are lost and leaders crash, and check the history."""
     await join_initial_groups(deployment)
+    for group in deployment.groups.values():
+        group.operation_limit = LOSSY_OPERATION_LIMIT
     workload, network = await deployment.start_workload(), deployment.cluster.network
     deployment.unreliable()
     network.rule(

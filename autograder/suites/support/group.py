@@ -8,10 +8,13 @@ from contextlib import contextmanager
 from typing import Any
 
 from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.versioned_clerk import Clerk
+from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Clerk
 from autograder.testing import Cluster, HarnessFault, Session
 
 _REPLY_TYPES = "get_ok", "put_ok"
+# Seconds for an operation on an unreliable network. A correct clerk can take ten seconds to try every
+# server there, and one in five of its calls to the leader is lost.
+LOSSY_OPERATION_LIMIT = 120.0
 _MAX_REQUEST_RATE = 100  # per second and operation, in the handouts of `replicated` and `shards`
 _POLL_INTERVAL = 0.02  # seconds between two searches of the trace for the leader
 _THINK_TIME = 0.1  # mean seconds between two operations of a client
@@ -19,6 +22,8 @@ _THINK_TIME = 0.1  # mean seconds between two operations of a client
 
 class Group:
     """The servers `n1`, `n2`, ... of one replica group, and the faults that a test can inject."""
+
+    operation_limit = OPERATION_TIMEOUT  # seconds, for the clerks that are started later
 
     def __init__(self, cluster: Cluster, servers: Sequence[Server]) -> None:
         self.cluster = cluster
@@ -45,7 +50,7 @@ class Group:
     def clerk(self, session: Session) -> Clerk:
         """Return a handle for a client, with the limits that apply to this kind of group."""
         clerk = Clerk(self.cluster, session)
-        clerk.max_rate = _MAX_REQUEST_RATE
+        clerk.max_rate, clerk.timeout = _MAX_REQUEST_RATE, self.operation_limit
         return clerk
 
     async def settle(self) -> None:
