@@ -8,6 +8,7 @@ from itertools import count
 from pathlib import Path
 from random import Random
 
+from autograder.cluster.network_profile import NetworkProfile
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.support.fake_store import unreliable
@@ -118,8 +119,10 @@ async def _crash_leaders(group: Group, is_own: bool) -> None:
 async def _check_under_crashes(deployment: Deployment, changes: str, is_own: bool = False) -> None:
     """Apply changes under a workload while messages are lost and leaders crash, and check the history."""
     await join_initial_groups(deployment)
-    for group in deployment.groups.values():
-        group.operation_limit = LOSSY_OPERATION_LIMIT
+    # Only late replies need the longer limit, and a stuck store is expensive to run until its end.
+    if NetworkProfile.of(deployment.cluster.seed) is NetworkProfile.BAD:
+        for group in deployment.groups.values():
+            group.operation_limit = LOSSY_OPERATION_LIMIT
     workload, network = await deployment.start_workload(), deployment.cluster.network
     deployment.unreliable()
     network.rule(
