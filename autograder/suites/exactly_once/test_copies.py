@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_server
 from autograder.suites.support.appends import unique
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.races import race
+from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import GAPS, Cluster, cases, enforces, points, rules
 
 HALF_AN_HOUR = 1_800.0  # seconds
@@ -131,7 +133,7 @@ async def test_copies_after_a_thousand_clerks(cluster: Cluster) -> None:
 @enforces(2, 5)
 async def test_everything_twice(cluster: Cluster) -> None:
     """Each append is applied once, even if messages are duplicated, lost, delayed and reordered."""
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     cluster.network.rule(rules.duplicate(0.4, within=3))
     store = await start(cluster, 5)
 

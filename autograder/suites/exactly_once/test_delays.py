@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
 from autograder.suites.support.appends import unique
+from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, First, enforces, points, rules
 
 OPERATIONS = 300
@@ -48,7 +50,7 @@ async def test_far_server(cluster: Cluster) -> None:
 async def test_late_answers(cluster: Cluster) -> None:
     """A reply that arrives after its request was retried is not mistaken for the reply to another."""
     cluster.network.rule(rules.duplicate(0.3, within=3))
-    cluster.network.long_reordering()
+    end_after_stall(cluster, cluster.network.long_reordering().remove, OPERATION_TIMEOUT)
     store = await start(cluster, 3)
 
     async def work(clerk: Clerk) -> None:
@@ -66,6 +68,7 @@ async def test_slow_server(cluster: Cluster) -> None:
     """No operation is applied twice, even if the server is so slow that its clerks retry."""
     store = await start(cluster, 3)
     cluster.slow(store.server, 2)
+    end_after_stall(cluster, lambda: cluster.slow(store.server, 0), OPERATION_TIMEOUT)
 
     async def work(clerk: Clerk) -> None:
         for n in cluster.rounds(5):

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
 from autograder.suites.support.appends import unique
 from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, enforces, points
 
 # exceeds the recursion limit, and the number of times that a float can be doubled
@@ -116,7 +118,7 @@ async def test_one_way_cuts(cluster: Cluster) -> None:
 @enforces(2, 5)
 async def test_unreliable_network(cluster: Cluster) -> None:
     """Each operation of five clerks is applied once, even if a tenth of all messages are lost."""
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:
@@ -132,7 +134,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
 @enforces(2, 5)
 async def test_unreliable_network_one_key(cluster: Cluster) -> None:
     """When five clerks append to one key, each string appears in it once, in its clerk's order."""
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import (
     CALLER,
     Clerk,
@@ -12,6 +13,7 @@ from autograder.suites.exactly_once.harness import (
     start_clerks,
 )
 from autograder.suites.support.appends import check_appends, unique
+from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, SessionLost, enforces, points, rules
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,
@@ -88,7 +90,7 @@ async def test_clerk_of_a_restarted_process(cluster: Cluster) -> None:
 async def test_killed_clerks(cluster: Cluster) -> None:
     """The pending operation of a crashed clerk is applied at most once, and the other clerks continue."""
     store = await start(cluster, 4, processes=4)
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     cluster.network.rule(rules.duplicate(0.5, within=2))
 
     async def work(clerk: Clerk) -> None:

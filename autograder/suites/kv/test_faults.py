@@ -8,7 +8,13 @@ from typing import Any
 from msgspec import Raw
 
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Store, start, start_server
-from autograder.suites.support.versioned_clerk import Clerk, Result, random_updates
+from autograder.suites.support.stalls import end_after_stall
+from autograder.suites.support.versioned_clerk import (
+    OPERATION_TIMEOUT,
+    Clerk,
+    Result,
+    random_updates,
+)
 from autograder.testing import Cluster, First, Message, enforces, points, rules, within
 from labs.node import MalformedRequest, NotSupported, PreconditionFailed, RPCError
 
@@ -33,6 +39,7 @@ async def test_slow_server(cluster: Cluster) -> None:
     """Operations finish and are linearizable, even if each step of the server takes up to 0.3 s."""
     store = await start(cluster, clerks=4)
     cluster.slow(store.server, 0.3)
+    end_after_stall(cluster, lambda: cluster.slow(store.server, 0), OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 6) for clerk in store.clerks))
     store.check()
 

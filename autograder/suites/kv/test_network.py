@@ -7,7 +7,8 @@ from collections.abc import Sequence
 from random import Random
 
 from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_clerks, start_server
-from autograder.suites.support.versioned_clerk import Result, random_updates
+from autograder.suites.support.stalls import end_after_stall
+from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Result, random_updates
 from autograder.testing import (
     Cluster,
     First,
@@ -32,7 +33,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     """On an unreliable network, a lone client's put is applied exactly once, even if it raises `Maybe`."""
     store = await start(cluster)
     [clerk] = store.clerks
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     results = set()
     for version, n in enumerate(cluster.rounds(ROUNDS)):
         results.add(await clerk.must_put("x", str(n), version, Result.APPLIED, Result.MAYBE))
@@ -49,7 +50,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
 async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     """On an unreliable network, the operations of many clients are linearizable."""
     store = await start(cluster, clerks=5)
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 20) for clerk in store.clerks))
     store.check()
 
@@ -59,7 +60,7 @@ async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
 async def test_late_replies(cluster: Cluster) -> None:
     """The operations of many clients are linearizable, even if most replies are delayed by up to 2.4 s."""
     store = await start(cluster, clerks=4)
-    cluster.network.long_reordering()
+    end_after_stall(cluster, cluster.network.long_reordering().remove, OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 10) for clerk in store.clerks))
     store.check()
 

@@ -7,6 +7,7 @@ counts. A bug in `kv/` never costs the lock any points, and an optional test rep
 
 from __future__ import annotations
 
+import asyncio
 from random import Random
 
 from autograder.suites.lock.critical_sections import (
@@ -23,6 +24,7 @@ from autograder.testing import Cluster, enforces, fallback, optional, points, ru
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"
 CLIENTS = 5
+LOSSY_PERIOD = 30.0  # seconds; the faults then end, so that no client times out by bad luck
 NOTE = "your kv/ solution is missing or failed, so this test ran on the suite's store"
 
 
@@ -55,9 +57,9 @@ async def test_own_store(cluster: Cluster) -> None:
 async def test_own_store_and_an_unreliable_network(cluster: Cluster) -> None:
     """On an unreliable network, the lock has one holder at a time, on your store or else on the suite's."""
     sections = await start_on_own_store(cluster)
-    sections.timeout = FINISH_LIMIT
-    cluster.network.unreliable()
-    await compete(sections, seconds=3.0)
+    sections.timeout = LOSSY_PERIOD + FINISH_LIMIT
+    asyncio.get_running_loop().call_later(LOSSY_PERIOD, cluster.network.unreliable().remove)
+    await compete(sections, seconds=3.0, end=sections.timeout)
 
 
 @optional

@@ -19,6 +19,8 @@ from autograder.testing import Cluster, Member, Message, rules
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete
 GIVE_UP_LIMIT = 60.0  # seconds for a worker to exit if its coordinator is unreachable
+_EARLIEST_GIVE_UP = 15.0  # seconds without a reply, after which a worker may exit
+_RECOVERY_TIME = 90.0  # seconds for the rest of a job, once the network has healed
 _POLL_INTERVAL = 0.05  # seconds
 
 
@@ -165,6 +167,28 @@ class Job(Workers):
         await self.poll_until(lambda: not self.coordinator.running, END_LIMIT)
         self.check(expected)
 
+    async def finish_under_random_faults(self, within: float) -> None:
+        """Wait as `finish` does, but heal the network before bad luck can fail a correct program.
+
+        Random faults can hit any number of attempts in a row. They can therefore use up any time limit,
+        or make every worker give up as rule 7 allows, in which case a new worker finishes the job.
+        """
+
+        async def replace_workers() -> None:
+            gone = await self.poll_until(lambda: all(map(_may_have_given_up, self.workers)), within)
+            if gone and self.missing():
+                self.cluster.network.heal()
+                await self.add_worker()
+
+        loop = asyncio.get_running_loop()
+        healing = loop.call_later(within - _RECOVERY_TIME, self.cluster.network.heal)
+        replacing = loop.create_task(replace_workers())
+        try:
+            await self.finish(within=within)
+        finally:
+            healing.cancel()
+            replacing.cancel()
+
     def check(self, expected: Mapping[str, str] | None = None) -> None:
         """Raise `AssertionError` unless the output matches `expected`, by default the word counts."""
         right = count_words(self.files) if expected is None else expected
@@ -195,3 +219,11 @@ class Job(Workers):
                 f"{self.cluster.now:.1f} s, and the coordinator had been down since {ended:.1f} s; "
                 f"expected every worker to exit within {GIVE_UP_LIMIT:g} s"
             )
+
+
+def _may_have_given_up(worker: Member) -> bool:
+    """Return whether a worker was killed, or exited late enough in the run to have obeyed rule 7."""
+    if worker.running:
+        return False
+    has_exited = worker.exit_status is not None and worker.exit_status.code is not None
+    return not has_exited or (worker.ended_at or 0) / 1e6 >= _EARLIEST_GIVE_UP

@@ -39,7 +39,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     cluster.network.unreliable()
     job = Job(cluster, texts(cluster, 8), n_reduce=8)
     await job.start(2, map=0.5)
-    await job.finish(within=JOB_LIMIT)
+    await job.finish_under_random_faults(within=JOB_LIMIT)
 
 
 @points(1)
@@ -99,4 +99,4 @@ async def test_late_replies(cluster: Cluster) -> None:
     cluster.network.long_reordering()
     job = Job(cluster, texts(cluster))
     await job.start(2, map=0.5)
-    await job.finish(within=JOB_LIMIT)
+    await job.finish_under_random_faults(within=JOB_LIMIT)

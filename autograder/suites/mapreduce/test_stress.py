@@ -44,4 +44,4 @@ async def test_everything_at_once(cluster: Cluster) -> None:
             await job.replenish(2, wild=2)
         crashes.probability = 0
         await job.replenish(2)
-        await job.finish(within=240)
+        await job.finish_under_random_faults(within=240)

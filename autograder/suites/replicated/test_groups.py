@@ -9,6 +9,7 @@ from autograder.suites.replicated.group import CLERK, start_group, start_monitor
 from autograder.suites.replicated.services import MAX_LOG
 from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import Clerk
 from autograder.testing import Cluster, assert_linearizable, enforces, fallback, optional, points
 
@@ -96,7 +97,7 @@ async def test_everything_at_once(cluster: Cluster) -> None:
     group = await start_group(cluster, 5, MAX_LOG)
     group.operation_limit = LOSSY_OPERATION_LIMIT
     workload = await start_workload(group, 12)
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, LOSSY_OPERATION_LIMIT)
     await workload.run_during(all_faults(workload))
     assert_linearizable(cluster.history, VersionedStore)
     workload.must_overlap_faults()

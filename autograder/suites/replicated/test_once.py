@@ -37,6 +37,7 @@ from autograder.suites.support.scripted_group import (
     fail_over_to_laggard,
     pause,
 )
+from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import (
     Cluster,
     Message,
@@ -320,7 +321,7 @@ async def test_each_append_is_done_once(cluster: Cluster) -> None:
     group = await start_group(cluster, 5, MAX_LOG, ONCE_SERVER)
     clerks = await cluster.clients(5, CLERK, servers=group.names)
     workload = Workload(group, [partial(_append, clerk, count()) for clerk in clerks])
-    cluster.network.unreliable()
+    end_after_stall(cluster, cluster.network.unreliable().remove, _LIMIT_UNDER_FAULTS)
     await workload.run_during(all_faults(workload))
     check_appends(cluster.history, "x", await _value_of(clerks[0], "get", "x"))
     assert_linearizable(cluster.history, KeyValue)

@@ -17,6 +17,7 @@ from autograder.suites.support.fake_store import Policy, no_faults
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_group import OWN_LOG, start_own_group
 from autograder.suites.support.own_layers import uses_own_layers
+from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, Member, assert_linearizable, within
 
@@ -75,7 +76,8 @@ class Deployment:
 
     def unreliable(self) -> None:
         """Drop and delay messages to and from the groups, but not those of the configuration store."""
-        self.cluster.network.unreliable(self.servers)
+        limit = min(group.operation_limit for group in self.groups.values())
+        end_after_stall(self.cluster, self.cluster.network.unreliable(self.servers).remove, limit)
 
     def has_group(self, group: str) -> bool:
         """Return whether the current configuration includes a group."""

@@ -3,6 +3,7 @@
 | Modules | Contents |
 |---|---|
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
+| `stalls` | the end of random faults before a deadline |
 | `clerks`, `versioned_clerk` | handles through which a test runs and checks a clerk's operations |
 | `fake_clerk`, `fake_store`, `endpoints` | clients and servers that run inside the test |
 | `fake_raft`, `fake_log` | the test's side of the fake Raft, and of the fake log that extends it |
