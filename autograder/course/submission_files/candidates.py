@@ -45,6 +45,12 @@ def rank_path(path: PathParts, name: str, marks: Affixes, place: int = 2) -> Ran
     return Rank(is_packed, is_renamed, place, is_respelt, *numbers, len(path), path, marks.owner)
 
 
+def is_usual_path(path: PathParts, lab: str, name: str) -> bool:
+    """Return whether a lab's file is at the top, or in the handout's layout, which may be zipped."""
+    unpacked = path[1:] if is_archive(path[0]) else path
+    return path == (name,) or unpacked in ((lab, name), ("labs", lab, name))
+
+
 @dataclass(frozen=True)
 class Candidate:
     """One version of a lab file that was found in a submission, and may be the one to grade.

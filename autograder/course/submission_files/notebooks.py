@@ -9,7 +9,13 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
 from autograder.catalog import GIVEN, LABS, Lab
-from autograder.course.submission_files.candidates import Candidate, Candidates, Rank, rank_path
+from autograder.course.submission_files.candidates import (
+    Candidate,
+    Candidates,
+    Rank,
+    is_usual_path,
+    rank_path,
+)
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import (
     PathParts,
@@ -92,7 +98,7 @@ def _read_notebook(
     )
     candidates.answers = _answers(notebook, lab) | candidates.answers
     if is_main:
-        candidates.warnings += _cell_warnings(notebook, lab, place)
+        candidates.warnings += _cell_warnings(notebook, lab, path)
 
 
 def _answers(notebook: Notebook, lab: Lab) -> dict[str, str]:
@@ -154,7 +160,7 @@ def _unlabeled_cells(notebook: cells.Notebook, lab: Lab) -> Iterator[tuple[str, 
                 yield files[name], normalize(text.encode("utf-8", "replace"))[0]
 
 
-def _cell_warnings(notebook: cells.Notebook, lab: Lab, place: str) -> Iterator[str]:
+def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Iterator[str]:
     """Yield warnings about changes to a notebook's structure. They do not affect the score."""
     expected = cells.expected_ids(lab)
     count = Counter(cell.id for cell in notebook.cells if cell.id)
@@ -162,8 +168,8 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, place: str) -> Iterator[s
     known = {*expected, *_handout_cell_ids(lab), cells.check_id(instructor_tests.PART)}
     extra = [cell.id for cell in notebook.cells if cell.graded and cell.id not in known]
     code = [cell for cell in notebook.cells if cell.is_code]
-    name = f"{lab.name}.ipynb"
-    if place not in (format_path((name,)), lab.milestone and format_path((lab.name, name))):
+    place = format_path(path)
+    if not is_usual_path(path, lab.name, f"{lab.name}.ipynb"):
         yield f"The notebook is {place}, not {lab.name}.ipynb."
     if notebook.total > len(notebook.cells):
         yield f"{place} has {notebook.total:,} cells: the first {len(notebook.cells):,} were read."

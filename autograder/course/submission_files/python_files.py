@@ -16,6 +16,7 @@ from autograder.course.submission_files.candidates import (
     Rank,
     best_candidate,
     is_edited,
+    is_usual_path,
     rank_path,
 )
 from autograder.course.submission_files.contents import Contents
@@ -102,7 +103,7 @@ def _read_file(contents: Contents, rank: Rank, file: str, candidates: Candidates
         return
     text, notes = normalize(data)
     lab, base = file.split("/")
-    if file in own_files() and path not in ((lab, base), (base,)):
+    if file in own_files() and not is_usual_path(path, lab, base):
         notes = (*notes, f"was found as {format_path(path)}")
     candidates.files.setdefault(file, []).append(Candidate(text, rank, notes))
 

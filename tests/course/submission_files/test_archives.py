@@ -59,7 +59,18 @@ def test_a_zip_is_opened(tmp_path: Path, name: str, inner: str) -> None:
     put(tmp_path, {name: zipped({f"{inner}{file}": text for file, text in FLAT.items()})})
     result = collect_checked(tmp_path)
     assert result.files == SOLVED
-    assert warned(result, SERVER, "was found as", name)
+    is_usual = "/" not in name and inner in ("kv/", "kv\\")
+    assert warned(result, SERVER, "was found as", name) != is_usual
+
+
+@pytest.mark.parametrize("directory", ["kv/", "labs/kv/"])
+@pytest.mark.parametrize("is_zipped", [False, True])
+def test_the_handouts_layout_causes_no_warning(tmp_path, directory, is_zipped):
+    work = FLAT | {"kv.ipynb": json_of(filled())}
+    files = {f"{directory}{name}": text for name, text in work.items()}
+    put(tmp_path, {"kv.zip": zipped(files)} if is_zipped else files)
+    result = collect_checked(tmp_path)
+    assert (result.files, result.warnings) == (SOLVED, [])
 
 
 @pytest.mark.parametrize("form", [tarfile.USTAR_FORMAT, tarfile.GNU_FORMAT, tarfile.PAX_FORMAT])
@@ -70,7 +81,7 @@ def test_a_tar_file_is_opened(tmp_path: Path, form: int, folder: str) -> None:
         put(tmp_path / name, {name: tarred(files, mode, form)})
         result = collect_checked(tmp_path / name)
         assert result.files == SOLVED
-        assert warned(result, SERVER, f"{name}/{folder[:50]}")
+        assert warned(result, SERVER, f"{name}/{folder[:50]}") != (folder == "kv/")
 
 
 def test_a_notebook_in_a_zip_is_read(tmp_path: Path) -> None:
