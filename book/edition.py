@@ -29,6 +29,10 @@ from autograder.course.stubs.notebook import pages_in
 ALWAYS_INCLUDED = "Foundations"  # a caption in `_toc.yml`
 _HEADING = re.compile(r"^# (.+)$", re.MULTILINE)
 _LABEL = re.compile(r"^\(([\w-]+)\)=\n#+ (.+)$", re.MULTILINE)
+_MENUS = {"course-map", "ways-in"}  # the classes of the front page's lists of links
+_HTML_LINK = re.compile(
+    r'<a\s[^>]*?\bhref="(?P<page>[\w-]+)\.html(?:#[^"]*)?"[^>]*>(?P<text>.*?)</a>', re.DOTALL
+)
 _OUTLINE = re.compile(
     r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *\{dropdown\} +Hint: an outline *\n"
     r".*?^ *(?P=fence)(?P=mark)* *$",
@@ -47,6 +51,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     app.connect("source-read", _set_front_page_title)
     app.connect("source-read", _omit_outlines_from_page)
     app.connect("doctree-read", _unlink_omitted_pages)
+    app.connect("html-page-context", _unlink_in_html)
     app.connect("build-finished", _omit_outlines_from_copies)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
 
@@ -133,7 +138,7 @@ def _unlink_omitted_pages(app: Sphinx, tree: nodes.document) -> None:
     for link in list(tree.findall(addnodes.pending_xref)):
         if link["reftarget"] not in titles or link["reftype"] not in ("myst", "doc", "ref"):
             continue
-        if entry := _course_map_entry(link):
+        if entry := _menu_entry(link):
             entry.parent.remove(entry)
         elif link.get("refexplicit"):
             link.replace_self(nodes.inline("", "", *link[0].children))
@@ -145,13 +150,24 @@ def _unlink_omitted_pages(app: Sphinx, tree: nodes.document) -> None:
             column.parent.remove(column)
 
 
-def _course_map_entry(link: nodes.Element) -> nodes.Element | None:
-    """Return the item of the front page's course map that contains a link, if there is one."""
+def _unlink_in_html(
+    app: Sphinx, name: str, template: str, context: dict[str, Any], tree: nodes.document | None
+) -> None:
+    """Unlink omitted pages in raw HTML, such as a cell's output, which Sphinx does not parse."""
+    if "body" in context:
+        context["body"] = _HTML_LINK.sub(
+            lambda link: link["text"] if link["page"] in app.config.omitted_titles else link[0],
+            context["body"],
+        )
+
+
+def _menu_entry(link: nodes.Element) -> nodes.Element | None:
+    """Return the item of a menu on the front page that contains a link, if there is one."""
     item, node = None, link.parent
     while node is not None:
         if isinstance(node, nodes.list_item):
             item = node
-        if "course-map" in node["classes"]:
+        if _MENUS.intersection(node["classes"]):
             return item
         node = node.parent
     return None

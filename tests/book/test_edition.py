@@ -19,6 +19,12 @@ FRONT_PAGE = """\
 
 Read [](kv.md), [](raft.md), [the **log**](raft_log.md) and [](commit-rule).
 
+<p id="raw"><a href="kv.html">Get</a> and <a class="x" href="raft_log.html#a"><b>commit</b></a>.</p>
+
+{.ways-in}
+- [Read](kv.md) one chapter.
+- [Elect](raft.md) a leader.
+
 ::::{grid} 2
 :class-container: course-map
 
@@ -83,6 +89,10 @@ def test_edition_has_its_title_and_only_its_labs(tmp_path: Path) -> None:
     sentence = front.select_one("article p")
     assert sentence.get_text() == "Read The store, Elections, the log and Commitment."
     assert [link["href"] for link in sentence.select("a")] == ["kv.html"]
+    assert front.select_one("#raw").decode_contents() == (
+        '<a href="kv.html">Get</a> and <b>commit</b>.'
+    )
+    assert front.select_one(".ways-in").get_text().strip() == "Read one chapter."
     assert front.select_one(".course-map").get_text().split() == ["One", "server", "Store"]
     assert store.select_one("a.right-next")["href"] == "last.html"  # past the optional chapter
 
