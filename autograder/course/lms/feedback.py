@@ -100,7 +100,8 @@ def _detect_platform(people: Sequence[Person], uploads: Mapping[str, Upload]) ->
         raise CourseError("The roster has no Canvas user IDs. Use the gradebook from Canvas.")
     raise CourseError(
         "The roster is not a Moodle grading worksheet, and import.csv lists no file from Canvas. "
-        "For Canvas, run `autograder import` on its download first. Other platforms are not supported."
+        "For Canvas, run `autograder import` on its download first. "
+        "On other platforms, send the reports yourself."
     )
 
 

@@ -47,6 +47,10 @@ _EXCUSED = (
     "you copy them to the settings"
 )
 _OTHER_WORKSHEET = "The worksheet's time was not used, because its participant number differs"
+_NO_WORKSHEET = (
+    "Moodle's download has no times. For a late policy, import again with this assignment's grading "
+    "worksheet as --roster, not the gradebook."
+)
 
 
 class Recorder:
@@ -71,6 +75,7 @@ class Recorder:
         self._due = due
         self._noted: dict[str, list[str]] = defaultdict(list)
         self._needs_zone = False
+        self._needs_worksheet = False
 
     def check(self, targets: Iterable[Path]) -> None:
         """Raise `CourseError` if a submission's receipt is damaged."""
@@ -84,6 +89,8 @@ class Recorder:
                 Level.NOTE,
                 "Times were read in this computer's time zone. Set timezone in course.toml.",
             )
+        if self._needs_worksheet and not self._has_times:
+            yield Level.NOTE, _NO_WORKSHEET
         for note, students in self._noted.items():
             yield Level.CHECK if note == _EXCUSED else Level.NOTE, f"{note}: {', '.join(students)}"
 
@@ -175,6 +182,7 @@ class Recorder:
         self.receipts[student] = replace(receipt, late=late or "", timestamp=text)
         write_receipt(target, lab, self.receipts[student])
         self._needs_zone |= any(lacks_zone(each.date) for each in receipt.versions)
+        self._needs_worksheet |= first.source == "Moodle" and text is None
         deadline = self._policy.extensions.get(student, self._policy.due)
         if arrived and deadline and hours_late(arrived, deadline):
             self.overdue[student] = f"{arrived - deadline} after the deadline"

@@ -152,6 +152,13 @@ def test_the_time_in_another_assignments_worksheet_is_not_used() -> None:
     assert (play(step), imported()) == (None, {"alee/lock.py": A})
 
 
+def test_a_moodle_import_without_times_asks_for_the_worksheet():
+    configure()
+    for step, lacks_times in (moodle(A), True), (moodle(A, *EARLY), False), (moodle(A), False):
+        done = run_import(*step)
+        assert (done.exit_code, "grading worksheet" in done.output) == (0, lacks_times)
+
+
 def test_an_extension_in_moodle_must_be_copied_to_the_settings() -> None:
     step = moodle(A, LATE[0], "Submitted for grading - Extension granted until: Friday")
     for more, code in ("", 3), ('extensions.alee = "4 days"', 0):
