@@ -9,7 +9,7 @@ from random import Random
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.support.marks import needs_processes
-from autograder.testing import Cluster, Message, enforces, points, rules
+from autograder.testing import Cluster, First, Message, enforces, is_request, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
 MANY_INPUTS = 250  # about one message is lost per input
@@ -36,6 +36,7 @@ class SpacedLosses:
 @enforces(6)
 async def test_unreliable_network(cluster: Cluster) -> None:
     """The job completes although a tenth of all messages are lost and the others are delayed."""
+    cluster.network.rule(First(2, is_request))  # random losses alone can spare a worker
     cluster.network.unreliable()
     job = Job(cluster, texts(cluster, 8), n_reduce=8)
     await job.start(2, map=0.5)
