@@ -164,10 +164,11 @@ async def test_output_is_never_torn(cluster: Cluster) -> None:
         await job.start_overlapping("map")
         await job.finish()
     # Task 1 finishes during one of the tasks 10 to 19, whose file names begin like its own.
-    job = Job(cluster, many_words(cluster, 100, files=1), n_reduce=20, folder="prefixes")
+    # There are enough keys that tasks 0 and 1 have some, without which their workers would not sleep.
+    job = Job(cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes")
     await job.start(1, **{"reduce #1": 4})
     await job.begun("reduce")
     await job.add_worker(**{"reduce #1": 3.25})
     await job.begun("reduce", 2)
-    await job.add_worker(reduce=0.05)
+    await job.add_worker(reduce=0.025)
     await job.finish()
