@@ -188,11 +188,11 @@ class Raft(Part):
             entries,
             self.commit_index,
         )
+        if request.entries:
+            self.busy.add(peer)
         self.node.spawn(self.send_entries(peer, request))
 
     async def send_entries(self, peer: str, request: AppendEntries) -> None:
-        if request.entries:
-            self.busy.add(peer)
         try:
             reply = await self.node.call(peer, request, PATIENCE)
             if reply.term > self.term:
