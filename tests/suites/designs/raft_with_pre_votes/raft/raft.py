@@ -73,6 +73,7 @@ class Raft(Part):
         self.log.put(index - 1, [Entry(self.term, command)])
         for peer in self.peers:
             if peer not in self.waiting:
+                self.waiting.add(peer)
                 self.node.spawn(self.replicate(peer))
         self.advance()
         return Place(index, self.term)
