@@ -46,3 +46,18 @@ def test_sidebar_is_closed_until_the_reader_opens_it(browser: Browser, address: 
         session.page.locator("button.primary-toggle:visible").click()
         entry.click()
         session.page.wait_for_url("**/networks.html")
+
+
+@pytest.mark.parametrize("width", [WIDE, PHONE])
+def test_show_code_stays_below_the_figure_without_the_download_button(
+    browser: Browser, address: str, width: int
+) -> None:
+    with open_session(browser, address, width) as session:
+        session.open("intro.html")
+        cell = session.page.locator(".cell:has(.book-group)")
+        cell.locator(".figure-download").evaluate("button => button.remove()")
+        figure = cell.locator(".book-group").bounding_box()
+        toggle = cell.locator(".cell-source > summary").bounding_box()
+        assert figure
+        assert toggle
+        assert toggle["y"] >= figure["y"] + figure["height"]
