@@ -13,6 +13,8 @@ if TYPE_CHECKING:
 
 SCREEN_HEIGHT = 800
 HAS_MOVED = "(style) => document.querySelector('.group-packet').getAttribute('style') !== style"
+TOGGLE_OFFSET = """(cell) => cell.querySelector(".cell-source > summary").getBoundingClientRect().top
+  - cell.querySelector(".book-group").getBoundingClientRect().bottom"""
 LOADED = """() => ["navigation", "resource"].flatMap((type) => performance.getEntriesByType(type))
   .map((entry) => [entry.name, entry.decodedBodySize])"""
 
@@ -61,3 +63,16 @@ def test_show_code_stays_below_the_figure_without_the_download_button(
         assert figure
         assert toggle
         assert toggle["y"] >= figure["y"] + figure["height"]
+
+
+def test_show_code_stays_in_place_beside_the_download_button(
+    browser: Browser, address: str
+) -> None:
+    with open_session(browser, address, WIDE) as session:
+        session.open("intro.html")
+        cell = session.page.locator(".cell:has(.book-group)")
+        cell.locator(".figure-download").click(trial=True)
+        closed = cell.evaluate(TOGGLE_OFFSET)
+        cell.locator(".cell-source > summary").click()
+        assert cell.evaluate(TOGGLE_OFFSET) == pytest.approx(closed, abs=1)
+        cell.locator(".figure-download").click(trial=True)
