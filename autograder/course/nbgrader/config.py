@@ -24,7 +24,9 @@ from autograder.course.submissions.timestamps import timestamp_text
 
 _PACKAGE = "autograder.course.nbgrader"
 _NBGRADER = "nbgrader.preprocessors"
-ASSIGNMENT_PREPROCESSORS = [  # nbgrader's defaults, except no-ops and those that start a kernel
+ASSIGNMENT_PREPROCESSORS = [
+    f"{_NBGRADER}.IncludeHeaderFooter",
+    f"{_NBGRADER}.InstantiateTests",
     f"{_PACKAGE}.preprocessors.WeighCells",
     f"{_NBGRADER}.LockCells",
     f"{_PACKAGE}.preprocessors.ClearOwnSolutions",
@@ -60,8 +62,7 @@ _original_get_source_assignments = NbGraderAPI.get_source_assignments
 
 
 def configure(config: Config, folder: Path) -> None:
-    """Configure nbgrader for the course in `folder`. Raise `SettingsError` if course.toml is invalid."""
-    load_course_settings(folder)  # so that every command rejects an invalid file
+    """Configure nbgrader for the course in `folder`."""
     install()
     _add_alembic_to_path()
     warnings.filterwarnings("ignore", "Object of type", SAWarning)  # from nbgrader's gradebook
