@@ -35,6 +35,10 @@ class ForkedProcess:
         os.set_blocking(self._output, False)
         try:
             self.pid = zygote.spawn(theirs, write_end, processor)
+        except BaseException:
+            self.channel.close()
+            os.close(self._output)
+            raise
         finally:
             theirs.close()
             os.close(write_end)

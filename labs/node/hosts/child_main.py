@@ -81,6 +81,7 @@ def _enter_sandbox(channel: Channel, start: Start, confinement: Confinement) -> 
     try:
         limits.apply_limits(limits.CPU_WHILE_RECORDED if start.recorded else limits.CPU)
         confine(confinement, _writable_directories(start), start.virtual)
+        os.chdir(start.folder if start.shares else "/")
     except Exception as error:
         channel.send(f"{type(error).__name__}: {error}".encode())
         return False
@@ -95,7 +96,6 @@ def _writable_directories(start: Start) -> tuple[str, ...]:
 def run(process: VirtualProcess | WallProcess, start: Start, confinement: Confinement) -> int:
     """Set up the process, load and run the program, and return its exit code."""
     faulthandler.register(signal.SIGUSR1, file=2, all_threads=False)
-    os.chdir(start.folder if start.shares else "/")
     _install_patches(process, start, confinement)
     _configure_output(process, start)
     try:

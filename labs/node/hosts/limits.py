@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from contextlib import suppress
-
 MEMORY = 1 << 30  # bytes of address space
 OPEN_FILES = 1_024
 FILE_SIZE = 1 << 28  # bytes
@@ -16,8 +14,11 @@ def apply_limits(cpu: int = CPU) -> None:
     """Limit memory, open files, file sizes, core dumps and CPU time."""
     import resource  # POSIX only; on other systems nodes run inline, without limits
 
-    with suppress(ValueError):  # macOS defines this limit but rejects every value
+    try:
         lower_limit(resource.RLIMIT_AS, MEMORY)
+    except ValueError:  # macOS defines this limit but rejects every value
+        if hasattr(resource, "prlimit"):  # Linux
+            raise
     lower_limit(resource.RLIMIT_NOFILE, OPEN_FILES)
     lower_limit(resource.RLIMIT_FSIZE, FILE_SIZE)
     lower_limit(resource.RLIMIT_CORE, 0)

@@ -197,6 +197,7 @@ def main() -> None:
         sys.modules[_CHILD_MAIN].prepare_zygote()
         link.send(ANSWER.pack(chosen))
     except (BrokenPipeError, ChannelClosed):  # the cluster has exited
+        link.close()
         return
     try:
         serve(link, confinements[chosen], nodes)

@@ -219,6 +219,35 @@ def test_sandbox_failure_is_an_internal_error(root: Path, monkeypatch: pytest.Mo
     assert "internal error: n1 could not be sandboxed: OSError: [Errno 22] seccomp" in outcome.seen
 
 
+REFUSING = """
+import errno, resource, pyseccomp
+from pathlib import Path
+from autograder.testing import suite_of
+from tests.helpers import run_on
+
+rules = pyseccomp.SyscallFilter(pyseccomp.ALLOW)
+rules.add_rule(pyseccomp.ERRNO(errno.EPERM), {})
+rules.load()
+outcome = run_on(Path("solutions").resolve(), suite_of("kv")["test_put_and_get"])
+print(outcome.verdict.value, outcome.seen)
+"""
+SETTING = "'prlimit64', pyseccomp.Arg(2, pyseccomp.NE, 0), pyseccomp.Arg(1, pyseccomp.EQ, {})"
+REFUSED = {
+    "memory limit": SETTING.format("resource.RLIMIT_AS"),
+    "CPU limit": SETTING.format("resource.RLIMIT_CPU"),
+    "working directory": "'chdir'",
+}
+
+
+@pytest.mark.parametrize("step", REFUSED)
+def test_refused_setup_of_a_node_is_an_internal_error(step: str) -> None:
+    pytest.importorskip("pyseccomp")
+    command = [sys.executable, "-c", REFUSING.format(REFUSED[step])]
+    output = subprocess.check_output(command, cwd=REPOSITORY, text=True, timeout=120)
+    assert output.startswith("UNKNOWN internal error")
+    assert "could not be sandboxed" in output
+
+
 def test_nothing_is_imported_from_the_working_directory(
     root: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
