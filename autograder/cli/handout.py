@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
@@ -37,7 +38,7 @@ course_option = click.option(
 def settings_for_students(course: Path | None) -> CourseSettings | None:
     """Return the settings that `course_option` selects, or None if there is no such file."""
     with input_errors(SettingsError):
-        is_set = course is not None or Path("course.toml").exists()
+        is_set = course is not None or os.path.lexists("course.toml")
         return find_settings(course, [Path()]).settings if is_set else None
 
 

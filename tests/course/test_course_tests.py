@@ -6,6 +6,7 @@ import re
 import subprocess
 import sys
 from pathlib import Path
+from textwrap import indent
 
 import pytest
 
@@ -62,6 +63,17 @@ def test_only_changed_tests_invalidate_results(tmp_path: Path) -> None:
         ("hidden/lock/test_a.py", "def f(:", "cannot be imported: SyntaxError"),
         ("hidden/lock/test_a.py", "def test_b(): pass", "test_b must be an async def with @points"),
         ("hidden/lock/test_a.py", VISIBLE, "already has a test named test_second_client_waits"),
+        ("hidden/locks/test_a.py", "", "belongs to no lab"),
+        ("hidden/lock/test_a.py", "import absent_library", "imported: ModuleNotFoundError"),
+        ("hidden/lock/test_a.py", "raise SystemExit", "cannot be imported: SystemExit"),
+        ("hidden/lock/test_a.py", "import pytest; pytest.importorskip('absent')", "Skipped"),
+        pytest.param("hidden/kv/tests.py", VISIBLE, "tests.py would never run", id="file name"),
+        pytest.param(
+            "hidden/lock/test_a.py", VISIBLE.replace("def test_", "def "), "never run", id="name"
+        ),
+        pytest.param(
+            "hidden/lock/test_a.py", "class TestA:" + indent(VISIBLE, " "), "never run", id="class"
+        ),
         ("course.toml", 'hidden_tests = "hiden"', "is not a directory"),
         ("course.toml", 'hidden_tests = "hidden"\nvisible_tests = "hidden"', "students receive"),
     ],
@@ -71,6 +83,25 @@ def test_unusable_tests_are_rejected(tmp_path: Path, file: str, text: str, messa
     write(tmp_path, {file: text})
     with pytest.raises(SettingsError, match=f"hidden_tests: .*{message}"):
         read_settings(tmp_path / "course.toml")
+
+
+@pytest.mark.parametrize(
+    ("link", "target", "message"),
+    [("kv", "unmounted", "kv cannot be read"), ("locks", "visible/lock", "belongs to no lab")],
+)
+def test_links_cannot_hide_tests(tmp_path: Path, link: str, target: str, message: str) -> None:
+    make_course(tmp_path)
+    (tmp_path / "hidden" / link).symlink_to(tmp_path / target)
+    with pytest.raises(SettingsError, match=f"hidden_tests: .*{message}"):
+        read_settings(tmp_path / "course.toml")
+
+
+def test_module_may_import_its_tests_from_a_helper(tmp_path: Path) -> None:
+    make_course(tmp_path)
+    files = {"shared.py": HIDDEN, "test_concealed.py": "from .shared import test_concealed_name"}
+    write(tmp_path / "hidden/lock", files)
+    lab = read_settings(tmp_path / "course.toml").assignment("lock")
+    assert hidden_test_names(lab) == {"test_concealed_name"}
 
 
 @pytest.mark.parametrize(("given", "other"), [("lock", "lock-first"), ("lock-first", "lock")])

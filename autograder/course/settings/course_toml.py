@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import functools
 import logging
+import os
 import re
 import tomllib
 from collections.abc import Collection, Sequence
@@ -206,9 +207,7 @@ def parse_settings(data: dict[str, Any], folder: str) -> CourseSettings:
             "unconfined = true."
         )
     check_directories(folder, course.visible_tests, course.hidden_tests)
-    for lab in map(course.assignment, LABS):
-        if lab.visible_tests or lab.hidden_tests:
-            check_own_tests(lab)
+    check_instructor_tests(course)
     by_lab = {name: _parse_lab_settings(name, table, course, zone) for name, table in labs.items()}
     if course.exceptions:
         unset = {name: LabSettings() for name in LABS if name not in by_lab}
@@ -216,6 +215,14 @@ def parse_settings(data: dict[str, Any], folder: str) -> CourseSettings:
         add_exceptions(Path(folder, course.exceptions), policies, zone)
         by_lab |= {name: settings for name, settings in unset.items() if settings.has_policy}
     return msgspec.structs.replace(course, labs=by_lab)
+
+
+def check_instructor_tests(course: CourseSettings) -> None:
+    """Import the instructor's tests of every lab, and raise `SettingsError` if one is unusable."""
+    unweighted = msgspec.structs.replace(course, labs={})  # weights would import them unchecked
+    for lab in map(unweighted.assignment, LABS):
+        if lab.visible_tests or lab.hidden_tests:
+            check_own_tests(lab)
 
 
 def _parse_lab_settings(
@@ -364,7 +371,7 @@ def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings
     files = [
         display_path(directory / _FILE_NAME)
         for directory in folders
-        if (directory / _FILE_NAME).exists()
+        if os.path.lexists(directory / _FILE_NAME)  # a broken link is an error
     ]
     if not files:
         return LoadedSettings(
@@ -373,8 +380,9 @@ def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings
     message = (
         f"Using the settings in {files[0]} (--course selects another file, or /dev/null for none)."
     )
-    others = [file for file in files[1:] if not file.samefile(files[0])]
+    settings = read_settings(files[0])
+    others = [file for file in files[1:] if not (file.exists() and file.samefile(files[0]))]
     message += "".join(
         f" {other} was ignored because it is farther from the submissions." for other in others
     )
-    return LoadedSettings(read_settings(files[0]), message)
+    return LoadedSettings(settings, message)

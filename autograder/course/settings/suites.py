@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 import difflib
+import inspect
 import os
+import re
 from collections.abc import Iterable, Sequence
 from pathlib import Path
+from types import ModuleType
+
+import pytest
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
 from autograder.course.settings.policy import SettingsError
 from autograder.course.settings.renamed_tests import current_name
 from autograder.grading import instructor_tests
 from autograder.grading.tests import all_tests, tests_by_module, tests_in
+
+_GRADED = re.compile(rb"^@(?:\w+\.)*(?:points|optional)\b", re.MULTILINE)
 
 
 def check_name(name: str, known: Iterable[str], key: str, kind: str) -> None:
@@ -33,20 +40,47 @@ def lab_directory(folder: str, setting: str | None, lab: str) -> str:
 def check_directories(folder: str, visible: str | None, hidden: str | None) -> None:
     """Raise `SettingsError` if a test would be overlooked, or a hidden one handed out."""
     for key, setting in (("visible_tests", visible), ("hidden_tests", hidden)):
-        top = Path(folder, setting or "")
-        if setting and not top.is_dir():
-            raise SettingsError(f"{key}: {top} is not a directory.")
-        for module in sorted(top.rglob("test_*.py")) if setting else ():
-            parts = module.relative_to(top).parts
-            is_skipped = any(part.startswith(".") for part in parts)
-            if not is_skipped and (len(parts) != 2 or parts[0] not in LABS):
-                raise SettingsError(
-                    f"{key}: {module} belongs to no lab. Expected {setting}/LAB/{module.name}."
-                )
+        try:
+            if setting:
+                _check_layout(Path(folder, setting), key, setting)
+        except OSError as error:
+            raise SettingsError(
+                f"{key}: {error.filename} cannot be read: {error.strerror}."
+            ) from None
     exported = [GIVEN, REPOSITORY / "autograder", *([Path(folder, visible)] if visible else [])]
     for directory in exported if hidden else ():
         if Path(folder, hidden or "").resolve().is_relative_to(directory.resolve()):
             raise SettingsError(f"hidden_tests: students receive the files in {directory}.")
+
+
+def _check_layout(top: Path, key: str, setting: str) -> None:
+    """Raise `SettingsError` for a misplaced test module, and `OSError` for an unreadable path."""
+    if not top.is_dir():
+        raise SettingsError(f"{key}: {top} is not a directory.")
+    for entry in sorted(top.iterdir()):
+        if entry.name in LABS:
+            os.listdir(entry)  # `glob` treats a broken link or a forbidden directory as empty
+            _check_file_names(entry, key)
+        for module in [entry, *sorted(entry.rglob("test_*.py"))]:
+            parts = module.relative_to(top).parts
+            is_test = module.match("test_*.py") and not any(part.startswith(".") for part in parts)
+            if is_test and (len(parts) != 2 or parts[0] not in LABS):
+                raise SettingsError(
+                    f"{key}: {module} belongs to no lab. Expected {setting}/LAB/{module.name}."
+                )
+
+
+def _check_file_names(directory: Path, key: str) -> None:
+    """Raise `SettingsError` if a file has tests, but is neither a test module nor imported."""
+    sources = instructor_tests.read_sources(directory)
+    for name, source in sources.items():
+        if not name.startswith("test_") and _GRADED.search(source):
+            imports = rb"from \..*\b%b\b" % re.escape(os.fsencode(name.removesuffix(".py")))
+            if not any(re.search(imports, other) for other in sources.values()):
+                raise SettingsError(
+                    f"{key}: the tests in {directory / name} would never run. "
+                    "Start the file's name with test_, or move it elsewhere."
+                )
 
 
 def check_own_tests(lab: Lab) -> None:
@@ -68,7 +102,7 @@ def _check_module(path: Path, place: str, names: set[str]) -> None:
     """Check one module, and add the names of its tests to `names`."""
     try:
         module = instructor_tests.load(path)
-    except Exception as error:
+    except (Exception, SystemExit, pytest.skip.Exception, pytest.fail.Exception) as error:
         raise SettingsError(
             f"{place} cannot be imported: {type(error).__name__}: {error}"
         ) from None
@@ -76,6 +110,7 @@ def _check_module(path: Path, place: str, names: set[str]) -> None:
     for name in (name for name, value in vars(module).items() if callable(value)):
         if name.startswith("test_") and not hasattr(tests.get(name), "points"):
             raise SettingsError(f"{place}: {name} must be an async def with @points or @optional.")
+    _check_all_collected(module, place)
     for name, function in tests.items():
         if name in names:
             raise SettingsError(f"{place}: the lab already has a test named {name}.")
@@ -84,6 +119,19 @@ def _check_module(path: Path, place: str, names: set[str]) -> None:
                 f"{place}: {name} needs one verdict. Use @variants, not parametrize."
             )
         names.add(name)
+
+
+def _check_all_collected(module: ModuleType, place: str) -> None:
+    """Raise `SettingsError` if a function has points, but its name or class hides it from grading."""
+    collected = {inspect.unwrap(test.function) for test in tests_in(module, optional=True)}
+    for value in vars(module).values():
+        for function in vars(value).values() if inspect.isclass(value) else [value]:
+            is_own = inspect.isfunction(function) and function.__module__ == module.__name__
+            if is_own and hasattr(function, "points") and inspect.unwrap(function) not in collected:
+                raise SettingsError(
+                    f"{place}: {function.__qualname__} has points, but would never run. "
+                    "A test must be a top-level function whose name starts with test_."
+                )
 
 
 def milestone_tests(lab: Lab, entries: Sequence[str], key: str) -> list[str]:
