@@ -20,9 +20,13 @@ from rich.text import Text
 
 from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
 from autograder.cli.options import ASSIGNMENT, Output, option_with_default
+from autograder.cli.runtime import InputError, input_errors
+from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
 from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
+from autograder.course.errors import CourseError
+from autograder.course.settings.grading_config import UNCONFINED, GradingConfig, probe_sandbox
 from autograder.grading.course_points import PointsError, Practice, for_practice, is_working_in
 from autograder.grading.grade import GradingRequest, Progress, append_to_journal, exit_code, grade
 from autograder.grading.locations import is_clone, labs_in, locate_labs
@@ -122,7 +126,11 @@ def grade_command(
     (an internal error, or tests that cannot run on Windows). An optional test affects it only
     if the course gives it points.
     """
-    if not CAN_FORK:
+    if not __debug__:
+        raise InputError(ASSERTIONS_DISABLED)
+    if CAN_FORK:
+        sandbox = _resolve_sandbox(sandbox)
+    else:
         _prepare_practice_grade(clock, sandbox)
     root, located = locate_labs(root)
     names = names or ((located,) if located else ())
@@ -149,6 +157,28 @@ def grade_command(
     sys.exit(exit_code(result))
 
 
+def _has_secret() -> bool:
+    """Return whether the environment has a course secret, or raise `InputError` if it is unusable."""
+    with input_errors(CourseError):
+        GradingConfig().check_secret()
+    return course_secret() != PUBLIC
+
+
+def _resolve_sandbox(sandbox: str) -> str:
+    """Return the level to grade at. Only a practice run may fall back to no sandbox."""
+    if not _has_secret() and sandbox in (BEST, UNCONFINED):
+        return sandbox
+    confined = (name for name in SANDBOX_LEVELS if name != UNCONFINED)
+    level = probe_sandbox(confined) if sandbox == BEST else sandbox
+    if level is None:
+        raise InputError(
+            "No sandbox is available on this machine, so the code could read the course secret. "
+            "Grade on another machine, or use --sandbox none if you trust the code."
+        )
+    with input_errors(CourseError):
+        return GradingConfig(sandbox=level, unconfined=level == UNCONFINED).resolved().sandbox
+
+
 def _apply_course(labs: list[Lab], root: Path, course: Path | None) -> list[Practice]:
     """Return the labs with the points from an instructor's `course`, or else from the handout."""
     if course is not None:
@@ -164,7 +194,7 @@ def _apply_course(labs: list[Lab], root: Path, course: Path | None) -> list[Prac
             raise click.UsageError(str(error)) from None
         return [Practice(lab, []) for lab in scored]
     # An instructor may be grading someone else's directory, which must not choose its own points.
-    is_student = course_secret() == PUBLIC and not is_clone(REPOSITORY)
+    is_student = not _has_secret() and not is_clone(REPOSITORY)
     root = Path(os.path.abspath(root))
     own = root if is_student and is_working_in(root) else None
     try:
@@ -178,7 +208,7 @@ def _prepare_practice_grade(clock: str, sandbox: str) -> None:
     needs = {
         "--clock wall": clock == "wall",
         f"--sandbox {sandbox}": sandbox not in (BEST, "none"),
-        "grading with a course secret": course_secret() != PUBLIC,
+        "grading with a course secret": _has_secret(),
     }
     for setting, is_used in needs.items():
         if is_used:

@@ -2,6 +2,11 @@
 
 from __future__ import annotations
 
+ASSERTIONS_DISABLED = (
+    "Python is skipping assert statements, so incorrect programs would pass. "
+    "Unset PYTHONOPTIMIZE, and run Python without -O."
+)
+
 
 class ClusterError(Exception):
     """The base class of errors that end a run before its test finishes."""

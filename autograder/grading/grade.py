@@ -68,6 +68,7 @@ class GradingRequest:
         # A failed run can leave garbage, about which Python warns during a later test.
         options += ["-p", "no:unraisableexception"]
         options += ["--root", str(self.root)]
+        options += ["--host", "process"] if CAN_FORK else []  # overrides PYTEST_ADDOPTS
         options += ["--clock", self.clock, "--sandbox", self.sandbox]
         options += ["--minimize", str(self.minimize)]
         options += [] if self.seed is None else ["--seed", str(self.seed)]

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import GIVEN, REPOSITORY
+from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings
 from autograder.cluster.runner.secret import course_secret
@@ -88,6 +89,20 @@ def is_students_test(item: pytest.Item) -> bool:
     return not is_course_file(item.path) and not isinstance(item.parent, InstructorModule)
 
 
+def _setup_problem(config: pytest.Config) -> str | None:
+    """Return the reason why no cluster test can be trusted to run as requested, or None."""
+    option = config.option
+    if not __debug__:
+        return ASSERTIONS_DISABLED
+    if option.host != "process" and option.sandbox not in (BEST, "none"):
+        return f"--host {option.host} has no sandbox: omit --host or --sandbox"
+    try:
+        course_secret()
+    except (OSError, ValueError) as error:
+        return f"The course secret cannot be read: {error}."
+    return None
+
+
 def worker_cpu(config: pytest.Config) -> int | None:
     """Return the CPU for this worker process, or None if the process should not be pinned."""
     worker = getattr(config, "workerinput", {}).get("workerid")
@@ -103,5 +118,9 @@ SESSION_KEY = pytest.StashKey[SuiteSession]()
 def suite_session(config: pytest.Config) -> SuiteSession:
     """Return the `SuiteSession` of a pytest run, creating it on first use."""
     if SESSION_KEY not in config.stash:
+        if problem := _setup_problem(config):
+            if hasattr(config, "workerinput"):  # a worker that exits would lose the message
+                pytest.fail(problem, pytrace=False)
+            pytest.exit(problem, pytest.ExitCode.USAGE_ERROR)
         config.stash[SESSION_KEY] = SuiteSession(config)
     return config.stash[SESSION_KEY]

@@ -17,6 +17,8 @@ from rich.text import Text
 from autograder.catalog import GIVEN
 from autograder.cli.kv.options import load_errors, root_option
 from autograder.cli.options import option_with_default
+from autograder.cli.runtime import InputError
+from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.services.kv.solution import Solution, find_backend
 from autograder.suites.storage.conformance import CHECKS, Check, guarantee_of
 from autograder.suites.storage.crash_checks import CRASH_CHECKS, CrashCheck
@@ -54,6 +56,8 @@ def conformance(root: Path, storage: str, kills: int, seed: int) -> None:
 
     Exit codes: 0 all checks passed, 1 a check failed, 2 invalid arguments or files.
     """
+    if not __debug__:
+        raise InputError(ASSERTIONS_DISABLED)
     with load_errors():
         backend = Solution(root).backend(storage)
     console = Console()

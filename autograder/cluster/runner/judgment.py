@@ -11,7 +11,13 @@ from typing import Any, NamedTuple
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.cluster import Cluster
-from autograder.cluster.errors import HarnessFault, NodeFault, Unfinished, Unsupported
+from autograder.cluster.errors import (
+    ASSERTIONS_DISABLED,
+    HarnessFault,
+    NodeFault,
+    Unfinished,
+    Unsupported,
+)
 from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.violation import Violation
@@ -41,6 +47,8 @@ class Judgment(NamedTuple):
 
 def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]) -> Judgment:
     """Run a test to completion and turn its result or exception into a verdict."""
+    if not __debug__:
+        return Judgment(Verdict.UNKNOWN, ASSERTIONS_DISABLED)
     try:
         try:
             cluster.run(test(cluster))

@@ -8,8 +8,8 @@ itself (`labs.node.hosts.confinement`).
 There is no separate probe: the zygote performs the real setup in a short-lived child. The verdict
 records the level, and a later failure of that level is an internal error. Containers and stock Ubuntu
 24.04 desktops restrict user namespaces, so they get `landlock`, where a node can see the names and
-sizes of other files. Grading falls back to `none` only on request. tests/attacks/README.md defines the
-levels.
+sizes of other files. Practice runs fall back to `none`, but grading a class, or with a course secret,
+does so only on request. tests/attacks/README.md defines the levels.
 
 The zygote enters the namespaces once, because doing so for each node would cost milliseconds. Nodes
 start more slowly at `mounts`, where each gets its own file system.

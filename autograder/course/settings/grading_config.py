@@ -3,17 +3,20 @@
 from __future__ import annotations
 
 import os
+import stat
 import tempfile
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from autograder.catalog import GIVEN
-from autograder.cluster.errors import HarnessFault
+from autograder.catalog import GIVEN, REPOSITORY
+from autograder.cluster.errors import ASSERTIONS_DISABLED, HarnessFault
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.runner.secret import FILE_VARIABLE, course_secret, fingerprint
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
+from autograder.cluster.sandbox.levels import python_paths
 from autograder.course.errors import CourseError
+from labs.node.hosts import limits
 
 UNCONFINED = "none"  # the sandbox level that provides no isolation
 TIME_LIMIT = 540.0  # seconds; below Gradescope's default timeout
@@ -58,23 +61,37 @@ class GradingConfig:
         Call this once per class, so that all submissions get the same level.
 
         Raises:
-            CourseError: If the secret is unreadable, or no permitted sandbox level is available.
+            CourseError: If the secret is unreadable or exposed, no permitted sandbox level is
+                available, or this process's setup would change verdicts.
         """
+        if not __debug__:
+            raise CourseError(ASSERTIONS_DISABLED)
         self.check_secret()
+        _check_hard_limits()
         level = _best_sandbox_level(self.unconfined) if self.sandbox == BEST else self.sandbox
+        if self.sandbox not in (BEST, UNCONFINED) and not probe_sandbox([level]):
+            raise CourseError(
+                f"The sandbox level {level} is not available on this machine. "
+                f"Choose another level, or {BEST} for the strongest one that is."
+            )
         if level == UNCONFINED and not self.unconfined:
             raise CourseError(
                 "Submissions are not graded without a sandbox unless you allow it: "
                 "use --unconfined, or set unconfined = true in course.toml."
+            )
+        file = self.secret_path()
+        if level == "uid" and not self.unconfined and file and _is_world_readable(file):
+            raise CourseError(
+                f"At the sandbox level uid, submissions can read the secret. Run: chmod 600 {file}"
             )
         return replace(self, sandbox=level)
 
     def environment(self) -> Mapping[str, str]:
         """Return the environment of the grading subprocess, which is how it receives the secret."""
         inherited = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST_")}
-        if self.secret_file is None:
-            return inherited
-        return inherited | {FILE_VARIABLE: str(self.secret_file.absolute())}
+        if file := self.secret_file or inherited.get(FILE_VARIABLE):
+            inherited[FILE_VARIABLE] = str(Path(file).absolute())  # it runs in another directory
+        return inherited
 
     def secret_path(self) -> Path | None:
         """Return the path of the secret file, or None if the secret is not in a file."""
@@ -89,27 +106,63 @@ class GradingConfig:
             return ""
 
     def check_secret(self) -> None:
-        """Raise `CourseError` if the course secret cannot be read."""
+        """Raise `CourseError` if the course secret cannot be read, or students could read it."""
         try:
             course_secret(self.environment())
         except (OSError, ValueError) as error:
             raise CourseError(f"The course secret cannot be read: {error}.") from None
+        if file := self.secret_path():
+            for directory in (GIVEN, REPOSITORY / "autograder", *map(Path, python_paths())):
+                if file.resolve().is_relative_to(directory.resolve()):
+                    raise CourseError(
+                        f"The secret {file} is inside {directory}, which students or their "
+                        "programs can read. Move it elsewhere."
+                    )
+
+
+def _is_world_readable(file: Path) -> bool:
+    is_reachable = all(parent.stat().st_mode & stat.S_IXOTH for parent in file.resolve().parents)
+    return is_reachable and bool(file.stat().st_mode & stat.S_IROTH)
+
+
+def _check_hard_limits() -> None:
+    """Raise `CourseError` if nodes would inherit lower limits than labs/LIMITS.md promises."""
+    import resource  # only POSIX has it
+
+    for kind, flag, unit, needed in (
+        (resource.RLIMIT_AS, "v", "bytes of memory", limits.MEMORY),
+        (resource.RLIMIT_NOFILE, "n", "open files", limits.OPEN_FILES),
+        (resource.RLIMIT_FSIZE, "f", "bytes per file", limits.FILE_SIZE),
+        (resource.RLIMIT_CPU, "t", "CPU seconds", limits.CPU + 1),
+    ):
+        _, hard = resource.getrlimit(kind)
+        if hard != resource.RLIM_INFINITY and hard < needed:
+            raise CourseError(
+                f"Processes here are limited to {hard:,} {unit}, but a node may need {needed:,}. "
+                f"Raise the limit that `ulimit -H{flag}` shows, or grade on another machine."
+            )
 
 
 def _best_sandbox_level(unconfined: bool) -> str:
     """Return the strongest sandbox level that works on this machine, or raise `CourseError`."""
-    levels = tuple(level for level in SANDBOX_LEVELS if unconfined or level != UNCONFINED)
+    if level := probe_sandbox(name for name in SANDBOX_LEVELS if unconfined or name != UNCONFINED):
+        return level
+    raise CourseError(
+        "No sandbox is available on this machine. Grade on another machine, or use "
+        "--unconfined inside a container or a virtual machine."
+    )
+
+
+def probe_sandbox(levels: Iterable[str]) -> str | None:
+    """Return the first of the sandbox levels that works on this machine, or None."""
     with tempfile.TemporaryDirectory(prefix="autograder-") as directory:
         os.chmod(directory, 0o711)
         root = Path(directory, "root")
         root.mkdir(0o755)
-        runner = Runner(Settings(root, GIVEN, sandbox_levels=levels))
+        runner = Runner(Settings(root, GIVEN, sandbox_levels=tuple(levels)))
         try:
             return runner.sandbox()
         except HarnessFault:
-            raise CourseError(
-                "No sandbox is available on this machine. Grade on another machine, or use "
-                "--unconfined inside a container or a virtual machine."
-            ) from None
+            return None
         finally:
             runner.close()
