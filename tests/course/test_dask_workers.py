@@ -8,6 +8,7 @@ import re
 import socket
 import subprocess
 import sys
+import sysconfig
 import threading
 import time
 from collections.abc import Iterator
@@ -19,14 +20,16 @@ import pytest
 from distributed import Client, LocalCluster
 
 from autograder.catalog import LABS, REPOSITORY
+from autograder.cluster.sandbox import levels
 from autograder.course.errors import CourseError
 from autograder.course.runner import dask_workers
 from autograder.course.runner.dask_workers import Workers, connect_to_workers
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.provenance import suite_version
-from tests.course.classes import SOLVED, autograder, environment, submit
+from tests.course.classes import CONFIG, SOLVED, autograder, environment, submit
 from tests.course.clone import LEFT_OUT
+from tests.course.term import make_course
 
 PAGE = (REPOSITORY / "book/instructors_cluster.md").read_text(encoding="utf-8")
 ON_SLURM, ON_KUBERNETES = re.findall(r"^```console\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
@@ -192,6 +195,38 @@ def test_late_worker_with_another_version_is_named(monkeypatch: pytest.MonkeyPat
         Workers(client, "").grade(Submission({}, []), LABS["lock"], GradingConfig())
 
 
+def test_late_worker_with_another_python_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    def version() -> str:
+        return "3.12" if threading.current_thread() is threading.main_thread() else "3.11"
+
+    monkeypatch.setattr(sysconfig, "get_python_version", version)
+    with (
+        scheduler_with_a_worker() as client,
+        pytest.raises(CourseError, match=r"The worker \S+ has Python 3.11, but this machine"),
+    ):
+        Workers(client, "x").grade(Submission({}, []), LABS["lock"], CONFIG)
+
+
+def test_late_worker_without_the_sandbox_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(levels, "seccomp_filters", lambda _: None)
+    config = GradingConfig(sandbox="landlock")
+    with (
+        scheduler_with_a_worker() as client,
+        pytest.raises(CourseError, match=r"The worker \S+ cannot grade: .* landlock is not"),
+    ):
+        Workers(client, "x").grade(Submission({}, []), LABS["lock"], config)
+
+
+def test_worker_that_cannot_import_hidden_tests_stops_grading(tmp_path: Path) -> None:
+    lab = make_course(tmp_path).assignment("lock")
+    (tmp_path / "hidden/lock/names.py").write_text("import absent")
+    with (
+        scheduler_with_a_worker() as client,
+        pytest.raises(CourseError, match=r"A worker failed: .* No module named 'absent'"),
+    ):
+        Workers(client, "x").grade(Submission({}, []), lab, CONFIG)
+
+
 class FakeClient:
     """A fake Dask client whose workers give these replies."""
 
@@ -205,6 +240,7 @@ class FakeClient:
 @pytest.mark.parametrize(
     ("output", "why"),
     [
+        ({}, "no workers left"),
         ({"one": ModuleNotFoundError("autograder")}, "one has no autograder: install it there"),
         (
             {"one": CourseError("No sandbox is available.")},

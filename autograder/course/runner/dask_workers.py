@@ -7,8 +7,10 @@ losing one costs time but no results.
 
 from __future__ import annotations
 
+import functools
 import logging
 import os
+import sysconfig
 import tempfile
 import threading
 import time
@@ -39,6 +41,7 @@ _FIRST_WORKER_TIMEOUT = 120.0  # seconds
 WORKER_GRACE = 60.0  # seconds to wait for a new worker after the last one has left
 POLL = 2.0  # seconds between checks that a worker is left
 MAX_IN_FLIGHT = 256  # the number of submissions queued at the scheduler at once
+_CHECK_LOCK = threading.Lock()  # on a worker, whose threads share one check
 
 
 class _SchedulerFile(msgspec.Struct):
@@ -61,6 +64,7 @@ class _Task(NamedTuple):
     selected: tuple[str, ...] | None = None
     own_tests: tuple[Mapping[str, bytes], ...] = ()  # the visible and the hidden files, by name
     weights: tuple[tuple[str, int], ...] = ()
+    python: str = ""
 
 
 class Workers:
@@ -76,22 +80,29 @@ class Workers:
         """Check that all workers can grade alike, and return the options with their sandbox level.
 
         Raises:
-            CourseError: If a worker cannot grade, or the suite versions or sandbox levels differ.
+            CourseError: If a worker cannot grade, or the versions or sandbox levels differ.
         """
         replies = self._client.run(
             _describe_worker, replace(config, secret_file=None), on_error="return"
         )
+        if not replies:
+            raise CourseError("The scheduler has no workers left: start new ones.")
         levels: dict[str, str] = {}
         for worker, reply in sorted(replies.items()):
             if isinstance(reply, ImportError):
                 raise CourseError(f"The worker {worker} has no autograder: install it there.")
             if isinstance(reply, BaseException):
                 raise CourseError(f"The worker {worker} cannot grade: {reply}")
-            suite, level = reply
+            suite, level, *python = reply  # earlier versions omit the last
             if suite != suite_version():
                 raise CourseError(
                     f"The worker {worker} has version {suite} of the suite, but this machine has "
                     f"{suite_version()}. Install the same version on both."
+                )
+            if python and python[0] != _python_version():
+                raise CourseError(
+                    f"The worker {worker} has Python {python[0]}, but this machine has "
+                    f"{_python_version()}. Install the same version on both."
                 )
             levels.setdefault(level, worker)
         if len(levels) > 1:
@@ -107,7 +118,7 @@ class Workers:
         """Run `grade_files` on one of the workers.
 
         Raises:
-            CourseError: If the scheduler or all workers are gone, or a worker cannot run this version.
+            CourseError: If the scheduler or all workers are gone, or a worker cannot grade alike.
         """
         from concurrent.futures import CancelledError
 
@@ -124,6 +135,7 @@ class Workers:
             lab.selected,
             own,
             lab.weights,
+            _python_version(),
         )
         result: GradingResult
         future = self._client.submit(_grade_on_worker, task, pure=False)
@@ -140,7 +152,7 @@ class Workers:
         except CourseError:
             raise
         except Exception as error:
-            self.resolved(config)  # names the worker if it joined late with another version
+            self.resolved(config)  # names the worker if it joined late and cannot grade
             raise CourseError(f"A worker failed: {type(error).__name__}: {error}") from None
         finally:
             future.release()
@@ -228,9 +240,25 @@ def _connect(address: str) -> Iterator[Client]:
         yield client
 
 
-def _describe_worker(config: GradingConfig) -> tuple[str, str]:
-    """Return the suite version and sandbox level of the worker on which this runs."""
-    return suite_version(), config.resolved().sandbox
+def _python_version() -> str:
+    """Return Python's major and minor version, which decide what syntax a submission may use."""
+    return sysconfig.get_python_version()
+
+
+def _describe_worker(config: GradingConfig) -> tuple[str, str, str]:
+    """Return the suite version, sandbox level and Python version of the worker on which this runs."""
+    return suite_version(), config.resolved().sandbox, _python_version()
+
+
+@functools.cache
+def _check_worker(config: GradingConfig, python: str) -> None:
+    """Raise `RuntimeError` if this worker, which may have joined late, cannot grade as requested."""
+    if python and python != _python_version():
+        raise RuntimeError(f"a worker joined with Python {_python_version()}")
+    try:
+        config.resolved()
+    except CourseError as error:
+        raise RuntimeError(str(error)) from None
 
 
 def _install_tests(task: _Task, work_dir: Path) -> Lab:
@@ -257,6 +285,8 @@ def _grade_on_worker(task: _Task) -> tuple[GradingResult, Mapping[str, bytes]]:
     """Grade a submission, and return the result and the diagrams by file name."""
     if task.suite != suite_version():
         raise RuntimeError(f"a worker joined with version {suite_version()} of the suite")
+    with _CHECK_LOCK:
+        _check_worker(task.config, task.python)
     with scratch_directory(os.path.realpath(tempfile.gettempdir())) as work_dir:
         secret, diagram_dir = work_dir / "secret", work_dir / "pictures"
         secret.touch(0o600)
