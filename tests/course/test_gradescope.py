@@ -32,6 +32,7 @@ from tests.course.classes import (
     result,
 )
 from tests.course.solution_lines import leaks
+from tests.course.term import make_course
 
 FIRST, SECOND = (test.name for test in make_grade().labs[0].tests[:2])
 COURSE = f"""
@@ -196,6 +197,41 @@ def test_run_autograder_rejects_a_missing_sandbox(home: Path) -> None:
     assert done.returncode == 1
     assert "not graded without a sandbox" in done.stderr
     assert os.listdir(home / "results") == []
+
+
+@pytest.fixture(scope="module")
+def package_with_tests(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    make_course(folder := tmp_path_factory.mktemp("hidden"))
+    done = pack(folder, "lock.zip")
+    assert done.returncode == 0, done.stderr
+    return folder / "lock.zip"
+
+
+@pytest.mark.parametrize(
+    ("damage", "message"),
+    [
+        ("rm secret", "secret cannot be read"),
+        ("echo { >plan.json", "plan.json cannot be read"),
+        ("rm -r hidden_tests", "hidden_tests/lock/names.py is missing"),
+        ("echo import absent >hidden_tests/lock/names.py", "No module named 'absent'"),
+        ("echo raise ImportError >pyseccomp.py", "No sandbox is available"),
+    ],
+)
+def test_broken_image_gives_no_score(
+    package_with_tests: Path, tmp_path: Path, damage: str, message: str
+) -> None:
+    for name in ("submission", "results"):
+        (tmp_path / name).mkdir()
+    with zipfile.ZipFile(package_with_tests) as opened:
+        opened.extractall(tmp_path / "source")
+    done = subprocess.run(
+        ["bash", "-c", f"{damage} && bash run_autograder"],
+        env=environment(AUTOGRADER_HOME=str(tmp_path), AUTOGRADER_PYTHON=sys.executable),
+        cwd=tmp_path / "source", capture_output=True, text=True, timeout=100,
+    )  # fmt: skip
+    assert (done.returncode, done.stderr.count("\n")) == (1, 1), done.stderr
+    assert message in done.stderr
+    assert os.listdir(tmp_path / "results") == []
 
 
 # --- results.json ---------------------------------------------------------------------------------

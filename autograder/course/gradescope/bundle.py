@@ -84,9 +84,7 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
     config.check_secret()
     secret = course_secret(config.environment())
     entries = list(_zip_entries(_build_plan(lab, settings, secret), secret))
-    for top, source in ((_VISIBLE, lab.visible_tests), (_HIDDEN, lab.hidden_tests)):
-        files = read_sources(source).items()
-        entries += [(f"{top}/{lab.name}/{name}", _PRIVATE, data) for name, data in files]
+    entries += [(name, _PRIVATE, data) for name, data in _own_tests(lab).items()]
     with tempfile.TemporaryDirectory(dir=file.absolute().parent, prefix=".new-") as directory:
         staged = Path(directory, "zip")
         with zipfile.ZipFile(staged, "w", zipfile.ZIP_STORED) as archive:
@@ -98,6 +96,15 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
         staged.chmod(0o600)
         os.replace(staged, file)
     return secret != PUBLIC
+
+
+def _own_tests(lab: Lab) -> dict[str, bytes]:
+    """Return the files of the instructor's tests, by their paths in the zip."""
+    return {
+        f"{top}/{lab.name}/{name}": data
+        for top, source in ((_VISIBLE, lab.visible_tests), (_HIDDEN, lab.hidden_tests))
+        for name, data in read_sources(source).items()
+    }
 
 
 def _build_plan(lab: Lab, settings: CourseSettings, secret: str) -> Plan:
@@ -120,7 +127,9 @@ def _build_plan(lab: Lab, settings: CourseSettings, secret: str) -> Plan:
         visible_tests=_VISIBLE,
         hidden_tests=_HIDDEN,
     )
-    return Plan(lab.assignment, reduced, gather_facts(settings, lab.assignment))
+    return Plan(
+        lab.assignment, reduced, gather_facts(settings, lab.assignment), list(_own_tests(lab))
+    )
 
 
 def _zip_entries(plan: Plan, secret: str) -> Iterator[tuple[str, int, bytes]]:

@@ -5,6 +5,7 @@ The zip's `run_autograder` script runs `python -m autograder.course.gradescope H
 
 from __future__ import annotations
 
+import os
 import sys
 import time
 from collections.abc import Collection, Iterator, Sequence
@@ -20,7 +21,13 @@ from autograder.course.files import atomic_write
 from autograder.course.grades.policy import Hold, Policy, Statement
 from autograder.course.gradescope.policy import METADATA, ClassFacts, apply_policy
 from autograder.course.runner.grade_one import GradingResult, grade_submission
-from autograder.course.settings.course_toml import CourseSettings, Visibility, apply_weights
+from autograder.course.settings.course_toml import (
+    CourseSettings,
+    SettingsError,
+    Visibility,
+    apply_weights,
+    check_instructor_tests,
+)
 from autograder.course.settings.grading_config import UNCONFINED
 from autograder.grading.tests import hidden_test_names, is_undecided, sum_up
 from autograder.report.failure_text import state_with_hint
@@ -40,6 +47,7 @@ class Plan(msgspec.Struct, frozen=True, omit_defaults=True):
     lab: str
     settings: CourseSettings
     facts: ClassFacts | None = None  # only if the assignment has a policy
+    own_tests: list[str] = []  # the files of the instructor's tests
 
 
 class TestEntry(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -194,11 +202,25 @@ _STATUS: dict[Verdict, Literal["passed", "failed"] | None] = {
 }
 
 
+def _read_plan() -> Plan:
+    """Return the zip's plan, or raise `CourseError` if it is damaged or a test's file is missing."""
+    remedy = "Create the zip again with `autograder gradescope`, and upload it."
+    try:
+        plan = msgspec.json.decode((REPOSITORY / PLAN).read_bytes(), type=Plan)
+    except (OSError, ValueError) as error:
+        raise CourseError(f"{PLAN} cannot be read: {error}. {remedy}") from None
+    for name in plan.own_tests:
+        if not os.access(REPOSITORY / name, os.R_OK):
+            raise CourseError(f"{name} is missing or unreadable. {remedy}")
+    return plan
+
+
 def run(home: Path) -> None:
     """Grade `home/submission/` and write `home/results/results.json`."""
     started = time.monotonic()
-    plan = msgspec.json.decode((REPOSITORY / PLAN).read_bytes(), type=Plan)
+    plan = _read_plan()
     settings = msgspec.structs.replace(plan.settings, folder=str(REPOSITORY))
+    check_instructor_tests(settings)
     lab = settings.assignment(plan.lab)
     config = settings.grading_config(lab).resolved()
     result = grade_submission(home / "submission", lab, config)
@@ -221,5 +243,5 @@ def main() -> None:
     """Grade the submission. If no results are written, Gradescope reports a failure and no points."""
     try:
         run(Path(sys.argv[1]))
-    except CourseError as error:
+    except (CourseError, SettingsError) as error:
         sys.exit(str(error))
