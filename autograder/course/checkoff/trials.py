@@ -29,6 +29,8 @@ _EXTRA_EVENTS = 1_500  # a mutant may use twice the submission's events, plus th
 class Trials:
     """A runner for versions of one submission. It rewrites the files in `root`, and must be closed.
 
+    Its methods raise `HarnessFault` if a test of the unchanged submission is undecided.
+
     Attributes:
         sources: The files that may be mutated, by name.
         mutations: The candidate mutations of those files.
@@ -66,15 +68,9 @@ class Trials:
         return self.spent >= self._budget
 
     def probe(self, test: str) -> bool:
-        """Run the submission with probes, and return whether it passes.
-
-        Raises:
-            HarnessFault: If the test is undecided.
-        """
+        """Run the submission with probes, and return whether it passes."""
         before = self.spent
-        outcome = self._run(self._probed, test)
-        if outcome.verdict is Verdict.UNKNOWN:
-            raise HarnessFault(outcome.seen)
+        outcome = self._decide(self._probed, test)
         if outcome.verdict is Verdict.PASS:
             entries = (entry for each in outcome.transcripts for entry in each.entries)
             self._triggered[test] = triggered(entry.note.text for entry in entries)
@@ -85,7 +81,7 @@ class Trials:
         """Return whether the unchanged submission fails a test, other than by the limit on events."""
         if test in self.costs:
             return False
-        outcome = self._run({}, test)
+        outcome = self._decide({}, test)
         return outcome.verdict is Verdict.FAIL and f"{_MAX_EVENTS} events" not in outcome.seen
 
     def affects(self, mutation: Mutation, test: str) -> bool:
@@ -97,6 +93,8 @@ class Trials:
         if (mutation, test) not in self._outcomes:
             text = with_counter(mutation, self.sources[mutation.file].text)
             self._outcomes[mutation, test] = self._run({mutation.file: text}, test).without_trace()
+            if self._outcomes[mutation, test].verdict is Verdict.UNKNOWN:
+                self._decide({}, test)  # raises if the cause is the machine, not the mutation
         return self._outcomes[mutation, test]
 
     def has_passed(self, mutation: Mutation, test: str) -> bool:
@@ -109,9 +107,15 @@ class Trials:
 
         Unlike the other runs, these two have no instrumentation, so anyone can repeat them.
         """
-        if self._run({}, test).verdict is not Verdict.PASS:
+        if self._decide({}, test).verdict is not Verdict.PASS:
             return None
         return self._run({mutation.file: mutation.apply(self.sources[mutation.file].text)}, test)
+
+    def _decide(self, changed: Mapping[str, str], test: str) -> Outcome:
+        outcome = self._run(changed, test)
+        if outcome.verdict is Verdict.UNKNOWN:
+            raise HarnessFault(outcome.seen)
+        return outcome
 
     def _run(self, changed: Mapping[str, str], test: str) -> Outcome:
         for file, source in self.sources.items():

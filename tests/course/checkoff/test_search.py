@@ -10,7 +10,9 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY
+from autograder.cluster.errors import HarnessFault
 from autograder.cluster.runner.decorators import fallback_of
+from autograder.course.checkoff.search import Search
 from autograder.course.checkoff.sheet import QUESTIONS
 from autograder.course.checkoff.topics import question_inputs, read_topics
 from autograder.course.checkoff.worker import Request, generate
@@ -67,6 +69,28 @@ def test_a_topic_that_the_submission_gets_wrong_is_recorded(name, topic, test, s
         root = mutants.apply(mutant, mutants.SOLUTIONS, Path(directory, "root"))
         sheet = generate(Request(mutant.lab, 1, sandbox, list(skipped)), root)
     assert sheet.failed_tests == {topic: test}
+
+
+def test_sandbox_failure_is_not_recorded_as_a_clean_check(monkeypatch):
+    monkeypatch.setattr("autograder.cluster.sandbox.levels.seccomp_filters", lambda _: None)
+    sheet = reference_sheet("lock", "landlock")
+    assert (sheet.failed, sheet.failed_tests) == (True, None)
+    assert "cannot sandbox nodes" in sheet.note
+
+
+def test_sandbox_failure_during_the_search_fails_the_sheet(sandbox, monkeypatch):
+    def refuse(*_):
+        raise HarnessFault("n1 could not be sandboxed")
+
+    def probe_and_break(search, probe=Search._probe):
+        probe(search)
+        monkeypatch.setattr("autograder.cluster.hosts.process.require_confined", refuse)
+
+    monkeypatch.setattr(Search, "_probe", probe_and_break)
+    skipped = suite_of("quorum").keys() - {"test_write_back_after_the_writer_crashed"}
+    sheet = reference_sheet("quorum", sandbox, skipped)
+    assert sheet.failed
+    assert "could not be sandboxed" in sheet.note
 
 
 def test_raft_questions_have_different_topics_and_functions(sandbox):
