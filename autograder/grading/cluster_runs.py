@@ -39,7 +39,7 @@ from autograder.grading.run_logs import run_logs
 from autograder.grading.suite_session import SuiteSession, is_students_test, suite_session
 from autograder.grading.sweep.sweeps import sweeps_of
 from autograder.grading.task_warnings import attach_warning
-from autograder.grading.validation import find_blocking_problems
+from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.failure_text import format_failure
 from autograder.suites.seeds import runs_of
 from autograder.suites.support.own_layers import lab_at_fault
@@ -115,9 +115,13 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
     name = original_name(item.name) if is_optional(item.obj) else item.name
     if item.nodeid in session.passed_runs:
         return session.passed_runs.pop(item.nodeid)
+    [first] = seeds_for(name, session.seed, 1, session.secret)
     if problems:
-        seed = seeds_for(name, session.seed, 1, session.secret)[0]
-        return [Outcome(seed, Verdict.FAIL, "; ".join(problems), 0, 0.0, 0.0)]
+        return [Outcome(first, Verdict.FAIL, "; ".join(problems), 0, 0.0, 0.0)]
+    private = find_private_path(session.settings.root, lab) if lab else None
+    if private and session.runner.sandbox() == "uid":
+        reason = f"nodes run as another user, who cannot read {private}. Use chmod -R o+rX"
+        return [Outcome(first, Verdict.UNKNOWN, reason, 0, 0.0, 0.0)]
     if session.seed is not None and session.plan is not None:
         return [run_plan(item, session.runner, test, session.seed, session.plan)]
     number = runs_of(lab_name(item.path), item.name, session.number, len(variants_of(test)))

@@ -34,6 +34,16 @@ def find_blocking_problems(root: Path, lab: Lab) -> list[str]:
     return problems if problems != missing or len(missing) == len(lab.files) else []
 
 
+def find_private_path(root: Path, lab: Lab) -> Path | None:
+    """Return the lab's directory or one of its source files, if other users cannot read it."""
+    directory = root / lab.name
+    for path in (directory, *sorted(directory.glob("*.py"))):
+        needed = stat.S_IROTH | stat.S_IXOTH if path == directory else stat.S_IROTH
+        if os.path.exists(path) and path.stat().st_mode & needed != needed:
+            return path
+    return None
+
+
 def file_problem(root: Path, file: str) -> str | None:
     """Return the reason why a file cannot be run, or None if it can."""
     path = root / file

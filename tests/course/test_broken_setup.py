@@ -82,6 +82,19 @@ def test_pytest_options_in_the_environment_do_not_remove_the_sandbox(monkeypatch
     assert (code, "confined by" in output) == (0, True), output
 
 
+def test_submission_that_the_user_of_the_nodes_cannot_read_is_undecided():
+    Path("submitted/ada/lock/lock.py").chmod(0o600)
+    Path("course.toml").write_text(ONE_TEST)
+    Path("at_uid.py").write_text(
+        "from autograder.__main__ import main\n"
+        "from autograder.cluster.runner.runs import Runner\n"
+        "Runner.sandbox = lambda _: 'uid'\n"
+        "main()"
+    )
+    code, output = python(GRADE_ONE_TEST.replace("-m autograder", "at_uid.py"))
+    assert (code, "another user, who cannot read" in output) == (3, True), output
+
+
 def test_pytest_rejects_a_sandbox_for_a_host_that_has_none():
     code, output = python(f"{PYTEST} --host inline --sandbox landlock")
     assert (code, "--host inline has no sandbox" in output) == (4, True), output
