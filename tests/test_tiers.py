@@ -31,6 +31,7 @@ def test_the_tiers_partition_the_tests() -> None:
         "tests/upgrades/test_names.py",
         "tests/upgrades/test_dedae34.py",
         "tests/upgrades/test_ca305d57.py",
+        "tests/upgrades/test_2e497e52.py",
     }
 
 

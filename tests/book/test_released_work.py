@@ -1,4 +1,4 @@
-"""Work that a reader saved or shared on the pages of release ca305d57 still opens."""
+"""Work that a reader saved or shared on the pages of a release still opens."""
 
 from __future__ import annotations
 
@@ -9,14 +9,20 @@ from pathlib import Path
 import pytest
 
 from tests.book.figures import opened
+from tests.book.session import WIDE, open_session
 from tests.book.test_puzzles import PROMPT, figure, follow
-from tests.book.workspace import KV_FILES, open_workspace
+from tests.book.workspace import KV_FILES, SERVER, open_workspace
 from tests.upgrades.archives import extract
 
 
 @pytest.fixture
 def saved(tmp_path: Path) -> Path:
     return extract("ca305d57.tar.xz", tmp_path / "release") / "browser"
+
+
+@pytest.fixture
+def workspace_data(tmp_path: Path) -> Path:
+    return extract("2e497e52.tar.xz", tmp_path / "release") / "browser"
 
 
 def test_saved_code_results_and_progress_are_restored(browser, address, saved, tmp_path):
@@ -51,3 +57,60 @@ def test_shared_puzzle_links_still_win(reader, saved):
         for (link, result), prompt in zip(links.items(), prompts, strict=True):
             follow(watched.page, link)
             assert prompt.text_content().startswith(result.partition(",")[0]), link
+
+
+def test_a_workspace_and_puzzle_scores_are_restored(browser, address, workspace_data, tmp_path):
+    storage = json.loads((workspace_data / "local_storage.json").read_bytes())
+
+    def records(prefix):
+        keys = sorted(key for key in storage if key.startswith(f"course-records/{prefix}"))
+        assert keys
+        return [json.loads(storage[key]) for key in keys]
+
+    with open_workspace(browser, address, python=False) as tab:
+        page = tab.page
+        tab.open("puzzles.html")
+        page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
+        page.reload()
+        marks = " ".join(page.locator(".puzzle-solved").all_inner_texts())
+        assert sorted(map(int, re.findall(r"(\d+) fault", marks))) == sorted(records("puzzles/"))
+
+        tab.enter("kv.html")
+        assert tab.text("#step h2").startswith("Step 2")
+        assert tab.text("#progress").startswith(f"{len(records('progress/kv')[0])} of ")
+        width = page.locator(".divider[data-side=left]").get_attribute("aria-valuenow")
+        assert int(width) == records("panes")[0]["left"]
+        files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
+        assert tab.export(tmp_path / "work.zip") == files
+        (failure,) = records("results/kv#test_lost_reply")[0]["tests"]
+        tab.click("test_lost_reply, ")
+        assert failure["observed"] in page.locator("#details .observed").text_content()
+        assert "before your last edit" not in tab.text("#summary")
+
+        tab.click("server.py")
+        tab.click("Versions")
+        versions = [key for key in sorted(storage, reverse=True) if key.endswith(f" {SERVER}")]
+        assert len(versions) == 2
+        for index, key in enumerate(versions):
+            page.select_option("dialog select", index=index)
+            assert page.text_content("dialog .preview") == json.loads(storage[key])["text"]
+
+
+def test_an_exported_zip_is_imported(browser, address, workspace_data, tmp_path):
+    storage = json.loads((workspace_data / "local_storage.json").read_bytes())
+    with open_workspace(browser, address, python=False) as tab:
+        tab.enter("kv.html")
+        tab.upload({"my-labs.zip": (workspace_data / "my-labs.zip").read_bytes()})
+        tab.click("Import selected files")
+        files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
+        assert tab.export(tmp_path / "work.zip") == files
+
+
+def test_challenges_and_solutions_open_on_their_pages(browser, address, workspace_data):
+    with open_session(browser, address, WIDE, reduced_motion="reduce") as session:
+        for name, shared in json.loads((workspace_data / "links.json").read_bytes()).items():
+            puzzle, score = session.page.locator(f"#puzzle-{name}"), f"{shared['faults']} fault"
+            session.open(shared["challenge"])
+            puzzle.locator(".puzzle-challenge", has_text=score).wait_for()
+            session.open(shared["solution"])
+            puzzle.locator(PROMPT, has_text=shared["result"].partition(",")[0]).wait_for()

@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import click
+import msgspec
 import pytest
 
 from autograder import plugin
@@ -33,7 +34,7 @@ _IMPORT = re.compile(
     r"^from ((?:labs\.node|autograder|book)[\w.]*) import (?:\(([^)]*)\)|(.*))$", re.M
 )
 # Modules whose whole `__all__` is public.
-_PUBLIC_MODULES = ("labs.node", "autograder.notebook", "autograder.checkers")
+_PUBLIC_MODULES = ("labs.node", "autograder.notebook", "autograder.checkers", "autograder.testing")
 # Classes that a test or a chapter uses without importing them, such as `cluster.network`.
 _REACHABLE = {
     "autograder.cluster": {"Cluster"},
@@ -119,7 +120,9 @@ def _describe(value: Any) -> Any:
         }
     if inspect.isclass(value) and _is_ours(value):
         names = {name for base in value.__mro__ if _is_ours(base) for name in vars(base)}
-        return {
+        has_fields = issubclass(value, tuple | msgspec.Struct)  # these have no `__init__`
+        constructor = {"__new__": _parameters(value)} if has_fields else {}
+        return constructor | {
             name: _parameters(each)
             for name in sorted(names)
             if name == "__init__" or name[0] != "_"
