@@ -138,6 +138,7 @@ PARAMETERS: dict[str, str] = {
     "hosts.guard:control_time": "warden=process",
     "hosts.guard:watch_events": "warden=process",
     "hosts.stall:make_loop": "tell=on_stall",
+    "wiring:unhandled": "cls=owners",
 }
 
 
