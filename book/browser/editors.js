@@ -8,7 +8,7 @@ import { loadFile } from "./storage.js";
 const ESCAPE_MS = 2_000; // how long after Escape the Tab key leaves an editor
 const MAX_HANGING_INDENT = 22; // characters; more would leave no room on a phone
 
-let loading, bundle, stubs, languageSupport;
+let loading, bundle, stubs, languageSupport, acceptCompletion;
 
 async function download(name, type) {
   const response = await fetch(new URL(name, import.meta.url));
@@ -16,9 +16,19 @@ async function download(name, type) {
   return gunzip(await response.blob(), type);
 }
 
+// Disable basicSetup's first binding of Enter, which accepts a completion and would turn `break` into
+// `breakpoint`. Return its command, which the bundle does not export.
+function unbindCompletionFromEnter({ EditorState, basicSetup, keymap }) {
+  const binding = EditorState.create({ extensions: basicSetup }).facet(keymap).flat().find(({ key }) => key === "Enter");
+  const { run } = binding;
+  binding.run = () => false;
+  return run;
+}
+
 async function downloadEditor() {
   const [script, data] = await Promise.all([download("editor.js.gz", "text/javascript"), download("labs.json.gz")]);
   bundle = await import(URL.createObjectURL(script));
+  acceptCompletion = unbindCompletionFromEnter(bundle);
   const parsed = JSON.parse(await data.text()), python = bundle.python();
   const defaults = new bundle.EditorView({ extensions: python });
   const sources = completionSources(parsed.api, defaults.state.languageDataAt("autocomplete", 0));
@@ -70,7 +80,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
         keydown: (event, editor) => event.key === "Escape" && editor.setTabFocusMode(ESCAPE_MS),
       }),
       EditorView.scrollMargins.of(() => ({ bottom: statusBar.offsetHeight })), // or the bar hides the cursor
-      keymap.of([indentWithTab, { key: "Mod-Enter", run: () => (onRun(), true) }]),
+      keymap.of([{ key: "Tab", run: acceptCompletion }, indentWithTab, { key: "Mod-Enter", run: () => (onRun(), true) }]),
       basicSetup,
       colours,
       languageSupport,
@@ -82,7 +92,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
       EditorView.contentAttributes.of({ "aria-label": `${label}; press Escape, then Tab to leave`, tabindex: "0" }),
     ],
   });
-  const keys = note(`${onEdit ? "Ctrl+Enter (⌘Enter on a Mac) runs." : "This file is provided, and read-only."} Escape, then Tab leaves the editor.`);
+  const keys = note(`${onEdit ? "Ctrl+Enter (⌘Enter on a Mac) runs. Tab completes." : "This file is provided, and read-only."} Escape, then Tab leaves the editor.`);
   return { view, box: element("div", "live-editor", view.dom, keys) };
 }
 
