@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterable, Mapping
 
 from autograder.checkers.labels import counted
-from autograder.report.render.html import document, render_failure, render_heading
+from autograder.report.render.html import document, render_failure, render_heading, render_prose
 from autograder.report.summary import (
     confinement,
     describe_optional,
@@ -19,6 +19,7 @@ from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
 MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
+_FOLDED_MESSAGE = 160  # characters
 NAME = 120  # maximum characters in the name of a test or student
 Pictures = Mapping[tuple[str, str], str]
 
@@ -66,11 +67,13 @@ def notices(lab: LabVerdict) -> str:
     return "".join(f"<p>{escaped(line(text, MAX_EVIDENCE))}</p>" for text in texts)
 
 
-def failures(lab: LabVerdict, pictures: Pictures) -> str:
-    """Render the tests of a lab that did not pass, collapsing those with the same message."""
-    sections = "".join(
-        _failure_group(lab.lab, group, pictures) for group in group_failures(lab.reported)
-    )
+def failures(lab: LabVerdict, pictures: Pictures, folded: bool = False) -> str:
+    """Render the tests of a lab that did not pass, collapsing those with the same message.
+
+    If `folded`, each message takes one line until the reader opens it.
+    """
+    render = _folded_group if folded else _failure_group
+    sections = "".join(render(lab.lab, group, pictures) for group in group_failures(lab.reported))
     return f"<h2>{escaped(lab.lab)}: tests that did not pass</h2>{sections}" if sections else ""
 
 
@@ -90,6 +93,15 @@ def _failure_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> st
         return first
     more = f"the same failure in {counted(len(others), 'more test')}"
     return f'{first}<details class="run-alike"><summary>{more}</summary>{"".join(others)}</details>'
+
+
+def _folded_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> str:
+    name = line(group[0].name, NAME) + (f" and {len(group) - 1} more" if group[1:] else "")
+    message = line(group[0].evidence.partition("\n")[0], _FOLDED_MESSAGE)
+    return (
+        f'<details class="run-folded"><summary><b>{escaped(name)}:</b> {render_prose(message)}</summary>'
+        f"{_failure_group(lab, group, pictures)}</details>"
+    )
 
 
 def _failure(lab: str, test: TestVerdict, pictures: Pictures) -> str:
@@ -134,5 +146,5 @@ def _table_row(lab: str, test: TestVerdict) -> str:
     return (
         f'<tr><th scope="row">{name}</th><td>{test.score}</td>'
         f'<td><span class="run-verdict {look}">{test.status}</span></td>'
-        f"<td>{escaped(line(test.promise, MAX_SENTENCE))}</td></tr>"
+        f"<td>{render_prose(line(test.promise, MAX_SENTENCE))}</td></tr>"
     )

@@ -24,8 +24,15 @@ from autograder.report.summary import confinement
 from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 from autograder.verdict import TestVerdict, Verdict
 
-# nbgrader's page has no padding between table columns.
-_STYLE = f"<style>{CSS}th + th, td + td {{ padding-left: 1em }}</style>"
+# nbgrader's pages have no padding between table columns, a 10-pixel `rem`, and no marker on a summary.
+_STYLE = f"""<style>{CSS}
+.run-page .run-table :is(th, td) {{ text-align: start; padding: 4px 12px 4px 0 }}
+.run-page h2, .run-picture .run-title {{ font-size: 16px; font-weight: 600 }}
+.run-page summary, .run-picture summary {{ display: list-item; cursor: pointer }}
+.run-page code, .run-picture code {{ color: inherit; background: var(--panel) }}
+.run-table .run-verdict.fail {{ color: var(--paper); background: var(--lost); border-color: var(--lost) }}
+.run-folded {{ border-left: 3px solid var(--lost); margin: 6px 0; padding-left: 8px }}
+</style>"""
 _MAX_TEXT_LENGTH = 50_000  # about as much as a syntax highlighter processes in a second
 _TAB = "&#32;" * 4
 
@@ -42,8 +49,8 @@ def render_results(name: str, tests: list[TestVerdict], drawings: Mapping[str, s
         for test in tests_to_illustrate(part.reported, drawings)
     }
     return (
-        f'{_STYLE}<div class="tex2jax_ignore">{table(part)}{_undecided_note(tests)}'
-        f"{notices(part)}{failures(part, illustrated)}</div>"
+        f'{_STYLE}<div class="tex2jax_ignore run-page" data-theme="light">{table(part)}'
+        f"{_undecided_note(tests)}{notices(part)}{failures(part, illustrated, folded=True)}</div>"
     )
 
 

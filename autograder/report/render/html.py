@@ -77,6 +77,11 @@ def document(title: str, inside: str, style: str = "", script: str = JS) -> str:
     )
 
 
+def render_prose(text: str) -> str:
+    """Escape a text, and render its parts between backticks as code."""
+    return _CODE.sub(r"<code>\1</code>", escaped(text))
+
+
 def render_failure(
     promise: str, seen: str, command: str, minimized: str = "", rule: str = "", state: str = ""
 ) -> str:
@@ -85,9 +90,9 @@ def render_failure(
     opened = " open" if without_tasks(seen) != seen else ""  # the tasks often show the cause
     more = f"<details{opened}><summary>full message</summary><pre>{escaped(rest)}</pre></details>"
     parts = [
-        ("expected", _CODE.sub(r"<code>\1</code>", escaped(block(promise, MAX_SENTENCE))), ""),
+        ("expected", render_prose(block(promise, MAX_SENTENCE)), ""),
         ("observed", escaped(first) + (more if rest.strip() else ""), "reason"),
-        ("handout", escaped(line(rule, MAX_SENTENCE)), ""),
+        ("handout", render_prose(line(rule, MAX_SENTENCE)), ""),
         ("state", state and f"<pre>{escaped(state_with_hint(state, command))}</pre>", ""),
         ("repeat", f"<code>{escaped(line(command, MAX_SENTENCE))}</code>" if command else "", ""),
         ("minimized", escaped(line(minimized, MAX_SENTENCE)), ""),
