@@ -166,6 +166,7 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Itera
     count = Counter(cell.id for cell in notebook.cells if cell.id)
     kept = [cell.id for cell in notebook.cells if cell.id in expected]
     known = {*expected, *_handout_cell_ids(lab), cells.check_id(instructor_tests.PART)}
+    known.update(cell.id for cell in notebook.cells if cell.is_released)
     extra = [cell.id for cell in notebook.cells if cell.graded and cell.id not in known]
     code = [cell for cell in notebook.cells if cell.is_code]
     place = format_path(path)

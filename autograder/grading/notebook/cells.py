@@ -41,6 +41,7 @@ class Cell:
     id: str
     graded: bool
     has_outputs: bool
+    is_released: bool = False  # by nbgrader, so the instructor added it and not the student
 
 
 @dataclass(frozen=True)
@@ -139,6 +140,7 @@ class NbgraderMetadata(msgspec.Struct, frozen=True):
 
     grade_id: str = ""
     grade: bool = False
+    checksum: msgspec.Raw = _EMPTY
 
 
 class CellMetadata(msgspec.Struct, frozen=True):
@@ -228,6 +230,7 @@ def _decode_cell(raw: RawCell) -> Cell:
         id=grading.grade_id,
         graded=grading.grade,
         has_outputs=bytes(memoryview(raw.outputs)[:3]) not in (b"{}", b"[]"),
+        is_released=grading.checksum != _EMPTY,
     )
 
 
