@@ -6,6 +6,9 @@ from pathlib import Path
 COURSE = Path(__file__).resolve().parent
 sys.path.insert(0, str(COURSE))  # for a clone that is not installed
 
-from autograder.course.nbgrader.config import configure  # noqa: E402
+try:
+    from autograder.course.nbgrader.config import configure
+except Exception as error:  # nbgrader would log it and continue
+    raise SystemExit(f"{__file__} needs the package distributed-systems-course: {error}") from None
 
 configure(get_config(), COURSE)  # type: ignore[name-defined]  # noqa: F821

@@ -25,6 +25,7 @@ SECTIONS = {
     },
     "For instructors": {
         "handout": "autograder.cli.handout:handout_command",
+        "add-lab": "autograder.cli.add_lab:add_lab_command",
         "secret": "autograder.cli.secret:secret",
         "import": "autograder.cli.import_:import_command",
         "grade-class": "autograder.cli.grade_class:grade_class_command",

@@ -247,7 +247,7 @@ MODULES: dict[str, str] = {
     "nbgrading.inert": "course.nbgrader.feedback_html",
     "nbgrading.job": "course.nbgrader.jobs",
     "nbgrading.kept": "course.nbgrader.jobs",
-    "nbgrading.listing": "course.nbgrader.config",
+    "nbgrading.listing": "course.nbgrader.patches",
     "nbgrading.people": "course.nbgrader.preprocessors",
     "nbgrading.places": "course.nbgrader.paths",
     "nbgrading.points": "course.nbgrader.points",
@@ -631,7 +631,15 @@ NAMES: dict[str, str] = {
         load_policy=autograder.course.grades.policy:load_policy
         require_current=autograder.course._released:require_current""",
     "course.lms.platform_naming": "MONTHS=autograder.course.lms.platform_times:MONTHS",
+    "course.nbgrader.config": """
+        ASSIGNMENT_PREPROCESSORS=autograder.course.nbgrader._released:HAND_OUT""",
     "course.nbgrader.jobs": "read_answers=autograder.course._released:read_answers",
+    "course.nbgrader.points": """
+        load_course_settings=autograder.course.nbgrader.assignments:load_course_settings""",
+    "course.nbgrader.policy": """
+        ExplainGrade=autograder.course.nbgrader.generate_feedback:ExplainGrade
+        ExportWithPolicy=autograder.course.nbgrader.export:ExportWithPolicy
+        has_own_late_policy=autograder.course.nbgrader.assignments:has_own_late_policy""",
     "course.one": """
         LARGEST=autograder.course.files:_MAX_FILE_BYTES
         MOST=_MAX_MESSAGES Result=GradingResult SHOWN=DISPLAY_DIR
@@ -855,7 +863,9 @@ NAMES: dict[str, str] = {
         _undecided_note unknown_cell=render_manual_cell versions=_describe_versions""",
     "nbgrading.handout": "Register=RegisterAssignment changed=_edited_stubs",
     "nbgrading.homework": """
-        NOT_CONFINED=_NO_SANDBOX_MESSAGE _is_homework ordinary=_standard_converter""",
+        NOT_CONFINED=_NO_SANDBOX_MESSAGE
+        is_homework=autograder.course.nbgrader._released:is_homework
+        ordinary=autograder.course.nbgrader._released:standard_converter""",
     "nbgrading.inert": "SHOWN=_MAX_TEXT_LENGTH _TAB entities=escape_all plain=clean_text",
     "nbgrading.job": "Grading=GradingContext job_of=create_job",
     "nbgrading.kept": """
@@ -878,15 +888,19 @@ NAMES: dict[str, str] = {
         MISSING=_MISSING_FILE_COMMENT file_in=file_written_by fill=_fill_notebook _fill_answer
         _fill_file""",
     "nbgrading.settings": """
-        GIVE_BACK=_FEEDBACK_PREPROCESSORS GRADE=_AUTOGRADE_PREPROCESSORS
-        HAND_OUT=ASSIGNMENT_PREPROCESSORS HERE=_PACKAGE _NBGRADER
-        find_alembic=_add_alembic_to_path""",
+        GIVE_BACK=autograder.course.nbgrader._released:GIVE_BACK
+        GRADE=autograder.course.nbgrader._released:GRADE
+        HAND_OUT=autograder.course.nbgrader._released:HAND_OUT
+        HERE=autograder.course.nbgrader._released:PACKAGE
+        NBGRADER=autograder.course.nbgrader._released:NBGRADER
+        find_alembic=autograder.course.nbgrader.patches:_add_alembic_to_path""",
     "nbgrading.stage": """
         HASHABLE=_VALID_SECRET LONGEST=_MAX_EXCHANGE_FILE_BYTES complete=stage_student_work
         place_of=_staged_path prepare=create_staging_directory read=_read_exchange_file
         secret_of=read_secret timestamp_of=read_timestamp""",
     "nbgrading.worth": """
-        checks=verdicts_by_cell names_in=_names_of_tests settings_in=load_course_settings
+        checks=verdicts_by_cell names_in=_names_of_tests
+        settings_in=autograder.course.nbgrader.assignments:load_course_settings
         worths=cell_points""",
     "notebook.beside": """
         Act=WriteAction KEPT=_BACKUP_SUFFIX Saved=SavedNotebook act_for=_choose_action
@@ -1517,7 +1531,8 @@ MEMBERS: dict[str, str] = {
     "course.settings.course_toml:LoadedSettings": "said=message",
     "course.settings.grading_config:GradingConfig": "settled=resolved smaller=minimize",
     "course.nbgrader.autograde:SuiteAutograde": """
-        chosen_lab=find_lab grading_on=create_context log_troubles=log_review_list
+        chosen_lab=find_lab grade_homework=start_homework
+        grading_on=create_context log_troubles=log_review_list
         make_known=register_assignment prepare_all=stage_submissions
         refuse_kernels=reject_kernels settled_terms=resolve_config weigh=sync_points""",
     "course.nbgrader.jobs:GradingContext": "terms=config",

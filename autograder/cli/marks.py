@@ -84,7 +84,7 @@ def marks_command(
     lab, database = assignment_named(name), database or find_database(results)
     assert lab is not None  # `ASSIGNMENT` has checked the name
     with input_errors(CourseError, SettingsError, TableError, OSError):
-        settings = settings_of(name, results, course)
+        settings = settings_of(name, results, course, database)
         grades, origin = final_grades(lab, results, database, source, settings)
         warnings = check_policy(settings, lab, results, database, source)
         table = read_table(file)

@@ -15,7 +15,7 @@ from autograder.course.distribution.update import Action, Change, Update, plan_u
 from autograder.course.errors import CourseError
 from autograder.version import current_version
 
-_LABELS = {
+LABELS = {
     Action.ADD: "added",
     Action.REPLACE: "updated",
     Action.REMOVE: "removed",
@@ -66,7 +66,7 @@ def update_command(
 
 def _change_lines(update: Update, verbose: bool) -> Iterator[str]:
     """Yield a line for each change, grouped by action."""
-    for action, label in _LABELS.items():
+    for action, label in LABELS.items():
         changes = [change for change in update.changes if change.action is action]
         for directory in () if verbose or action is Action.KEEP else _LIBRARY_DIRS:
             inside = [change for change in changes if change.path.is_relative_to(directory)]

@@ -11,7 +11,7 @@ import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
@@ -55,9 +55,10 @@ class Clone:
     """An instructor's working directory."""
 
     folder: Path
+    variables: dict[str, str] = field(default_factory=dict)  # added to the environment
 
-    def run(self, *arguments: str) -> str:
-        """Run Python in the directory, check that it succeeds, and return its output."""
+    def run(self, *arguments: str, code: int = 0) -> str:
+        """Run Python in the directory, check its exit code, and return its output."""
         process = subprocess.run(
             [sys.executable, *arguments],
             cwd=self.folder,
@@ -67,7 +68,7 @@ class Clone:
             text=True,
             timeout=500,
         )
-        assert process.returncode == 0, process.stdout[-4000:]
+        assert process.returncode == code, process.stdout[-4000:]
         return process.stdout
 
     def steps(self, *steps: list[str]) -> str:
@@ -101,7 +102,12 @@ class Clone:
         """The instructor's environment, isolated from pytest and from the real user's settings."""
         kept = {k: v for k, v in os.environ.items() if not k.startswith(("PYTEST", "AUTOGRADER"))}
         places = {f"JUPYTER_{each}_DIR": str(self.home) for each in ("CONFIG", "RUNTIME", "DATA")}
-        return {**kept, **places, "HOME": str(self.home), "PYTHONWARNINGS": "ignore"}
+        return {
+            **kept,
+            **places,
+            "HOME": str(self.home),
+            "PYTHONWARNINGS": "ignore",
+        } | self.variables
 
     @property
     def home(self) -> Path:

@@ -58,13 +58,13 @@ def digest(data: bytes) -> str:
     return hashlib.sha256(data.replace(b"\r\n", b"\n")).hexdigest()[:16]
 
 
-def read_manifest(directory: Path) -> Manifest | None:
+def read_manifest(directory: Path, file: Path = MANIFEST_FILE) -> Manifest | None:
     """Return a directory's manifest, or None if it has none.
 
     Raises:
         CourseError: If the manifest is damaged or has a later format.
     """
-    path = directory / MANIFEST_FILE
+    path = directory / file
     if not path.is_file():
         return None
     try:

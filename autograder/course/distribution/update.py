@@ -1,4 +1,4 @@
-"""Updating of a student's directory to the running version, without overwriting their work."""
+"""Updating of a student's or an instructor's labs to the running version, without overwriting edits."""
 
 from __future__ import annotations
 
@@ -28,6 +28,8 @@ from autograder.course.distribution.student_points import is_student_file
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.fingerprints import is_handout_version
+
+LAB_MANIFEST = Path(".manifest.json")  # in a lab's directory in an nbgrader course
 
 
 class Action(enum.Enum):
@@ -61,6 +63,7 @@ class Update:
     contents: Mapping[Path, bytes]
     new_labs: list[Lab]
     changes: list[Change]
+    manifest_file: Path = MANIFEST_FILE
 
     def apply(self) -> None:
         """Write the changes. If this is interrupted, a new update completes the work."""
@@ -69,10 +72,10 @@ class Update:
             if change.action is Action.REMOVE:
                 _remove(self.directory, change.path)
             elif change.action is not Action.KEEP:
-                _write(self.directory / change.path, self.contents[change.path])
+                replace_file(self.directory / change.path, self.contents[change.path])
             elif change.copy:
-                _write(self.directory / change.copy, self.contents[change.path])
-        _write(self.directory / MANIFEST_FILE, manifest.encode())
+                replace_file(self.directory / change.copy, self.contents[change.path])
+        replace_file(self.directory / self.manifest_file, manifest.encode())
 
 
 def plan_update(
@@ -109,6 +112,23 @@ def plan_update(
     return Update(
         directory, manifest, contents, [lab for lab in labs if lab not in present], changes
     )
+
+
+def plan_lab_update(directory: Path, lab: Lab) -> Update:
+    """Plan the creation or update of a directory that holds only one lab's own files."""
+    if not lab.has_suite:
+        raise CourseError(f"This copy of the course ({REPOSITORY}) does not include {lab.name}.")
+    prefix, manifest = Path("labs", lab.name), read_manifest(directory, LAB_MANIFEST) or Manifest()
+    contents = {
+        path.relative_to(prefix): data
+        for path, data in workspace_contents([lab]).items()
+        if path.is_relative_to(prefix)
+    }
+    changes = [
+        *_removals(directory, manifest, contents),
+        *filter(None, (_change(directory, manifest, *item) for item in contents.items())),
+    ]
+    return Update(directory, manifest, contents, [], changes, LAB_MANIFEST)
 
 
 def _find_directory(start: Path) -> Path:
@@ -200,7 +220,7 @@ def _is_unedited(file: Path, path: Path, manifest: Manifest) -> bool:
     return name not in own_files() and digest(data) in manifest.digests(path)
 
 
-def _write(file: Path, data: bytes) -> None:
+def replace_file(file: Path, data: bytes) -> None:
     """Replace a file atomically, because a later update would take half a file for an edited one."""
     file.parent.mkdir(parents=True, exist_ok=True)
     staged = file.with_name(f".{file.name}.{os.getpid()}")

@@ -23,6 +23,7 @@ from autograder.course.grades.term import Term
 from autograder.course.grades.verdicts import JSON_FILE, Points, read_rows
 from autograder.course.lms.gradebook import FinalGrade
 from autograder.course.settings.course_toml import CourseSettings, find_settings
+from autograder.course.settings.nbgrader_dates import query_file
 from autograder.course.submissions.batches import listed_batches, locate
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
 from autograder.sanitize import MAX_SENTENCE, line
@@ -37,12 +38,15 @@ def find_database(results: Path) -> Path | None:
     return next((path for path in places if path.is_file()), None)
 
 
-def settings_of(assignment: str, results: Path, named: Path | None = None) -> CourseSettings:
+def settings_of(
+    assignment: str, results: Path, named: Path | None = None, database: Path | None = None
+) -> CourseSettings:
     """Read the settings file `named`, or else the one that graded the class, or else the nearest."""
     recorded = last_reported(results / assignment).settings
     if not named and recorded and (results.parent / recorded).exists():
         named = results.parent / recorded
-    return find_settings(named, [results.absolute().parent, Path()]).settings
+    gradebook = partial(query_file, database) if database else None
+    return find_settings(named, [results.absolute().parent, Path()], gradebook).settings
 
 
 def open_term(

@@ -11,9 +11,9 @@ from pathlib import Path
 from typing import Any
 
 from autograder.course.errors import CourseError
+from autograder.course.settings.nbgrader_dates import DATABASE as DATABASE
 from autograder.grading.notebook.cells import check_id
 
-DATABASE = "gradebook.db"
 VERDICTS = Path("autograded", ".verdicts")  # the records of `nbgrader autograde`
 
 MAXIMA = """

@@ -1,7 +1,9 @@
 """The nbgrader integration, which grades with the labs' test suites instead of executing notebooks.
 
-Start with `configure` in `config.py`, which `nbgrader_config.py` calls, and then `autograde.py`.
-Nothing else imports this package, so only nbgrader's own commands pay for loading nbgrader.
+Start with `config.py`, which `nbgrader_config.py` calls, and then `patches.py` and `autograde.py`.
+The course's settings are never replaced: a converter passes the course's own assignments to nbgrader,
+and adapts the configured preprocessors only while it converts a lab. `guard.py` stops nbgrader if the
+configuration cannot be loaded. Of our commands, only `autograder add-lab` loads nbgrader.
 
 The names of the converter and preprocessor classes are also section names in nbgrader's
 configuration, as in `--HandOut.changed_stubs=True`. Renaming a class that has settings would silently

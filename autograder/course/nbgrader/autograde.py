@@ -1,15 +1,14 @@
 """`nbgrader autograde`, adapted to run the lab's suite and never start a kernel for a lab.
 
 The suites of all submissions run first, in parallel. nbgrader's own loop then finds the stored
-results and writes the gradebook. An instructor's own homework, which has no suite, is left to
-nbgrader's standard converter.
+results and writes the gradebook.
 """
 
 from __future__ import annotations
 
-import tempfile
 from collections.abc import Iterable, Iterator
 from concurrent.futures import Future
+from contextlib import suppress
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from glob import glob
@@ -17,16 +16,21 @@ from logging import Logger, LogRecord
 from pathlib import Path
 from typing import Any
 
-from nbconvert.preprocessors import ExecutePreprocessor
+from nbconvert.preprocessors import ClearMetadataPreprocessor, ExecutePreprocessor
 from nbgrader.api import Gradebook, MissingEntry
-from nbgrader.converters import Autograde, NbGraderException
-from nbgrader.coursedir import CourseDirectory
-from traitlets.utils.importstring import import_item
+from nbgrader.converters import Autograde
+from nbgrader.preprocessors import AssignLatePenalties, OverwriteKernelspec
 
-from autograder.catalog import LABS, Lab
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.errors import CourseError
+from autograder.course.nbgrader.assignments import (
+    Labs,
+    course_settings,
+    require_one_policy,
+    source_notebooks,
+)
+from autograder.course.nbgrader.converter import LabConverter, is_kind, without
 from autograder.course.nbgrader.due_dates import sync_due_date
 from autograder.course.nbgrader.generate_assignment import RegisterAssignment, load_source_notebooks
 from autograder.course.nbgrader.jobs import (
@@ -38,9 +42,13 @@ from autograder.course.nbgrader.jobs import (
     read_saved_points,
     save_points,
 )
-from autograder.course.nbgrader.paths import LiteralNameConverter, step_directory, student_of
+from autograder.course.nbgrader.paths import (
+    LiteralNameConverter,
+    step_directory,
+    student_of,
+    temporary_step,
+)
 from autograder.course.nbgrader.points import (
-    load_course_settings,
     missing_cells,
     register_instructor_cell,
     update_points,
@@ -48,14 +56,19 @@ from autograder.course.nbgrader.points import (
 from autograder.course.nbgrader.policy import (
     apply_policy,
     find_policy,
-    has_own_late_policy,
     prepare_ledger,
 )
-from autograder.course.nbgrader.preprocessors import JOB, RunSuite, WeighCells, find_assignment
+from autograder.course.nbgrader.preprocessors import (
+    JOB,
+    FlagUndecided,
+    RestoreManualGrades,
+    RunSuite,
+    SaveManualGrades,
+    disable_kernel,
+)
 from autograder.course.nbgrader.staging import create_staging_directory, stage_student_work
 from autograder.course.runner.cached_jobs import run_all
 from autograder.course.runner.result_store import ResultStore
-from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.grading_config import GradingConfig
 
 _STAGING_PREFIX = ".autograding-"  # of a temporary directory in the course directory
@@ -65,14 +78,16 @@ _NO_SANDBOX_MESSAGE = (
 )
 
 
-class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # nbgrader has no types
+class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ignore[misc]  # nbgrader has no types
     """A converter that grades submissions with their lab's suite.
 
     Every submission directory is graded, whatever it contains. nbgrader only sees a staged copy
     (see `staging.py`), which has just the instructor's notebooks until that student's turn comes.
     """
 
-    settings = CourseSettings()
+    standard, input_step = Autograde, "submitted"
+    sanitize_preprocessors: list[Any]
+    autograde_preprocessors: list[Any]
     force: bool
     _staging_name = _chosen = ""
     _already_graded: frozenset[str] = frozenset()  # students whose suite this command has run
@@ -82,25 +97,21 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
         step: str = self._staging_name if self._sanitizing else self.coursedir.autograded_directory
         return step
 
-    def start(self) -> None:
+    def start_lab(self) -> None:
         """Grade the submissions that `coursedir` selects.
 
         Raises:
             NbGraderException: If the setup is invalid, or if a submission could not be processed.
                 In that case, all other submissions are graded first.
         """
-        if _is_homework(self.coursedir):
-            self.grade_homework()
-            return
-        self.settings = WeighCells.settings = load_course_settings(Path(self.coursedir.root))
-        self.lab = self.find_lab()
+        self.adapt_preprocessors()
         self.reject_kernels()
+        self.require_source()
+        kept = [file.partition("/")[2] for file in self.lab.files]
+        self.exclude_overwriting = {self.lab.name: kept}
         has_policy = self.check_policy()
         config, self._student_pattern = self.resolve_config(), self.coursedir.student_id
-        with tempfile.TemporaryDirectory(
-            prefix=_STAGING_PREFIX, dir=self.coursedir.root
-        ) as directory:
-            self._staging_name = Path(directory).name
+        with temporary_step(self.coursedir, _STAGING_PREFIX) as self._staging_name:
             self.register_assignment()
             sync_due_date(self.coursedir, self.lab.assignment)
             self.grading = self.create_context(config)
@@ -113,7 +124,7 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
                 self.coursedir.student_id = "*" if outdated else self._student_pattern
                 if has_policy:
                     self.log.addFilter(_is_not_about_lateness)
-                super().start()
+                super().start_lab()
             finally:
                 self.log.removeFilter(_is_not_about_lateness)
                 self.coursedir.student_id = self._student_pattern
@@ -123,19 +134,9 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
 
     def check_policy(self) -> bool:
         """Return whether course.toml changes the scores. If it no longer does, undo its changes."""
-        try:
-            prepare_ledger(self.coursedir, self.lab.assignment, self.log)
-            if find_policy(self.coursedir, self.lab.assignment) is None:
-                return False
-        except CourseError as error:
-            raise self.failure(str(error)) from None
-        if has_own_late_policy(self):
-            raise self.failure(
-                f"course.toml has a deadline, check-off or adjustment for {self.lab.assignment}, and "
-                "nbgrader has a late penalty of its own. Only one can apply: remove penalty_method or "
-                "plugin_class from nbgrader's options, and set late_penalty in course.toml."
-            )
-        return True
+        require_one_policy(self, self.settings, self.lab.assignment)
+        prepare_ledger(self.coursedir, self.lab.assignment, self.log)
+        return find_policy(self.coursedir, self.lab.assignment) is not None
 
     def log_review_list(self) -> None:
         """List the submissions that need review, at the end of the log where they will be noticed."""
@@ -144,11 +145,16 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
             for student, reason in reasons.items():
                 self.log.warning("%s: %s", student, reason)
 
-    def grade_homework(self) -> None:
-        """Grade an assignment without a suite in a kernel, if course.toml explicitly allows that."""
-        if not load_course_settings(Path(self.coursedir.root)).unconfined:
-            raise self.failure(_NO_SANDBOX_MESSAGE.format(name=self.coursedir.assignment_id))
-        _standard_converter(self.coursedir, self.parent).start()
+    def start_homework(self) -> None:
+        """Grade an assignment without a suite in a kernel. In a clone, course.toml must allow that."""
+        course = self.coursedir
+        if Labs(parent=self).require_unconfined:
+            self.settings = course_settings(course)
+            if not source_notebooks(course, course.assignment_id):
+                self.find_lab()  # the name is misspelled, so this lists the labs
+            if not self.settings.unconfined:
+                raise self.failure(_NO_SANDBOX_MESSAGE.format(name=course.assignment_id))
+        super().start_homework()
 
     def create_context(self, config: GradingConfig) -> GradingContext:
         """Load the notebooks, settings and result store that all submissions share."""
@@ -161,44 +167,49 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
 
     def resolve_config(self) -> GradingConfig:
         """Return the grading configuration, and warn if there is no course secret."""
-        try:
-            config = replace(self.settings.grading_config(self.lab).resolved(), jobs=default_jobs())
-        except CourseError as error:
-            raise self.failure(str(error)) from None
+        config = replace(self.settings.grading_config(self.lab).resolved(), jobs=default_jobs())
         if config.fingerprint() == NO_SECRET:
             self.log.warning("There is no secret, so students can predict the seeds")
         return config
 
-    def find_lab(self) -> Lab:
-        """Return the lab or milestone with the assignment's name."""
-        if (lab := find_assignment(self.coursedir.assignment_id)) is None:
-            known = ", ".join({**LABS, **self.settings.policies()})
-            raise self.failure(
-                f"There is no lab {self.coursedir.assignment_id!r}. Expected one of {known}."
+    def adapt_preprocessors(self) -> None:
+        """Keep the course's preprocessors, but run the suite in place of the notebook."""
+        first, last = (RunSuite, SaveManualGrades), (FlagUndecided, RestoreManualGrades)
+        dropped = [SaveManualGrades, *last, ClearMetadataPreprocessor]  # which removes the stamp
+        if not Labs(parent=self).use_nbgrader_late_policy:
+            dropped.append(AssignLatePenalties)
+        steps = without(self.autograde_preprocessors, *dropped)
+        runs = [is_kind(each, (ExecutePreprocessor, RunSuite)) for each in steps]
+        if not any(runs):
+            raise CourseError(
+                "Autograde.autograde_preprocessors has no Execute for the lab's suite to replace, so "
+                "another of them may run students' code. Use a subclass of Execute for that step."
             )
-        return lab
+        place = runs.index(True)
+        self.autograde_preprocessors = [*steps[:place], *first, *steps[place + 1 :], *last]
+        # The gradebook names a kernel that does not exist; see `disable_kernel`.
+        self.sanitize_preprocessors = without(self.sanitize_preprocessors, OverwriteKernelspec)
 
     def reject_kernels(self) -> None:
         """Raise if the configuration includes a preprocessor that executes notebooks."""
         for preprocessor in self.sanitize_preprocessors + self.autograde_preprocessors:
-            kind = import_item(preprocessor) if isinstance(preprocessor, str) else preprocessor
-            if isinstance(kind, type) and issubclass(kind, ExecutePreprocessor):
-                raise self.failure(
-                    f"{kind.__name__} would run students' code in a kernel: remove it."
-                )
+            if is_kind(preprocessor, ExecutePreprocessor):
+                name = getattr(preprocessor, "__name__", preprocessor)
+                raise self.failure(f"{name} would run students' code in a kernel: remove it.")
 
     def register_assignment(self) -> None:
-        """Add the assignment to the gradebook if it is missing, as it is in a fresh clone."""
-        with Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook:
-            try:
-                gradebook.find_assignment(self.lab.assignment)
-            except MissingEntry:
-                self.log.info("Adding %s to the gradebook", self.lab.assignment)
-            else:
+        """Add the lab's notebook to the gradebook if `generate_assignment` has not done so."""
+        with (
+            Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook,
+            suppress(MissingEntry),
+        ):
+            if gradebook.find_assignment(self.lab.assignment).notebooks:
+                disable_kernel(gradebook, self.lab.assignment)
                 return
+        self.log.info("Adding %s to the gradebook", self.lab.assignment)
         register = RegisterAssignment(coursedir=self.coursedir, parent=self)
-        register.folder = f"{self._staging_name}/.source"
-        register.start()
+        with temporary_step(self.coursedir, _STAGING_PREFIX) as register.folder:
+            register.start()
 
     def require_cells(self) -> None:
         """Raise if a module of the suite has no graded cell, because its points would be left out."""
@@ -210,9 +221,10 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
             part = missing[0].removeprefix("check-test_")
             raise self.failure(
                 f"The tests in test_{part}.py are worth {grading.points[missing[0]]} points, but "
-                f"nbgrader has no cell {missing[0]} for them. Add a code cell "
-                f'`check("{lab}", "{part}")` after the other checks in the chapter on {lab} in book/, '
-                f"and run `autograder stubs` and `nbgrader generate_assignment {lab} --force`. If "
+                f"nbgrader has no cell {missing[0]} for them. Restore it in the lab's source notebook. "
+                f'For a module that you added in a clone, add a code cell `check("{lab}", "{part}")` '
+                f"after the other checks in the chapter on {lab} in book/, and run `autograder stubs`. "
+                f"Then run `nbgrader generate_assignment {lab} --force`. If "
                 "nbgrader has already graded this lab, grade it with `autograder grade-class` instead."
             )
 
@@ -314,11 +326,6 @@ class SuiteAutograde(LiteralNameConverter, Autograde):  # type: ignore[misc]  # 
         resources["nbgrader"][JOB] = self.job
         return resources
 
-    def failure(self, sentence: str) -> NbGraderException:
-        """Log an error and return the exception that ends the command."""
-        self.log.error(sentence)
-        return NbGraderException(sentence)
-
 
 def _is_not_about_lateness(record: LogRecord) -> bool:
     """Reject nbgrader's own messages about lateness, which ignore course.toml's other settings."""
@@ -351,18 +358,3 @@ def _run_job(job: Job) -> None:
     """Grade one submission with one worker, and store the result."""
     lab, config, store = job.grading.lab, job.grading.config, job.grading.store
     grade_or_reuse(job.student, job.submission, lab, replace(config, jobs=1), store, job.force)
-
-
-def _is_homework(course: CourseDirectory) -> bool:
-    """Return whether the selected assignment has a notebook but is not a lab."""
-    name = course.assignment_id
-    return name not in LABS and any(step_directory(course, "source", ".", name).glob("*.ipynb"))
-
-
-def _standard_converter(course: CourseDirectory, parent: object) -> Autograde:
-    """Return nbgrader's own converter with its default preprocessors."""
-    converter = Autograde(coursedir=course, parent=parent)
-    converter.autograde_preprocessors = Autograde.class_traits()[
-        "autograde_preprocessors"
-    ].default()
-    return converter

@@ -16,9 +16,11 @@ from nbgrader.utils import parse_utc
 
 from autograder.catalog import LABS, Lab
 from autograder.course.errors import CourseError
+from autograder.course.nbgrader.assignments import (
+    course_settings,
+)
 from autograder.course.nbgrader.due_dates import last_moment, sync_due_date
 from autograder.course.nbgrader.paths import step_directory
-from autograder.course.nbgrader.points import load_course_settings
 from autograder.course.nbgrader.staging import gradebook_time
 from autograder.course.settings.deadlines import HOUR
 from autograder.course.settings.policy import PolicySettings
@@ -55,7 +57,7 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
 
     def init_src(self) -> None:
         course, name = self.coursedir, self.coursedir.assignment_id
-        self._settings = load_course_settings(Path(course.root))
+        self._settings = course_settings(course)
         self._rules = self._settings.policies().get(name, PolicySettings())
         self._uploads: dict[str, list[Upload]] = defaultdict(list)  # by student, newest first
         self._copied: set[Path] = set()

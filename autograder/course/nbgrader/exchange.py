@@ -14,8 +14,10 @@ from nbgrader.exchange.default import ExchangeReleaseAssignment, ExchangeRelease
 from nbgrader.utils import notebook_hash
 
 from autograder.catalog import assignment_named
+from autograder.course.nbgrader.assignments import (
+    course_settings,
+)
 from autograder.course.nbgrader.paths import step_directory, student_of
-from autograder.course.nbgrader.points import load_course_settings
 from autograder.course.nbgrader.staging import SECRET, TIMESTAMP, read_secret, read_timestamp
 
 _INSTRUCTOR_MARKERS = ("BEGIN SOLUTION", "BEGIN HIDDEN TESTS", "BEGIN MARK SCHEME")
@@ -83,7 +85,7 @@ class ReleaseFeedback(ExchangeReleaseFeedback):  # type: ignore[misc]
         assignment = self.coursedir.assignment_id
         student = student_of(self.coursedir, "feedback", feedback, assignment)
         submitted = step_directory(self.coursedir, "submitted", student or "", assignment)
-        zone = load_course_settings(Path(self.coursedir.root)).zone
+        zone = course_settings(self.coursedir).zone
         secret, timestamp = read_secret(submitted), read_timestamp(feedback)
         if secret is None or timestamp is None or timestamp != read_timestamp(submitted, zone):
             return False

@@ -1,4 +1,4 @@
-"""`nbgrader generate_assignment`, with a check that nobody has solved the lab in `labs/`.
+"""`nbgrader generate_assignment`, with a check that nobody has solved the lab in its source.
 
 This module also rebuilds the notebooks that students received, which grading starts from.
 """
@@ -8,90 +8,132 @@ from __future__ import annotations
 import shutil
 import tempfile
 from collections.abc import Iterator
+from contextlib import chdir, contextmanager
 from pathlib import Path
+from typing import Any
 
 import nbformat
 from nbformat import NotebookNode
 from nbformat.v4 import new_markdown_cell, new_notebook
 from nbgrader.api import Gradebook, MissingEntry
-from nbgrader.converters import GenerateAssignment, NbGraderException
-from nbgrader.preprocessors import ClearOutput
+from nbgrader.converters import GenerateAssignment
+from nbgrader.coursedir import CourseDirectory
+from nbgrader.preprocessors import (
+    ClearOutput,
+    ClearSolutions,
+    IncludeHeaderFooter,
+    InstantiateTests,
+    SaveCells,
+)
 from traitlets import Bool
 from traitlets.config import LoggingConfigurable
+from traitlets.utils.importstring import import_item
 
 from autograder.catalog import Lab
 from autograder.course.distribution.student_points import student_files
+from autograder.course.distribution.update import LAB_MANIFEST
+from autograder.course.nbgrader import validation
+from autograder.course.nbgrader.converter import LabConverter, without
 from autograder.course.nbgrader.due_dates import sync_due_date
-from autograder.course.nbgrader.paths import step_directory
-from autograder.course.nbgrader.points import load_course_settings
-from autograder.course.nbgrader.preprocessors import ClearOwnSolutions, WeighCells, find_assignment
+from autograder.course.nbgrader.paths import step_directory, temporary_step
+from autograder.course.nbgrader.points import INSTRUCTOR_CELL
+from autograder.course.nbgrader.preprocessors import (
+    ClearOwnSolutions,
+    IncludeLabHeader,
+    SaveLabCells,
+    WeighCells,
+)
 from autograder.course.nbgrader.staging import is_answer
 from autograder.grading.notebook.file_sync import read_saved_notebook, read_text
 
 
-class _LabConverter(GenerateAssignment):  # type: ignore[misc]  # nbgrader has no types
+class _LabGenerator(LabConverter, GenerateAssignment):  # type: ignore[misc]  # nbgrader has no types
     """A converter that also accepts a milestone, whose source is a temporary copy of its lab."""
 
+    standard, input_step = GenerateAssignment, "source"
+    preprocessors: list[Any]
     _copy = ""
 
     @property
     def _input_directory(self) -> str:
         return self._copy or str(self.coursedir.source_directory)
 
-    def start(self) -> None:
+    def start_lab(self) -> None:
         course = self.coursedir
-        lab = find_assignment(course.assignment_id)
-        if not (lab and lab.milestone):
-            super().start()
+        self.require_source()
+        # AUTOTEST would run the notebook, whose cells overwrite the lab's files.
+        steps = without(self.preprocessors, WeighCells, InstantiateTests)
+        self.preprocessors = [WeighCells, *map(_for_labs, steps)]
+        self._copy = ""
+        if not self.lab.milestone:
+            super().start_lab()
             return
-        with tempfile.TemporaryDirectory(prefix=".source-", dir=course.root) as directory:
-            self._copy = Path(directory).name
-            copy = course.format_path(self._copy, ".", lab.assignment)
-            shutil.copytree(step_directory(course, "source", ".", lab.name), copy)
-            super().start()
+        with temporary_step(course, ".source-") as self._copy:
+            copy = course.format_path(self._copy, ".", self.lab.assignment)
+            shutil.copytree(step_directory(course, "source", ".", self.lab.name), copy)
+            super().start_lab()
 
 
-class HandOut(_LabConverter):
+class HandOut(_LabGenerator):
     """The converter that writes `release/`. It raises `NbGraderException` if a stub was edited."""
 
     changed_stubs = Bool(False, help="Release a lab even if its stubs were edited.").tag(
         config=True
     )
 
-    def start(self) -> None:
-        WeighCells.settings = load_course_settings(Path(self.coursedir.root))
-        lab = find_assignment(self.coursedir.assignment_id)
-        if lab and not self.changed_stubs:
-            folder = step_directory(self.coursedir, "source", ".", lab.name)
-            for location in _edited_stubs(folder, lab):
-                message = (
+    def start_lab(self) -> None:
+        lab = self.lab
+        if not self.changed_stubs:
+            for location in _edited_stubs(
+                step_directory(self.coursedir, "source", ".", lab.name), lab
+            ):
+                raise self.failure(
                     f"{location} is not the lab's stub, and students would receive its contents. "
                     "Restore the stub, or pass --HandOut.changed_stubs=True if this is intended."
                 )
-                self.log.error(message)
-                raise NbGraderException(message)
-        super().start()
-        if lab and not self.no_database:
+        with self._keeping_release():
+            super().start_lab()
+        if not self.no_database:
             sync_due_date(self.coursedir, lab.assignment)
+
+    @contextmanager
+    def _keeping_release(self) -> Iterator[None]:
+        """Restore the release if the block fails, because nbgrader removes it before it converts."""
+        release = step_directory(self.coursedir, "release", ".", self.lab.assignment)
+        if not release.is_dir():
+            yield
+            return
+        with tempfile.TemporaryDirectory(prefix=".release-", dir=release.parent) as directory:
+            backup = shutil.copytree(release, Path(directory, release.name), symlinks=True)
+            try:
+                yield
+            except BaseException:
+                shutil.rmtree(release, ignore_errors=True)
+                backup.rename(release)
+                self.log.error("The earlier release was kept in %s", release)
+                raise
 
     def set_permissions(self, assignment_id: str, student_id: str) -> None:
         """Add the course's points and visible tests to the release, which is otherwise complete."""
-        if lab := find_assignment(assignment_id):
-            directory = Path(self._format_dest(assignment_id, student_id))
-            if lab.milestone:  # the tests need the files in a directory with the lab's name
-                entries, directory = list(directory.iterdir()), directory / lab.name
-                directory.mkdir(exist_ok=True)
-                for entry in set(entries) - {directory}:
-                    entry.replace(directory / entry.name)
-                nbformat.write(_cover_notebook(lab), directory.with_name(f"{lab.assignment}.ipynb"))
-
-            for path, data in student_files(WeighCells.settings, lab).items():
-                (directory / path).parent.mkdir(exist_ok=True)
-                (directory / path).write_bytes(data)
+        lab, directory = self.lab, Path(self._format_dest(assignment_id, student_id))
+        for pattern in (LAB_MANIFEST.name, "*.new", "*.new[0-9]*"):  # from `autograder add-lab`
+            for file in list(directory.rglob(pattern)):
+                file.unlink()
+        if not (limits := directory / validation.RELEASED_FILE).exists():
+            limits.write_text(validation.RELEASED_SETTINGS, encoding="utf-8")
+        if lab.milestone:  # the tests need the files in a directory with the lab's name
+            entries, directory = list(directory.iterdir()), directory / lab.name
+            directory.mkdir(exist_ok=True)
+            for entry in set(entries) - {directory}:
+                entry.replace(directory / entry.name)
+            nbformat.write(_cover_notebook(lab), directory.with_name(f"{lab.assignment}.ipynb"))
+        for path, data in student_files(self.settings, lab).items():
+            (directory / path).parent.mkdir(exist_ok=True)
+            (directory / path).write_bytes(data)
         super().set_permissions(assignment_id, student_id)
 
 
-class RegisterAssignment(_LabConverter):
+class RegisterAssignment(_LabGenerator):
     """A converter that adds an assignment to the gradebook. It writes to `folder`, not `release/`."""
 
     folder = ""
@@ -99,6 +141,19 @@ class RegisterAssignment(_LabConverter):
     @property
     def _output_directory(self) -> str:
         return self.folder
+
+
+def _for_labs(preprocessor: Any) -> Any:
+    """Return our variant of a preprocessor if there is one. It extends a course's own subclass."""
+    kind = import_item(preprocessor) if isinstance(preprocessor, str) else preprocessor
+    for ours, standard in (
+        (ClearOwnSolutions, ClearSolutions),
+        (SaveLabCells, SaveCells),
+        (IncludeLabHeader, IncludeHeaderFooter),
+    ):
+        if isinstance(kind, type) and issubclass(kind, standard) and not issubclass(kind, ours):
+            return type(ours.__name__, (ours, kind), {})
+    return kind
 
 
 def _cover_notebook(lab: Lab) -> NotebookNode:
@@ -136,6 +191,7 @@ def load_source_notebooks(
     notebooks = {}
     for path in sorted(folder.glob("*.ipynb")):
         notebook = nbformat.read(path, as_version=4)
+        _add_header_questions(notebook, path.stem, lab, gradebook, parent)
         resources = {"nbgrader": {"assignment": lab.assignment}}
         for preprocessor in (
             ClearOwnSolutions(parent=parent, enforce_metadata=False),
@@ -146,6 +202,30 @@ def load_source_notebooks(
         _restore_released_text(notebook, path.stem, lab, gradebook)
         notebooks[path.name] = notebook
     return notebooks
+
+
+def _add_header_questions(
+    notebook: NotebookNode, name: str, lab: Lab, gradebook: Gradebook, parent: LoggingConfigurable
+) -> None:
+    """Add the cells of the course's header and footer that the gradebook expects, such as a pledge."""
+
+    def grade_id(cell: NotebookNode) -> Any:
+        return cell.metadata.get("nbgrader", {}).get("grade_id")
+
+    try:
+        expected = {
+            cell.name for cell in gradebook.find_notebook(name, lab.assignment).source_cells
+        }
+    except MissingEntry:
+        return
+    if expected := expected - {INSTRUCTOR_CELL, *map(grade_id, notebook.cells)}:
+        own = {id(cell) for cell in notebook.cells}
+        course = getattr(parent, "coursedir", None) or CourseDirectory(parent=parent)
+        with chdir(course.root):
+            IncludeLabHeader(parent=parent).preprocess(notebook, {})
+        notebook.cells = [
+            cell for cell in notebook.cells if id(cell) in own or grade_id(cell) in expected
+        ]
 
 
 def _restore_released_text(

@@ -9,14 +9,19 @@ from __future__ import annotations
 import re
 from typing import Any
 
+from nbconvert.preprocessors import ExecutePreprocessor
 from nbformat import NotebookNode
-from nbformat.v4 import new_code_cell, new_output
+from nbformat.v4 import new_code_cell, new_markdown_cell, new_output
 from nbgrader import utils
 from nbgrader.converters import GenerateFeedback
 from nbgrader.preprocessors import ClearHiddenTests, ClearMarkScheme, NbGraderPreprocessor
 from traitlets import List
 
+from autograder.course.grades.ledger import Ledger
+from autograder.course.nbgrader.converter import LabConverter, without
+from autograder.course.nbgrader.feedback_html import escape_all
 from autograder.course.nbgrader.paths import LiteralNameConverter
+from autograder.course.nbgrader.policy import refresh_policy
 from autograder.course.nbgrader.preprocessors import Processed, Resources
 from autograder.sanitize import escaped
 
@@ -50,11 +55,38 @@ class HideMarkScheme(FeedbackPreprocessor, ClearMarkScheme):  # type: ignore[mis
         return cleared
 
 
-class GiveBack(LiteralNameConverter, GenerateFeedback):  # type: ignore[misc]  # nbgrader has no types
+class ExplainGrade(FeedbackPreprocessor):
+    """A preprocessor that states what was deducted and why. It runs before `GetGrades`."""
+
+    def preprocess(self, nb: NotebookNode, resources: Resources) -> Processed:
+        if sentences := resources["nbgrader"].get("explanation"):
+            html = "".join(f"<p>{escape_all(each)}</p>" for each in sentences)
+            nb.cells.insert(0, new_markdown_cell(f"<div>{html}</div>"))
+        return nb, resources
+
+
+class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: ignore[misc]  # nbgrader has no types
     """A converter that always regenerates feedback, because points and comments may have changed.
 
     nbgrader would skip students who already have a page. Other files next to a page are left alone.
     """
+
+    standard, input_step = GenerateFeedback, "autograded"
+    preprocessors: list[Any]
+
+    def start_lab(self) -> None:
+        self._ledger = refresh_policy(self, self.coursedir, self.lab.assignment) or Ledger()
+        first = HideTests, HideMarkScheme, ExplainGrade
+        others = without(self.preprocessors, *first, NameStudent, ExecutePreprocessor)
+        self.preprocessors = [*first, *others, NameStudent]
+        super().start_lab()
+
+    def init_single_notebook_resources(self, notebook_filename: str) -> Resources:
+        resources: Resources = super().init_single_notebook_resources(notebook_filename)
+        info, ledger = resources["nbgrader"], self._ledger
+        if ledger.has_policy and (statement := ledger.statements.get(info["student"])):
+            info["explanation"] = statement.sentences()
+        return resources
 
     def init_destination(self, assignment_id: str, student_id: str) -> bool:
         if self.force:
@@ -87,7 +119,10 @@ class NameStudent(FeedbackPreprocessor):
 
 def _html_cell(html: str) -> NotebookNode:
     """Create a cell that shows only HTML output, because nbconvert would escape a raw cell's tags."""
-    output = new_output("display_data", {"text/html": f'<div class="tex2jax_ignore">{html}</div>'})
+    output = new_output(
+        "display_data",
+        {"text/html": f'<div class="tex2jax_ignore" data-theme="light">{html}</div>'},
+    )
     hidden_input = {"transient": {"remove_source": True}}
     cell: NotebookNode = new_code_cell(outputs=[output], metadata=hidden_input)
     return cell

@@ -3,6 +3,10 @@
 from __future__ import annotations
 
 import re
+import shutil
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
 from glob import escape, glob
 from pathlib import Path
 
@@ -23,6 +27,19 @@ def student_of(course: CourseDirectory, step: str, folder: Path, assignment: str
     )
     match = re.fullmatch(pattern, str(folder))
     return match and match["student"]
+
+
+@contextmanager
+def temporary_step(course: CourseDirectory, prefix: str) -> Iterator[str]:
+    """Yield a new name to use in place of "submitted" or "source", and then remove its directories."""
+    name = Path(tempfile.mkdtemp(prefix=prefix, dir=course.root)).name
+    try:
+        yield name
+    finally:  # `directory_structure` may put the step inside each student's directory
+        places = {course.format_path(name, student, "*").partition(name)[0] for student in ".*"}
+        for place in {*places, f"{escape(course.root)}/"}:
+            for directory in glob(place + name):
+                shutil.rmtree(directory)
 
 
 class LiteralNameConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no types

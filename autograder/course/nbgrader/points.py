@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from copy import deepcopy
 from fractions import Fraction
-from pathlib import Path
 
 from nbformat import NotebookNode
 from nbformat.v4 import new_code_cell
@@ -19,7 +18,7 @@ from nbgrader.api import Gradebook, GradeCell, SourceCell
 from autograder.catalog import Lab
 from autograder.cluster.runner.discovery import module_of
 from autograder.course.runner.grade_one import build_partial_grade
-from autograder.course.settings.course_toml import CourseSettings, apply_weights, read_settings
+from autograder.course.settings.course_toml import CourseSettings, apply_weights
 from autograder.grading import instructor_tests
 from autograder.grading.notebook.cells import check_id
 from autograder.grading.tests import is_undecided as is_undecided
@@ -108,15 +107,6 @@ def _checksum(cell: GradeCell, source: SourceCell) -> str:
         new_code_cell(source.source, metadata={"nbgrader": metadata})
     )
     return digest
-
-
-def load_course_settings(folder: Path) -> CourseSettings:
-    """Read course.toml in the course directory. Raise `SettingsError` if it is invalid.
-
-    Do not cache the result, because a formgrader process can run for weeks.
-    """
-    file = folder / "course.toml"
-    return read_settings(file) if file.exists() else CourseSettings(folder=str(folder))
 
 
 def verdicts_by_cell(lab: Lab, grade: Grade) -> dict[str, list[TestVerdict]]:

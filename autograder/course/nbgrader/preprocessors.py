@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+from contextlib import suppress
 from dataclasses import dataclass
 from typing import Any, ClassVar
 
@@ -9,11 +11,17 @@ import msgspec
 from nbformat import NotebookNode
 from nbformat.v4 import new_markdown_cell, new_output
 from nbgrader import utils
-from nbgrader.api import Grade, Gradebook, SubmittedNotebook
-from nbgrader.preprocessors import ClearSolutions, NbGraderPreprocessor
+from nbgrader.api import Grade, Gradebook, MissingEntry, SubmittedNotebook
+from nbgrader.preprocessors import (
+    ClearSolutions,
+    IncludeHeaderFooter,
+    NbGraderPreprocessor,
+    SaveCells,
+)
 from traitlets import Bool
 
 from autograder.catalog import LABS, Lab
+from autograder.course.nbgrader.assignments import Labs
 from autograder.course.nbgrader.feedback_html import (
     render_manual_cell,
     render_results,
@@ -25,6 +33,7 @@ from autograder.course.nbgrader.points import (
     add_instructor_cell,
     cell_points,
     is_undecided,
+    register_instructor_cell,
     score,
     verdicts_by_cell,
 )
@@ -37,6 +46,7 @@ JOB, _UNDECIDED = "suite", "undecided"  # in resources["nbgrader"]
 Resources = dict[str, Any]
 Processed = tuple[NotebookNode, Resources]
 _MANUAL_GRADES = "decided"  # in resources["nbgrader"]
+_NO_KERNEL = "this-lab-is-graded-only-if-nbgrader_config.py-loads"
 
 
 class MandatoryPreprocessor(NbGraderPreprocessor):  # type: ignore[misc]  # nbgrader has no types
@@ -168,6 +178,43 @@ class ClearOwnSolutions(ClearSolutions):  # type: ignore[misc]  # nbgrader has n
         return cleared
 
 
+class IncludeLabHeader(IncludeHeaderFooter):  # type: ignore[misc]  # nbgrader has no types
+    """A preprocessor that also gives an old header's cells the IDs that a lab's notebook requires."""
+
+    def preprocess(self, nb: NotebookNode, resources: Resources) -> Processed:
+        nb, resources = super().preprocess(nb, resources)
+        for number, cell in enumerate(nb.cells if nb.nbformat_minor >= 5 else ()):
+            cell.setdefault("id", f"header-{number}")
+        return nb, resources
+
+
+class SaveLabCells(SaveCells):  # type: ignore[misc]  # nbgrader has no types
+    """A preprocessor that saves cells as nbgrader does, even if the course's own tests came or went."""
+
+    def _create_notebook(self, nb: NotebookNode) -> None:
+        with suppress(MissingEntry):
+            saved = self.gradebook.find_notebook(self.notebook_id, self.assignment_id)
+            if saved.submissions and (lab := find_assignment(self.assignment_id)):
+                if INSTRUCTOR_CELL in self.new_grade_cells:
+                    register_instructor_cell(self.gradebook, lab, {f"{saved.name}.ipynb": nb})
+                elif any(cell.name == INSTRUCTOR_CELL for cell in saved.grade_cells):
+                    self.new_grade_cells[INSTRUCTOR_CELL] = self.new_source_cells[
+                        INSTRUCTOR_CELL
+                    ] = {}
+        super()._create_notebook(nb)
+        disable_kernel(self.gradebook, self.assignment_id)
+
+
+def disable_kernel(gradebook: Gradebook, assignment: str) -> None:
+    """Record a kernel that does not exist, for the case that nbgrader runs without any of our code.
+
+    nbgrader runs a submission with the gradebook's kernel, so it then fails and prints this name.
+    """
+    for notebook in gradebook.find_assignment(assignment).notebooks:
+        notebook.kernelspec = json.dumps({"name": _NO_KERNEL, "display_name": _NO_KERNEL})
+    gradebook.db.commit()
+
+
 @dataclass(frozen=True)
 class ManualGrades:
     """The state to restore after regrading: the cells graded by hand, and the late penalty.
@@ -193,6 +240,9 @@ class SaveManualGrades(MandatoryPreprocessor):
             manual = (grade for grade in notebook.grades if grade.name not in job.grading.points)
             cells = frozenset(grade.name for grade in manual if _is_settled(grade))
             penalty = (notebook.late_submission_penalty or 0) / (notebook.score or 1)
+            if not Labs(parent=self).use_nbgrader_late_policy:  # nothing else would reset it
+                notebook.late_submission_penalty, penalty = None, 0
+                gradebook.db.commit()
         if job.is_same_submission:
             info[_MANUAL_GRADES] = ManualGrades(cells, 0 if job.force else penalty)
         return nb, resources

@@ -21,6 +21,13 @@ from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.settings.deadlines import parse_zone
 from autograder.course.settings.exceptions_table import add_exceptions
 from autograder.course.settings.grading_config import TIME_LIMIT, UNCONFINED, GradingConfig
+from autograder.course.settings.nbgrader_dates import (
+    DATABASE,
+    Query,
+    add_due_dates,
+    add_extensions,
+    query_file,
+)
 from autograder.course.settings.policy import (
     INHERITED,
     Hours,
@@ -168,12 +175,16 @@ def _with_optional_weights(lab: Lab, settings: LabSettings) -> Lab:
     )
 
 
-def read_settings(file: Path) -> CourseSettings:
-    """Read and validate a settings file, or raise `SettingsError`."""
+def read_settings(file: Path, gradebook: Query | None = None) -> CourseSettings:
+    """Read and validate a settings file, or raise `SettingsError`.
+
+    `gradebook` has the due dates that were entered in nbgrader. By default, it is beside the file.
+    """
+    gradebook = gradebook or functools.partial(query_file, file.parent / DATABASE)
     try:
         with file.open("rb") as opened:
             data = parse_toml(opened.read(_MAX_FILE_BYTES))
-        return parse_settings(floats_to_ints(data), str(file.absolute().parent))
+        return parse_settings(floats_to_ints(data), str(file.absolute().parent), gradebook)
     except OSError as error:
         raise SettingsError(f"{file} cannot be read: {error.strerror}.") from None
     except NotText as error:
@@ -184,7 +195,9 @@ def read_settings(file: Path) -> CourseSettings:
         raise SettingsError(f"{file}: {error}") from None
 
 
-def parse_settings(data: dict[str, Any], folder: str) -> CourseSettings:
+def parse_settings(
+    data: dict[str, Any], folder: str, gradebook: Query = lambda statement: ()
+) -> CourseSettings:
     """Validate parsed TOML and convert it to settings, or raise `SettingsError`."""
     labs = data.pop("labs", {})
     if not isinstance(labs, dict):
@@ -208,13 +221,16 @@ def parse_settings(data: dict[str, Any], folder: str) -> CourseSettings:
         )
     check_directories(folder, course.visible_tests, course.hidden_tests)
     check_instructor_tests(course)
+    dated = add_due_dates(labs, bool(course.late_penalty), gradebook)
     by_lab = {name: _parse_lab_settings(name, table, course, zone) for name, table in labs.items()}
     if course.exceptions:
         unset = {name: LabSettings() for name in LABS if name not in by_lab}
         policies = CourseSettings(labs=by_lab | unset).policies()
         add_exceptions(Path(folder, course.exceptions), policies, zone)
         by_lab |= {name: settings for name, settings in unset.items() if settings.has_policy}
-    return msgspec.structs.replace(course, labs=by_lab)
+    course = msgspec.structs.replace(course, labs=by_lab)
+    add_extensions({name: course.policies()[name] for name in dated}, gradebook)
+    return course
 
 
 def check_instructor_tests(course: CourseSettings) -> None:
@@ -357,7 +373,9 @@ class LoadedSettings(NamedTuple):
     message: str
 
 
-def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings:
+def find_settings(
+    named: Path | None, folders: Sequence[Path], gradebook: Query | None = None
+) -> LoadedSettings:
     """Load the file `named`, or else the first `course.toml` in `folders`, or else the defaults.
 
     When grading a class, list the parent of the submissions directory first, because nbgrader reads
@@ -367,7 +385,7 @@ def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings
         SettingsError: If the file is unreadable or invalid.
     """
     if named is not None:
-        return LoadedSettings(read_settings(named), f"Using the settings in {named}.")
+        return LoadedSettings(read_settings(named, gradebook), f"Using the settings in {named}.")
     files = [
         display_path(directory / _FILE_NAME)
         for directory in folders
@@ -380,7 +398,7 @@ def find_settings(named: Path | None, folders: Sequence[Path]) -> LoadedSettings
     message = (
         f"Using the settings in {files[0]} (--course selects another file, or /dev/null for none)."
     )
-    settings = read_settings(files[0])
+    settings = read_settings(files[0], gradebook)
     others = [file for file in files[1:] if not (file.exists() and file.samefile(files[0]))]
     message += "".join(
         f" {other} was ignored because it is farther from the submissions." for other in others

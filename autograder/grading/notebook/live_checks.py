@@ -31,6 +31,9 @@ _MAX_ERROR_LENGTH = 1_500  # characters of the first failure in the exception's 
 _ERROR_WIDTH = 80  # `nbgrader validate` truncates longer lines
 _INDENT = " " * LABEL_WIDTH  # aligns continuation lines with the text after a failure's labels
 _STDERR_TAIL_BYTES = 4_000  # shown if the runner crashes
+_TIME_LIMIT_ADVICE = """
+They reached nbgrader's time limit, which does not apply to your grade.
+For more time, add --Execute.timeout=1800 to `nbgrader validate`."""
 
 
 class NoTraceback:
@@ -120,7 +123,8 @@ def run(order: Checks, board: ResultsTable, screen: Screen, words: dict[str, str
     except KeyboardInterrupt:
         board.state = "interrupted"
         screen.update(board)
-        raise ChecksInterrupted("the checks were interrupted.") from None
+        advice = _TIME_LIMIT_ADVICE if "NBGRADER_VALIDATING" in os.environ else ""
+        raise ChecksInterrupted(f"the checks were interrupted.{advice}") from None
     except RunnerCrashed as crash:
         message = (
             f"the test process crashed. This is an internal error, so please report it.\n{crash}"

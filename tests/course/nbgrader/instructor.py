@@ -32,6 +32,7 @@ COMMANDS = {
     "generate_feedback": apps.GenerateFeedbackApp,
     "release_feedback": apps.ReleaseFeedbackApp,
     "fetch_feedback": apps.FetchFeedbackApp,
+    "validate": apps.ValidateApp,
     "export": apps.ExportApp,
 }
 DATABASE = f"sqlite:///{Path.cwd() / 'gradebook.db'}"
@@ -43,6 +44,24 @@ def command(name: str, *arguments: str) -> None:
     app = COMMANDS[name]()
     app.initialize(list(arguments))
     app.start()
+
+
+def refused(name: str, *arguments: str) -> None:
+    """Run a command that must fail, and print its message."""
+    try:
+        command(name, *arguments)
+    except SystemExit as stop:
+        code = stop.code
+    else:
+        code = 0
+    assert code, f"{name} succeeded"
+    print("REFUSED", code, file=sys.stderr)
+
+
+def extend(lab: str, student: str, days: str) -> None:
+    """Grant an extension in nbgrader."""
+    with Gradebook(DATABASE, COURSE) as gradebook:
+        gradebook.grant_extension(lab, student, days=int(days))
 
 
 def due(lab: str, moment: str) -> None:

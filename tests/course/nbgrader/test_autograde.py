@@ -186,14 +186,20 @@ def test_the_suite_cannot_be_disabled() -> None:
 def test_a_preprocessor_with_a_kernel_is_rejected() -> None:
     from nbgrader.converters import NbGraderException
     from nbgrader.coursedir import CourseDirectory
+    from traitlets.config import Config
 
     from autograder.course.nbgrader.autograde import SuiteAutograde
 
     converter = SuiteAutograde(coursedir=CourseDirectory(assignment_id="lock"))
+    converter.sanitize_preprocessors.append("nbgrader.preprocessors.Execute")
     with pytest.raises(NbGraderException, match="Execute would run students' code"):
         converter.start()
-    converter = SuiteAutograde(coursedir=CourseDirectory(assignment_id="locks"))
-    with pytest.raises(NbGraderException, match="no lab 'locks'"):
+    converter.autograde_preprocessors = ["nbgrader.preprocessors.SaveAutoGrades"]
+    with pytest.raises(NbGraderException, match="has no Execute for the lab's suite to replace"):
+        converter.start()
+    clone = Config({"Labs": {"require_unconfined": True}})
+    converter = SuiteAutograde(coursedir=CourseDirectory(assignment_id="locks"), config=clone)
+    with pytest.raises(NbGraderException, match="no lab or milestone 'locks'"):
         converter.start()
 
 

@@ -7,9 +7,9 @@ import pytest
 from nbgrader.api import Gradebook
 from nbgrader.coursedir import CourseDirectory
 
+from autograder.course.nbgrader.assignments import load_course_settings
 from autograder.course.nbgrader.collect import Collect
 from autograder.course.nbgrader.due_dates import sync_due_date
-from autograder.course.nbgrader.points import load_course_settings
 from autograder.course.submissions.receipts import read_arrival
 from tests.helpers import write_root
 

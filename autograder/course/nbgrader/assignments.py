@@ -1,0 +1,118 @@
+"""A course's settings, and the distinction between its labs and its own assignments (homework)."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Sequence
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from nbgrader.api import Gradebook
+from nbgrader.coursedir import CourseDirectory
+from nbgrader.plugins import LateSubmissionPlugin
+from nbgrader.preprocessors import AssignLatePenalties
+from sqlalchemy import make_url, text
+from traitlets import Bool, List
+from traitlets.config import Configurable
+
+from autograder.catalog import assignment_named
+from autograder.course.errors import CourseError
+from autograder.course.nbgrader.guard import refusal
+from autograder.course.nbgrader.paths import step_directory
+from autograder.course.settings.course_toml import CourseSettings, SettingsError, read_settings
+from autograder.course.settings.nbgrader_dates import Query, query_file
+from autograder.grading.notebook import cells
+
+
+class Labs(Configurable):
+    """The section `c.Labs` of nbgrader's configuration."""
+
+    use_nbgrader_late_policy = Bool(
+        True, help="Apply nbgrader's penalty_method or late plugin to the labs too."
+    ).tag(config=True)
+    require_unconfined = Bool(
+        False, help="Grade other assignments only if course.toml sets unconfined = true."
+    ).tag(config=True)
+
+
+class _Penalties(AssignLatePenalties):  # type: ignore[misc]  # nbgrader has no types
+    display_data_priority: Any = List().tag(config=True)  # or `generate_feedback` logs a warning
+
+
+def load_course_settings(folder: Path, query: Query | None = None) -> CourseSettings:
+    """Read course.toml in the course directory. Raise `SettingsError` if it is invalid.
+
+    Do not cache the result, because a formgrader process can run for weeks.
+    """
+    file = folder / "course.toml"
+    if not os.path.lexists(file):
+        return CourseSettings(folder=str(folder))
+    return read_settings(file, query)
+
+
+def course_settings(course: CourseDirectory) -> CourseSettings:
+    """Read a course's settings, with the due dates that were entered in its gradebook."""
+    return load_course_settings(Path(course.root), partial(_query, course))
+
+
+def settings_problem(course: CourseDirectory) -> str:
+    """Return the message with which invalid settings stop nbgrader, or "" if they are valid."""
+    try:
+        course_settings(course)
+    except (CourseError, SettingsError) as error:
+        return refusal(error)
+    return ""
+
+
+def _query(course: CourseDirectory, statement: str) -> Sequence[Any]:
+    url = make_url(course.db_url)
+    if url.get_backend_name() == "sqlite":  # `Gradebook` would create a missing file
+        return query_file(Path(url.database or ""), statement)
+    with Gradebook(course.db_url, course.course_id) as gradebook:
+        return list(gradebook.db.execute(text(statement)))
+
+
+def source_notebooks(course: CourseDirectory, name: str) -> list[Path]:
+    """Return the notebooks in an assignment's source directory."""
+    return sorted(step_directory(course, "source", ".", name).glob("*.ipynb"))
+
+
+def is_lab(course: CourseDirectory, name: str) -> bool:
+    """Return whether an assignment is a lab or a milestone.
+
+    A course may have its own assignment named `mapreduce`. In doubt it is the lab, so no kernel runs.
+    """
+    if assignment_named(name) is None:
+        return False
+    notebooks = source_notebooks(course, name)
+    return not notebooks or any(is_lab_notebook(path, in_doubt=True) for path in notebooks)
+
+
+def is_lab_notebook(path: Path, in_doubt: bool = False) -> bool:
+    """Return whether a notebook has a suite's graded cells, or `in_doubt` if it is unreadable."""
+    try:
+        notebook = cells.parse(path.read_bytes())
+    except (OSError, cells.InvalidNotebook):
+        return in_doubt
+    return any(cell.id.startswith(cells.check_id("test_")) for cell in notebook.cells)
+
+
+def has_own_late_policy(parent: Configurable) -> bool:
+    """Return whether nbgrader is configured to assign the labs' late penalties itself."""
+    if not Labs(parent=parent).use_nbgrader_late_policy:
+        return False
+    plugin = _Penalties(parent=parent).plugin_class
+    return plugin is not LateSubmissionPlugin or plugin(parent=parent).penalty_method != "none"
+
+
+def require_one_policy(parent: Configurable, settings: CourseSettings, name: str) -> None:
+    """Raise `CourseError` if course.toml and nbgrader would both write an assignment's penalty."""
+    rules = settings.policies().get(name)
+    if rules and rules.has_policy and has_own_late_policy(parent):
+        raise CourseError(
+            f"course.toml has a deadline, late penalty, check-off or adjustment for {name}, and "
+            "nbgrader has a late penalty of its own. Only one can apply. To use course.toml for the "
+            "labs and nbgrader's penalty for other assignments, add "
+            "`c.Labs.use_nbgrader_late_policy = False` to nbgrader_config.py."
+        )

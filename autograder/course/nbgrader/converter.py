@@ -1,0 +1,128 @@
+"""The base class of our converters, which passes all assignments but the labs to nbgrader's own."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+from fnmatch import fnmatchcase
+from glob import glob, has_magic
+from typing import Any, ClassVar
+
+from nbgrader.converters import BaseConverter, NbGraderException
+from traitlets.utils.importstring import import_item
+
+from autograder.catalog import Lab
+from autograder.course.errors import CourseError
+from autograder.course.nbgrader.assignments import (
+    Labs,
+    course_settings,
+    is_lab,
+    is_lab_notebook,
+    source_notebooks,
+)
+from autograder.course.nbgrader.paths import step_directory
+from autograder.course.nbgrader.preprocessors import WeighCells
+from autograder.course.settings.course_toml import CourseSettings, SettingsError
+
+
+class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no types
+    """A converter that calls `start_lab` or `start_homework` for each selected assignment."""
+
+    standard: ClassVar[type[BaseConverter]]  # the class that this one replaces
+    input_step: ClassVar[str]
+    settings = CourseSettings()
+    lab: Lab
+
+    def start(self) -> None:
+        """Convert the assignments, and then raise `NbGraderException` if any of them failed."""
+        pattern, failures = self.coursedir.assignment_id, []
+        options = self.trait_values(config=True)
+        for name in self._selected_assignments():
+            self.coursedir.assignment_id = name
+            try:
+                self._start_assignment(name)
+            except (CourseError, SettingsError) as error:
+                failures.append(self.failure(str(error)))
+            except NbGraderException as error:
+                failures.append(error)
+            finally:
+                self.coursedir.assignment_id = pattern
+                for key, value in options.items():  # a lab's preprocessors are only for that lab
+                    if getattr(self, key) is not value:
+                        setattr(self, key, value)
+        if failures:
+            raise failures[0]
+
+    def start_lab(self) -> None:
+        """Run nbgrader's loop over `lab`."""
+        super().start()
+
+    def start_homework(self) -> None:
+        """Run nbgrader's own converter, with the options that this one has received."""
+        converter = self.standard(coursedir=self.coursedir, parent=self.parent, config=self.config)
+        for key in converter.trait_names(config=True):
+            if (value := getattr(self, key)) is not None:
+                setattr(converter, key, value)
+        converter.start()
+
+    def find_lab(self) -> Lab:
+        """Return the lab or milestone with the assignment's name."""
+        return self.settings.assignment(self.coursedir.assignment_id)
+
+    def require_source(self) -> None:
+        """Raise `CourseError` unless the course has the lab's notebook."""
+        name = self.lab.name
+        if not any(map(is_lab_notebook, source_notebooks(self.coursedir, name))):
+            raise CourseError(
+                f"{step_directory(self.coursedir, 'source', '.', name)} has no readable notebook of "
+                f"the lab. Restore it, or run `autograder add-lab {name}`."
+            )
+
+    def failure(self, sentence: str) -> NbGraderException:
+        """Log an error and return the exception that ends the command."""
+        self.log.error(sentence)
+        return NbGraderException(sentence)
+
+    def _start_assignment(self, name: str) -> None:
+        if is_lab(self.coursedir, name):
+            self.settings = WeighCells.settings = course_settings(self.coursedir)
+            self.lab = self.find_lab()
+            self.start_lab()
+            return
+        if not Labs(parent=self).require_unconfined:
+            for path in filter(is_lab_notebook, source_notebooks(self.coursedir, name)):
+                raise CourseError(
+                    f"{path} is a lab's notebook, which works only in an assignment with the lab's "
+                    f"name, not in {name}."
+                )
+        self.start_homework()
+
+    def _selected_assignments(self) -> list[str]:
+        """Expand the assignment's ID, which nbgrader reads as a glob pattern."""
+        course, pattern = self.coursedir, self.coursedir.assignment_id
+        if not has_magic(pattern):
+            return [pattern]
+        step = getattr(course, f"{self.input_step}_directory")
+        student = "." if self.input_step == "source" else course.student_id
+        layout = re.compile(
+            course.format_path(re.escape(step), ".*", "(?P<name>[^/]*)", True) + "/"
+        )
+        matches = map(layout.fullmatch, glob(course.format_path(step, student, "*") + "/"))
+        names = {match["name"] for match in matches if match}
+        return sorted(
+            name
+            for name in names
+            if fnmatchcase(name, pattern)
+            and (is_lab(course, name) or source_notebooks(course, name))
+        ) or [pattern]
+
+
+def is_kind(preprocessor: Any, kinds: type | tuple[type, ...]) -> bool:
+    """Return whether a configured preprocessor, given by name, class or instance, is of some class."""
+    found = import_item(preprocessor) if isinstance(preprocessor, str) else preprocessor
+    return issubclass(found if isinstance(found, type) else type(found), kinds)
+
+
+def without(preprocessors: Iterable[Any], *kinds: type) -> list[Any]:
+    """Return the preprocessors that are not of these classes."""
+    return [each for each in preprocessors if not is_kind(each, kinds)]

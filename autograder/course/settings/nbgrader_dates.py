@@ -1,0 +1,88 @@
+"""The due dates and extensions that an instructor entered in nbgrader.
+
+They count as `due` and `extensions` of an assignment that has a late penalty but no `due` in
+`course.toml`. Because they become part of the settings, every command applies the same penalty.
+"""
+
+from __future__ import annotations
+
+import sqlite3
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import closing
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+from autograder.catalog import LABS
+from autograder.course.settings.policy import PolicySettings, SettingsError
+
+DATABASE = "gradebook.db"
+COPY_MICROSECOND = 999_999  # marks a due date in nbgrader as a copy of `due`
+Query = Callable[[str], Sequence[Any]]  # returns the rows of an SQL statement
+
+# An assignment with notebooks but no checks is the course's own, even if it has a lab's name.
+_DUE_DATES = """
+    SELECT name, duedate FROM assignment
+    WHERE duedate IS NOT NULL AND (
+        id NOT IN (SELECT assignment_id FROM notebook)
+        OR id IN (
+            SELECT assignment_id FROM notebook JOIN base_cell ON notebook_id = notebook.id
+            WHERE SUBSTR(base_cell.name, 1, 11) = 'check-test_'
+        )
+    )
+"""
+_EXTENSIONS = """
+    SELECT name, student_id, extension
+    FROM submitted_assignment JOIN assignment ON assignment.id = assignment_id
+    WHERE extension IS NOT NULL
+"""
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)  # SQLite stores a duration as the time that long after it
+
+
+def query_file(database: Path, statement: str) -> Sequence[Any]:
+    """Query an SQLite gradebook, which has no rows if it is absent. Raises `SettingsError`."""
+    if not (database.is_file() and database.stat().st_size):
+        return []
+    try:
+        with closing(sqlite3.connect(f"{database.resolve().as_uri()}?mode=ro", uri=True)) as db:
+            return db.execute(statement).fetchall()
+    except sqlite3.Error as error:
+        raise SettingsError(f"the due dates in {database} cannot be read: {error}.") from None
+
+
+def add_due_dates(labs: dict[str, Any], has_penalty: bool, query: Query) -> list[str]:
+    """Add nbgrader's dates to the TOML table `labs`, and return the assignments that received one."""
+    every_lab = {name: {} for name in LABS} | labs
+    undated = {
+        name: table for name, table in _penalized(every_lab, has_penalty) if "due" not in table
+    }
+    dated = []
+    for name, value in query(_DUE_DATES) if undated else ():
+        if name in undated and (due := _time(value)).microsecond != COPY_MICROSECOND:
+            undated[name]["due"] = due
+            dated.append(name)
+    labs.update((name, table) for name, table in every_lab.items() if name in dated)
+    return dated
+
+
+def add_extensions(policies: Mapping[str, PolicySettings], query: Query) -> None:
+    """Add nbgrader's extensions to newly parsed policies, for the students who have none there."""
+    for name, student, value in query(_EXTENSIONS) if policies else ():
+        if (rules := policies.get(name)) and rules.due:
+            length = value if isinstance(value, timedelta) else _time(value) - _EPOCH
+            rules.extensions.setdefault(student, rules.due + length)
+
+
+def _penalized(
+    tables: object, is_inherited: bool, prefix: str = ""
+) -> Iterator[tuple[str, dict[str, Any]]]:
+    """Yield the name and table of each lab and milestone that has a late penalty."""
+    for name, table in tables.items() if isinstance(tables, dict) else ():
+        if isinstance(table, dict):
+            if has_penalty := is_inherited or "late_penalty" in table:
+                yield prefix + name, table
+            yield from _penalized(table.get("milestones"), has_penalty, f"{name}-")
+
+
+def _time(value: object) -> datetime:
+    return datetime.fromisoformat(str(value)).replace(tzinfo=UTC)
