@@ -23,6 +23,7 @@ def allow_slow_checks() -> None:
     """Raise the limits with which this process validates the labs' notebooks, and no others."""
     from nbgrader.preprocessors import Execute
     from nbgrader.validator import Validator
+    from traitlets.config import Config
 
     original = Execute.preprocess
 
@@ -30,9 +31,13 @@ def allow_slow_checks() -> None:
         if isinstance(self.parent, Validator) and any(
             "autograder.notebook" in cell.source for cell in nb.cells
         ):
-            for name, seconds in _LIMITS.items():
-                if 0 < (getattr(self, name) or 0) < seconds:  # other values mean no limit
-                    setattr(self, name, seconds)
+            raised = {
+                name: seconds
+                for name, seconds in _LIMITS.items()
+                if 0 < (getattr(self, name) or 0) < seconds  # other values mean no limit
+            }
+            # Plain attributes would not last, because `preprocess` loads the configuration again.
+            self.update_config(Config({"Validator": {"Execute": raised}}))
         return original(self, nb, *args, **options)
 
     Execute.preprocess = preprocess
