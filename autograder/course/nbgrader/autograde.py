@@ -119,6 +119,9 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             outdated = self.sync_points()
             RunSuite.needs_review = {}
             students = self.stage_submissions(outdated)
+            if not students:  # nbgrader's message would name the staging directory
+                pattern = self.path(self.coursedir.submitted_directory, self._student_pattern)
+                raise CourseError(f"There is no submission in {pattern}.")
             self._already_graded = _grade_in_parallel(self.jobs(students), self.log)
             try:
                 self.coursedir.student_id = "*" if outdated else self._student_pattern

@@ -83,10 +83,16 @@ class HandOut(_LabGenerator):
 
     def start_lab(self) -> None:
         lab = self.lab
+        source = step_directory(self.coursedir, "source", ".", lab.name)
+        secret = self.settings.grading_config(lab).secret_path()
+        for setting, path in (("hidden_tests", lab.hidden_tests), ("secret_file", secret)):
+            if path and Path(path).resolve().is_relative_to(source.resolve()):
+                raise self.failure(
+                    f"{setting}: students would receive {path} with the lab. Use a place outside "
+                    "the source directory."
+                )
         if not self.changed_stubs:
-            for location in _edited_stubs(
-                step_directory(self.coursedir, "source", ".", lab.name), lab
-            ):
+            for location in _edited_stubs(source, lab):
                 raise self.failure(
                     f"{location} is not the lab's stub, and students would receive its contents. "
                     "Restore the stub, or pass --HandOut.changed_stubs=True if this is intended."

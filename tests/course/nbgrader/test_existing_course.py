@@ -43,6 +43,12 @@ secrets.token_hex = lambda size: "a" * 2 * size  # the salt of HASHED AUTOTEST
 c.AssignLatePenalties.plugin_class = "campus.Half"
 c.GenerateAssignment.preprocessors.append("campus.Stamp")
 """
+OWN_TEST = """
+from autograder.testing import points
+@points(5)
+async def test_extra(cluster):
+    '''Nothing is checked.'''
+"""
 
 
 def teach_ps1(course):
@@ -128,13 +134,7 @@ def test_a_course_keeps_its_layout_exchange_and_graded_header(tmp_path):
 def test_regenerating_after_grading_never_removes_the_release(tmp_path):
     course, regenerate = join(tmp_path), ["generate_assignment", "lock", "--force"]
     submit(course, "ada")
-    own_test = """
-        from autograder.testing import points
-        @points(5)
-        async def test_extra(cluster):
-            '''Nothing is checked.'''
-        """
-    write_root(tmp_path, {"hidden/lock/test_extra.py": own_test})
+    write_root(tmp_path, {"hidden/lock/test_extra.py": OWN_TEST})
     course.steps(
         regenerate,
         ["autograde", "lock"],
@@ -161,6 +161,21 @@ def test_regenerating_after_grading_never_removes_the_release(tmp_path):
     nbformat.write(notebook, source)
     assert "The earlier release was kept" in course.steps(["refused", *regenerate])
     assert contents(tmp_path / "release") == release
+
+
+def test_hidden_tests_and_the_secret_are_not_released_with_the_source(tmp_path):
+    course = join(tmp_path)
+    write_root(tmp_path / "source/lock", {"mine/lock/test_extra.py": OWN_TEST, "secret": "a" * 64})
+    log = course.steps(
+        ["refused", "autograde", "lock"],
+        ["write", "course.toml", 'hidden_tests = "source/lock/mine"'],
+        ["refused", "generate_assignment", "lock"],
+        ["write", "course.toml", 'secret_file = "source/lock/secret"'],
+        ["refused", "generate_assignment", "lock"],
+    )
+    assert f"There is no submission in {tmp_path}/submitted/*/lock." in log
+    assert log.count("students would receive") == 2
+    assert not (tmp_path / "release").exists()
 
 
 def test_configure_keeps_a_courses_settings(tmp_path):
