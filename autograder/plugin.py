@@ -13,7 +13,7 @@ import functools
 import gc
 import inspect
 import os
-from collections.abc import Generator
+from collections.abc import Callable, Generator
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +30,7 @@ from autograder.grading.instructor_tests import InstructorModule, is_student_cop
 from autograder.grading.no_processes import NoProcesses
 from autograder.grading.node_states import BREAK_AT_HELP, STATE_AT_HELP, NodeStates
 from autograder.grading.optional_tests import OWN_LAYERS_HELP, OptionalTests
+from autograder.grading.options import add_option, lab_options, without_prefixes
 from autograder.grading.own_tests import LabTestModule, make_labs_importable
 from autograder.grading.plans import PlanNotices
 from autograder.grading.run_logs import LOGS_HELP, RunLogs
@@ -46,55 +47,53 @@ _DEFAULT_HOST = "process" if CAN_FORK else "inline"
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    group = parser.getgroup("autograder", "labs")
-    group.addoption("--root", metavar="DIR", help="the solution directory to test")
-    group.addoption("--seed", type=int, help="the seed of each test's first run")
-    group.addoption("--seeds", type=int, help=SEEDS_HELP)
-    group.addoption("--cores", type=int, metavar="N", help=CORES_HELP)
-    group.addoption("--plan", help="replay a minimized run from a failure report (needs --seed)")
-    group.addoption(
+    add = functools.partial(add_option, parser.getgroup("autograder", "labs"))
+    add("--root", metavar="DIR", help="the solution directory to test")
+    add("--seed", type=int, help="the seed of each test's first run")
+    add("--seeds", type=int, help=SEEDS_HELP)
+    add("--cores", type=int, metavar="N", help=CORES_HELP)
+    add("--plan", help="replay a minimized run from a failure report (needs --seed)")
+    add(
         "--minimize",
         type=int,
         default=1,
         metavar="N",
         help="minimize the first N failed tests, which takes a few seconds each (default: 1)",
     )
-    group.addoption(
+    add(
         "--clock",
         choices=("virtual", "wall"),
         help="virtual or real time (default: depends on --host)",
     )
-    group.addoption(
+    add(
         "--host",
         choices=tuple(CLOCKS),
         default=_DEFAULT_HOST,
         help="how to run the nodes (default: process, or inline on a system that cannot fork)",
     )
-    group.addoption(
+    add(
         "--sandbox",
         choices=(BEST, *SANDBOX_LEVELS),
         default=BEST,
         help="the sandbox level for nodes (default: the strongest that this machine supports)",
     )
-    group.addoption(
-        "--pictures", metavar="DIR", help="write an HTML diagram of each failure to DIR"
-    )
-    group.addoption("--logs", metavar="DIR", help=LOGS_HELP)
-    group.addoption("--state-at", action="append", default=[], metavar="MOMENT", help=STATE_AT_HELP)
-    group.addoption("--break-at", metavar="MOMENT", help=BREAK_AT_HELP)
-    group.addoption("--milestone", metavar="NAME", help="run only the tests of a lab's milestone")
-    group.addoption("--own-layers", action="store_true", help=OWN_LAYERS_HELP)
-    _add_hidden_options(group)
+    add("--pictures", metavar="DIR", help="write an HTML diagram of each failure to DIR")
+    add("--logs", metavar="DIR", help=LOGS_HELP)
+    add("--state-at", action="append", default=[], metavar="MOMENT", help=STATE_AT_HELP)
+    add("--break-at", metavar="MOMENT", help=BREAK_AT_HELP)
+    add("--milestone", metavar="NAME", help="run only the tests of a lab's milestone")
+    add("--own-layers", action="store_true", help=OWN_LAYERS_HELP)
+    _add_hidden_options(add)
 
 
-def _add_hidden_options(group: pytest.OptionGroup) -> None:
-    group.addoption("--smaller", dest="minimize", type=int, help=argparse.SUPPRESS)  # as released
-    group.addoption("--counted", action="append", default=[], help=argparse.SUPPRESS)  # have points
-    group.addoption("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
-    group.addoption("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
-    group.addoption("--forked-workers", type=int, help=argparse.SUPPRESS)  # for grading
-    group.addoption("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
-    group.addoption("--display-name", "--shown", help=argparse.SUPPRESS)  # for the root in reports
+def _add_hidden_options(add: Callable[..., None]) -> None:
+    add("--smaller", dest="minimize", type=int, help=argparse.SUPPRESS)  # as released
+    add("--counted", action="append", default=[], help=argparse.SUPPRESS)  # have points
+    add("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
+    add("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
+    add("--forked-workers", type=int, help=argparse.SUPPRESS)  # for grading
+    add("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
+    add("--display-name", "--shown", help=argparse.SUPPRESS)  # for the root in reports
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -102,7 +101,7 @@ def pytest_load_initial_conftests(
     early_config: pytest.Config, parser: pytest.Parser, args: list[str]
 ) -> None:
     """Replace solution directories in the arguments with tests, so pytest never searches them."""
-    options = early_config.known_args_namespace
+    options = without_prefixes(early_config.known_args_namespace)
     if "--nbval" in args or "--nbval-lax" in args:
         from autograder.grading.notebook.nbval_support import enable_nbval  # rarely needed
 
@@ -117,7 +116,7 @@ def pytest_load_initial_conftests(
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    root = config.option.root
+    root = lab_options(config).root
     if root and config.inipath and config.inipath.is_relative_to(os.path.abspath(root)):
         raise pytest.UsageError(
             f"{config.inipath} is a pytest configuration file, which is not allowed in a solution "
@@ -128,10 +127,10 @@ def pytest_configure(config: pytest.Config) -> None:
         config.pluginmanager.register(Notices(Path(os.path.abspath(root))))
     if not CAN_FORK:
         config.pluginmanager.register(NoProcesses())
-    elif config.option.forked_workers:
+    elif lab_options(config).forked_workers:
         from autograder.grading.parallel import ForkedWorkers  # only POSIX has its imports
 
-        config.pluginmanager.register(ForkedWorkers(config.option.forked_workers))
+        config.pluginmanager.register(ForkedWorkers(lab_options(config).forked_workers))
     config.pluginmanager.register(RunLogs(config), RunLogs.NAME)
     config.pluginmanager.register(NodeStates(config), NodeStates.NAME)
     config.pluginmanager.register(FailureReports())
@@ -151,11 +150,11 @@ def pytest_pycollect_makemodule(
     pytest's rootdir, as in an installed package. Pytest would give all such modules the same ID.
     """
     if is_student_copy(module_path) or (
-        str(module_path.parent) in parent.config.option.instructor_tests
+        str(module_path.parent) in lab_options(parent.config).instructor_tests
     ):
         name = f"{lab_name(module_path)}/{module_path.name}"
         return InstructorModule.from_parent(parent, path=module_path, nodeid=name)
-    lab, root = LABS.get(module_path.parent.name), parent.config.option.root
+    lab, root = LABS.get(module_path.parent.name), lab_options(parent.config).root
     root = root and Path(os.path.abspath(root))
     if lab and module_path.parent.parent == root and "." not in module_path.stem:
         return LabTestModule.from_parent(parent, path=module_path)
@@ -169,13 +168,17 @@ def pytest_pycollect_makemodule(
     return pytest.Module.from_parent(parent, path=module_path, nodeid=name)
 
 
+def pytest_markeval_namespace(config: pytest.Config) -> dict[str, Any]:
+    return {"lab_options": lab_options(config)}  # for the conditions in `suites/support/marks.py`
+
+
 def pytest_collection_finish() -> None:
     """Exempt the objects loaded so far from garbage collection, which runs often during tests."""
     gc.freeze()
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:
-    option = config.option
+    option = lab_options(config)
     clock = option.clock or CLOCKS[option.host][0]
     lines = [f"root: {option.root}, host: {option.host}, clock: {clock}"] if option.root else []
     lines.append(f"autograder: {current_version()}")

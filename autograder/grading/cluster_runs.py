@@ -33,6 +33,7 @@ from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.node_states import node_states, summarize_state
 from autograder.grading.optional_tests import fail, note_fallback
+from autograder.grading.options import lab_options
 from autograder.grading.own_tests import with_error_locations
 from autograder.grading.plans import ran_whole_seed, run_plan
 from autograder.grading.run_logs import run_logs
@@ -146,7 +147,7 @@ def _write_diagrams(item: pytest.Function, verdict: TestVerdict, outcome: Outcom
     """
     from autograder.report.diagram_files import save_figure, save_page  # slow to import
 
-    option, lab = item.config.option, lab_name(item.path)
+    option, lab = lab_options(item.config), lab_name(item.path)
     if not outcome.trace.events:
         return None
     if option.figures is not None:

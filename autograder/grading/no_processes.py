@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from autograder.grading.options import lab_options
 from autograder.grading.tests import skip_reason
 from autograder.report.failure_text import wrap
 from autograder.shell import escape_unencodable_output
@@ -15,7 +16,7 @@ class NoProcesses:
 
     def pytest_sessionstart(self, session: pytest.Session) -> None:
         escape_unencodable_output()  # pytest would escape the whole report, including its newlines
-        host = session.config.option.host
+        host = lab_options(session.config).host
         if host in ("process", "command"):
             raise pytest.UsageError(f"--host {host} needs Linux, macOS or WSL2: omit --host")
 

@@ -18,6 +18,7 @@ from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
 from autograder.cluster.shrinking.search import cost_of
 from autograder.cluster.states import States
 from autograder.grading.optional_tests import reports_with
+from autograder.grading.options import lab_options
 from autograder.report.states import text
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.verdict import Verdict
@@ -46,7 +47,7 @@ class NodeStates:
     NAME = "autograder-states"
 
     def __init__(self, config: pytest.Config) -> None:
-        option = config.option
+        option = lab_options(config)
         self._config = config
         self._printed = [_parse("--state-at", each) for each in option.state_at]
         self._stop = None if option.break_at is None else _parse("--break-at", option.break_at)

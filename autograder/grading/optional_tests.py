@@ -15,6 +15,7 @@ import pytest
 
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, WITHOUT_FALLBACK, is_optional
 from autograder.cluster.runner.runs import Outcome
+from autograder.grading.options import lab_options
 from autograder.report.failure_text import format_fields, wrap, wrap_fields
 from autograder.verdict import TestVerdict, Verdict
 
@@ -31,7 +32,7 @@ def fail(item: pytest.Item, verdict: TestVerdict, report: str) -> NoReturn:
     if (
         not verdict.optional
         or (_is_on_own_layers(item) and verdict.is_attempted)
-        or item.name in item.config.option.counted
+        or item.name in lab_options(item.config).counted
     ):
         pytest.fail(report, pytrace=False)
     item.user_properties.append(
@@ -74,17 +75,19 @@ class OptionalTests:
     ) -> None:
         """Keep the tests on the student's own layers only on request, and run those without points last."""
         named = {argument.rpartition("::")[2] for argument in config.args}
-        if config.option.own_layers:
+        if lab_options(config).own_layers:
             items[:] = filter(_is_on_own_layers, items)
         else:
             items[:] = [item for item in items if item.name in named or not _is_on_own_layers(item)]
-        items.sort(key=lambda item: _is_optional(item) and item.name not in config.option.counted)
+        items.sort(
+            key=lambda item: _is_optional(item) and item.name not in lab_options(config).counted
+        )
 
     def pytest_report_collectionfinish(
         self, config: pytest.Config, items: list[pytest.Item]
     ) -> str:
         """Explain an empty selection with `--own-layers`."""
-        if config.option.own_layers and not items:
+        if lab_options(config).own_layers and not items:
             return "--own-layers: your selection has no group test of replicated, shards or twopc"
         return ""
 

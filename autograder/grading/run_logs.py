@@ -13,6 +13,7 @@ import pytest
 
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading.instructor_tests import lab_name
+from autograder.grading.options import lab_options
 from autograder.shell import display_path
 from autograder.verdict import Verdict
 
@@ -33,7 +34,7 @@ class RunLogs:
     NAME = "autograder-logs"
 
     def __init__(self, config: pytest.Config) -> None:
-        option = config.option
+        option = lab_options(config)
         self.level = _parse_level(getattr(option, "log_level", None))
         self._directory = None if option.logs is None else _create_directory(option.logs)
         self._is_live = getattr(option, "capture", "fd") in ("no", "tee-sys")

@@ -30,6 +30,7 @@ from autograder.grading.locations import (
     labs_in,
     nearest_solution_dir,
 )
+from autograder.grading.options import flag
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.tests import pytest_targets
 
@@ -81,10 +82,12 @@ def substitute_suites(
             position = arguments.index(argument)
             arguments[position : position + 1] = target.tests
     chosen = filter(None, (*targets.values(), default))
-    args.extend(f"--counted={name}" for target in chosen for name in target.counted)
+    args.extend(
+        f"{flag(options, '--counted')}={name}" for target in chosen for name in target.counted
+    )
     if root is None:
         root = roots.pop() if roots else _root_of_own_tests(named)
-        args.extend([f"--root={root}"] if root else [])
+        args.extend([f"{flag(options, '--root')}={root}"] if root else [])
     return root
 
 

@@ -15,6 +15,7 @@ from autograder.cluster.runner.secret import course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.instructor_tests import InstructorModule, lab_name
+from autograder.grading.options import flag, lab_options
 from autograder.grading.plans import plan_option
 from autograder.grading.run_logs import run_logs
 from autograder.grading.selection import is_course_file, solution_dir_for
@@ -30,7 +31,7 @@ class SuiteSession:
     """
 
     def __init__(self, config: pytest.Config) -> None:
-        option = config.option
+        option = lab_options(config)
         root = option.root or default_solution_dir()
         if root is None:
             raise pytest.UsageError(
@@ -61,11 +62,12 @@ class SuiteSession:
     def command(self, item: pytest.Item, seed: int, plan: Plan | None) -> str:
         """Return the command that repeats a run, to be entered in the project or the current directory."""
         root, lab = self.settings.root, lab_name(item.path)
-        if str(item.path.parent) in item.config.option.hidden_tests:
+        if str(item.path.parent) in lab_options(item.config).hidden_tests:
             return ""  # students cannot run it
+        options: dict[str, object] = {}
         if is_students_test(item):
             target = quote_test(relative_path(item.path), item.nodeid.partition("::")[2])
-            target += "" if solution_dir_for(item.path) == root else f" --root {quote_path(root)}"
+            options = {} if solution_dir_for(item.path) == root else {"--root": quote_path(root)}
         elif self.display_name is not None:
             target = quote_test(f"{self.display_name}/{lab}", item.name)
         elif root.is_relative_to(REPOSITORY):
@@ -73,15 +75,15 @@ class SuiteSession:
         elif is_package() or root.is_relative_to(Path.cwd()) or not is_course_file(item.path):
             target = quote_test(relative_path(root / lab), item.name)
         else:
-            test = quote_test(item.path.relative_to(REPOSITORY), item.name)
-            target = f"{test} --root {quote_path(root)}"
-        options = [f"--seed {seed}"] + ([] if plan is None else [f"--plan {quote(str(plan))}"])
-        options += [f"--host {self.settings.host}"] if self.settings.host != "process" else []
-        default_clock = CLOCKS[self.settings.host][0]
-        options += (
-            [f"--clock {self.settings.clock}"] if self.settings.clock != default_clock else []
-        )
-        return f"pytest {target} {' '.join(options)}"
+            target = quote_test(item.path.relative_to(REPOSITORY), item.name)
+            options = {"--root": quote_path(root)}
+        host, clock = self.settings.host, self.settings.clock
+        options["--seed"] = seed
+        options |= {} if plan is None else {"--plan": quote(str(plan))}
+        options |= {} if host == "process" else {"--host": host}
+        options |= {} if clock == CLOCKS[host][0] else {"--clock": clock}
+        words = (f"{flag(item.config.option, name)} {value}" for name, value in options.items())
+        return f"pytest {target} {' '.join(words)}"
 
 
 def is_students_test(item: pytest.Item) -> bool:
@@ -91,7 +93,7 @@ def is_students_test(item: pytest.Item) -> bool:
 
 def _setup_problem(config: pytest.Config) -> str | None:
     """Return the reason why no cluster test can be trusted to run as requested, or None."""
-    option = config.option
+    option = lab_options(config)
     if not __debug__:
         return ASSERTIONS_DISABLED
     if option.host != "process" and option.sandbox not in (BEST, "none"):

@@ -11,6 +11,7 @@ import pytest
 
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import Outcome, Runner, Test, shortest_failure
+from autograder.grading.options import lab_options
 from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
@@ -41,8 +42,8 @@ class Sweeps:
 
     def __init__(self, config: pytest.Config) -> None:
         self._config = config
-        self._requested: int = config.option.seeds or 0
-        self._cores: int | None = config.option.cores
+        self._requested: int = lab_options(config).seeds or 0
+        self._cores: int | None = lab_options(config).cores
         if self._requested < 0:
             raise pytest.UsageError(f"--seeds must be at least 1, not {self._requested}")
         if self._cores is not None and self._cores < 1:

@@ -10,7 +10,7 @@ from autograder.verdict import NEEDS_PROCESSES
 # Other hosts cannot stop a node before it changes a real file, such as one in a shared directory.
 # They also cannot measure the memory of a single node.
 needs_processes = pytest.mark.skipif(
-    "config.option.host != 'process'",
+    "lab_options.host != 'process'",
     reason="this test needs a separate process for each node: use --host process"
     if CAN_FORK
     else NEEDS_PROCESSES,
@@ -18,6 +18,6 @@ needs_processes = pytest.mark.skipif(
 
 # For tests that wait for many minutes, which costs nothing in virtual time.
 needs_virtual_time = pytest.mark.skipif(
-    "config.option.clock == 'wall'",
+    "lab_options.clock == 'wall'",
     reason="this test would take too long in real time: run it without --clock",
 )
