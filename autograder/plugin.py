@@ -11,7 +11,6 @@ from __future__ import annotations
 import argparse
 import functools
 import gc
-import inspect
 import os
 from collections.abc import Callable, Generator
 from pathlib import Path
@@ -24,6 +23,8 @@ from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.garbage import collect_less_often
+from autograder.grading.cluster_fixture import cluster as cluster
+from autograder.grading.cluster_fixture import is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
@@ -193,17 +194,10 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
         session.config.stash[SESSION_KEY].runner.close()
 
 
-@pytest.fixture
-def cluster(request: pytest.FixtureRequest) -> None:
-    """Mark a test as a cluster test. The plugin passes it a new `Cluster` for each run."""
-    if not inspect.iscoroutinefunction(request.function):
-        raise pytest.UsageError("a test that takes the cluster must be an async def")
-
-
 @pytest.hookimpl(tryfirst=True)
 def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     """Run a cluster test once per seed, and attach its verdict to the report."""
-    if "cluster" not in pyfuncitem.fixturenames:
+    if not is_cluster_test(pyfuncitem):
         return None
     try:
         run_cluster_test(pyfuncitem)
@@ -219,6 +213,6 @@ def pytest_runtest_makereport(
     """Report a violated guarantee as plain text, without pytest's prefix."""
     report: pytest.TestReport = yield
     problem = call.excinfo.value if call.excinfo is not None else None
-    if isinstance(problem, pytest.fail.Exception) and not problem.pytrace:
+    if isinstance(problem, pytest.fail.Exception) and not problem.pytrace and is_cluster_test(item):
         report.longrepr = str(problem)
     return report

@@ -121,7 +121,11 @@ class OptionalTests:
 
 
 def _is_optional(item: pytest.Item) -> bool:
-    return isinstance(item, pytest.Function) and is_optional(item.function)
+    return (
+        isinstance(item, pytest.Function)
+        and "cluster" in item.fixturenames
+        and is_optional(item.function)
+    )
 
 
 def _is_on_own_layers(item: pytest.Item) -> bool:
