@@ -88,7 +88,7 @@ format: ## Format the code and apply the linter's fixes
 # Each solution directory is checked separately, because they contain modules of the same names.
 types: environment ## Check types
 	@echo '== types'
-	@MYPYPATH= $(MYPY) --cache-dir .mypy_cache/project $(wildcard autograder labs/_compat.py labs/node book .ci/*.py)
+	@MYPYPATH= $(MYPY) --cache-dir .mypy_cache/project $(wildcard autograder labs/_compat.py labs/node book pytest_*.py .ci/*.py)
 	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs $(MYPY) --cache-dir .mypy_cache/programs $(PROGRAMS))
 	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) --cache-dir .mypy_cache/solutions $(LAB_SOLUTIONS))
 	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) --cache-dir .mypy_cache/labs $(LAB_STUBS))

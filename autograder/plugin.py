@@ -1,5 +1,9 @@
 """The pytest plugin that runs suites against a solution directory, with several seeds per test.
 
+The entry point, `pytest_distributed_systems_course.py`, loads it on demand, and adds two lists to the
+parsed options: `not_labs` has the run's paths that select no lab, and `unrelated_paths` has those of
+them whose tests do not use the course either. Both may be absent after `-p autograder.plugin`.
+
 Examples:
     pytest solutions/            all labs, against the reference solutions
     pytest labs/mapreduce        one lab, against a student's files
@@ -109,11 +113,20 @@ def pytest_load_initial_conftests(
         enable_nbval(early_config, args)
     root = substitute_suites(options, args, parser.parse_known_and_unknown_args(args)[1])
     paths = (Path(os.path.abspath(name.partition("::")[0])) for name in options.file_or_dir)
-    if root and root.is_dir() and any(os.path.exists(p) and not is_course_file(p) for p in paths):
+    unrelated = () if options.root else getattr(options, "unrelated_paths", ())
+    own = (p for p in paths if not is_course_file(p) and str(p) not in unrelated)
+    if root and root.is_dir() and any(map(os.path.exists, own)):
         make_labs_importable(root)  # for the student's own tests
+    if _has_other_tests(early_config):
+        return
     early_config.add_cleanup(gc.unfreeze)  # runs last; a notebook's process outlives pytest
     early_config.add_cleanup(functools.partial(gc.set_threshold, *gc.get_threshold()))
     collect_less_often()
+
+
+def _has_other_tests(config: pytest.Config) -> bool:
+    """Return whether the run includes tests outside the labs, which may depend on `gc`'s defaults."""
+    return bool(getattr(config.option, "not_labs", ()))
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -173,9 +186,10 @@ def pytest_markeval_namespace(config: pytest.Config) -> dict[str, Any]:
     return {"lab_options": lab_options(config)}  # for the conditions in `suites/support/marks.py`
 
 
-def pytest_collection_finish() -> None:
+def pytest_collection_finish(session: pytest.Session) -> None:
     """Exempt the objects loaded so far from garbage collection, which runs often during tests."""
-    gc.freeze()
+    if not _has_other_tests(session.config):
+        gc.freeze()
 
 
 def pytest_report_header(config: pytest.Config) -> list[str]:

@@ -7,6 +7,7 @@ from pathlib import Path
 from autograder.catalog import GIVEN, REPOSITORY
 
 METADATA_FILES = ("LICENSE", "pyproject.toml", "requirements.txt")
+ENTRY_MODULE = "pytest_distributed_systems_course.py"  # beside the packages in every installation
 METADATA_DIR = Path(__file__).with_name("_metadata")  # symlinks in a clone, copies in a package
 
 

@@ -61,11 +61,13 @@ def substitute_suites(
     """
     named = list(options.file_or_dir)
     values = {after for before, after in pairwise(args) if before in unknown and "=" not in before}
+    not_labs = getattr(options, "not_labs", ())  # the entry point has read these paths' files
     paths = [name for name in named if name not in values or os.path.exists(name)]
+    paths = [name for name in paths if os.path.abspath(name.partition("::")[0]) not in not_labs]
     root = Path(os.path.abspath(options.root)) if options.root else None
     try:
         targets = {name: target for name in paths if (target := _parse_target(name, root))}
-        default = None if named else _default_target(root)
+        default = None if named or (not_labs and not root) else _default_target(root)
         if root is None:  # grading always passes --root, and must ignore a student's settings
             targets = {name: _as_graded(target, options) for name, target in targets.items()}
             default = default and _as_graded(default, options)
@@ -145,13 +147,21 @@ def _parse_target(argument: str, root: Path | None = None) -> _Target | None:
     if is_course_file(path):
         return None
     if os.path.isdir(path):
-        return _parse_directory(path, test, with_own=root is None)
+        has_work = root in (path, path.parent) or _has_lab_files(path)
+        return _parse_directory(path, test, with_own=root is None) if has_work else None
     if not os.path.exists(path):
         return _parse_printed_name(Path(name), test, root)
     lab = lab_at(path.parent)
     if lab and f"{lab.name}/{path.name}" in lab.files:
         return _parse_directory(path.parent, test, with_own=root is None)
     return None
+
+
+def _has_lab_files(path: Path) -> bool:
+    """Return whether more than names suggest a lab's directory, a solution directory or a workspace."""
+    root = path.parent if path.name in LABS else path
+    has_notebook = any(os.path.isfile(root / name / f"{name}.ipynb") for name in LABS)
+    return has_notebook or has_labs(root) or labs_in(path) is not None
 
 
 def _parse_directory(path: Path, test: str, with_own: bool) -> _Target | None:

@@ -45,7 +45,10 @@ SENDER = "tim"  # submits through nbgrader's exchange; the others are copied int
 SENT = "2029-12-31 00:00:00 UTC"
 EXCHANGE = ("--Exchange.root=exchange", "--Exchange.assignment_dir=home")
 FORMGRADER = "--JupyterNotebookApp.default_url=/formgrader"
-COPIED = ("autograder", "labs", "nbgrader_config.py", "pyproject.toml")
+COPIED = (
+    "autograder", "labs", "nbgrader_config.py", "pyproject.toml",
+    "pytest_distributed_systems_course.py",
+)  # fmt: skip
 INSTRUCTOR = Path(__file__).parent / "nbgrader" / "instructor.py"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+/")
 

@@ -67,6 +67,7 @@ def test_handout_contains_no_solutions_mutants_or_history(handout: Path) -> None
     assert tops == {
         "LICENSE", "README.md", "autograder", "labs", "mypy.ini", "pyproject.toml",
         "pyrightconfig.json", "requirements.txt", "ruff.toml", ".devcontainer.json",
+        "pytest_distributed_systems_course.py",
     }  # fmt: skip
     found = texts(handout)
     hidden = [name for name in found if any(part.startswith(".") for part in Path(name).parts)]

@@ -85,6 +85,7 @@ def test_zip_contains_the_autograder_and_no_solutions(package: Path) -> None:
     assert {name.split("/")[0] for name in entries} == {
         "LICENSE", "README.md", "autograder", "labs", "plan.json", "pyproject.toml",
         "requirements.txt", "run_autograder", "secret", "setup.sh",
+        "pytest_distributed_systems_course.py",
     }  # fmt: skip
     assert leaks(texts) == []
     modes = {name: info.external_attr >> 16 for name, info in entries.items()}

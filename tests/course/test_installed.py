@@ -16,12 +16,12 @@ from packaging.requirements import Requirement
 
 from autograder.catalog import LABS, REPOSITORY
 from autograder.course.distribution.export import exported_files
-from autograder.project import METADATA_FILES
+from autograder.project import ENTRY_MODULE, METADATA_FILES
 from autograder.version import STAMP_FILE, current_version, version_stamp
 from tests.course.classes import environment
 from tests.course.solution_lines import leaks
 
-SOURCES = ("autograder", "labs", "README.md", "setup.py", *METADATA_FILES)
+SOURCES = ("autograder", "labs", ENTRY_MODULE, "README.md", "setup.py", *METADATA_FILES)
 NAME = "distributed-systems-course"
 MAX_PACKAGES, MAX_BYTES = 20, 100_000_000
 SOLUTIONS = REPOSITORY / "solutions"
@@ -87,7 +87,7 @@ def texts(folder: Path) -> Mapping[str, str]:
 
 
 def test_wheel_contains_the_exported_files_and_no_solutions(site: Path) -> None:
-    found = {name: text for name, text in texts(site).items() if name.startswith(SOURCES[:2])}
+    found = {name: text for name, text in texts(site).items() if name.startswith(SOURCES[:3])}
     metadata_files = {f"autograder/_metadata/{name}" for name in METADATA_FILES}
     assert (
         found.keys()

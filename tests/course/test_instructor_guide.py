@@ -53,7 +53,7 @@ Bob,102,bob,A,
 """
 COPIED = (
     "LICENSE", "autograder", "book", "labs", "nbgrader_config.py", "pyproject.toml",
-    "requirements.txt", "solutions",
+    "pytest_distributed_systems_course.py", "requirements.txt", "solutions",
 )  # fmt: skip
 IGNORED = shutil.ignore_patterns(".*")
 

@@ -23,7 +23,7 @@ from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
 from autograder.course.submissions.students import lab_dependencies
-from autograder.project import METADATA_DIR, METADATA_FILES, metadata_path
+from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
 from autograder.version import STAMP_FILE, version_stamp
 
 _EXPORTED_DIRS = ("autograder", "labs")
@@ -38,7 +38,7 @@ def exported_files() -> list[Path]:
     _check_stubs()
     paths = [path for directory in _EXPORTED_DIRS for path in sources(REPOSITORY / directory)]
     code = [path.relative_to(REPOSITORY) for path in paths if path.parent != METADATA_DIR]
-    return sorted({*code, *map(Path, METADATA_FILES)} - {MANIFEST_FILE})
+    return sorted({*code, Path(ENTRY_MODULE), *map(Path, METADATA_FILES)} - {MANIFEST_FILE})
 
 
 def source_path(path: Path) -> Path:

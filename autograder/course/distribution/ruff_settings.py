@@ -5,6 +5,7 @@ from pathlib import Path
 from autograder.catalog import own_files
 from autograder.grading.fingerprints import provided_files
 from autograder.grading.instructor_tests import STUDENT_DIR
+from autograder.project import ENTRY_MODULE
 
 RUFF_FILE = Path("ruff.toml")
 _TEMPLATE = """\
@@ -46,7 +47,13 @@ known-first-party = ["autograder", "labs"]
 def ruff_settings() -> str:
     """Return the text of `RUFF_FILE`. It covers every lab, so adding a lab does not change it."""
     provided = ["__init__.py", "_compat.py", "node/**", f"*/{STUDENT_DIR}/**", *provided_files()]
-    excluded = ["*.ipynb", "*.md", "autograder/**", *(f"labs/{name}" for name in provided)]
+    excluded = [
+        "*.ipynb",
+        "*.md",
+        "autograder/**",
+        ENTRY_MODULE,
+        *(f"labs/{name}" for name in provided),
+    ]
     return _TEMPLATE.format(
         excluded="".join(f'    "{pattern}",\n' for pattern in excluded),
         stubs="".join(f'"labs/{name}" = ["F401"]\n' for name in sorted(own_files())),
