@@ -28,7 +28,7 @@ from autograder.cluster.runner.runs import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.garbage import collect_less_often
 from autograder.grading.cluster_fixture import cluster as cluster
-from autograder.grading.cluster_fixture import is_cluster_test
+from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
@@ -213,6 +213,7 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
     """Run a cluster test once per seed, and attach its verdict to the report."""
     if not is_cluster_test(pyfuncitem):
         return None
+    pyfuncitem.obj = coroutine_of(pyfuncitem)
     try:
         run_cluster_test(pyfuncitem)
     except DebuggerQuit:

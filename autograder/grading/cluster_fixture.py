@@ -32,12 +32,17 @@ def is_cluster_test(item: pytest.Item) -> bool:
     return item.funcargs["cluster"] is _PLACEHOLDER or _belongs_to_the_course(item)
 
 
+def coroutine_of(item: pytest.Function) -> object:
+    """Return a test's function without the wrapper that runs it on another plugin's event loop."""
+    return inspect.unwrap(item.obj, stop=inspect.iscoroutinefunction)
+
+
 def _belongs_to_the_course(item: pytest.Function) -> bool:
     """Return whether a test's location or annotation overrules any other fixture named `cluster`."""
     annotation = inspect.get_annotations(item.function).get("cluster")
     if isinstance(annotation, str):
         annotation = getattr(item.module, annotation, None)
-    return inspect.iscoroutinefunction(item.function) and (
+    return inspect.iscoroutinefunction(coroutine_of(item)) and (
         annotation is Cluster
         or not is_students_test(item)
         or isinstance(item.getparent(pytest.Module), LabTestModule)

@@ -29,7 +29,7 @@ markers =
 """,
     "machines.py": "import pytest\n@pytest.fixture\ndef cluster(): return [1, 2, 3]\n",
     "conftest.py": """
-import asyncio, inspect
+import asyncio, functools, inspect
 
 pytest_plugins = ["machines"]
 
@@ -38,10 +38,9 @@ def pytest_addoption(parser):
     for name in ("--seed", "--host", "--root", "--logs"):
         parser.addoption(name, default="theirs")
 
-def pytest_pyfunc_call(pyfuncitem):
-    if inspect.iscoroutinefunction(pyfuncitem.obj):
-        asyncio.run(pyfuncitem.obj(pyfuncitem.funcargs["cluster"]))
-        return True
+def pytest_runtest_call(item):  # like pytest-asyncio's auto mode
+    if inspect.iscoroutinefunction(test := item.obj):
+        item.obj = functools.wraps(test)(lambda **fixtures: asyncio.run(test(**fixtures)))
 """,
     "tests/test_scheduler.py": """
 import gc, pytest
