@@ -90,11 +90,17 @@ def _split_paths(
     paths = [Path(os.path.abspath(name.partition("::")[0])) for name in names]
     roots += [here, *_children(here)] if {"-h", "--help"} & {*args} else []
     labs = [path for path in (*paths, *roots) if _selects_labs(path)]
+    labs += [path for name, path in zip(names, paths, strict=True) if _is_repeat_target(name, path)]
     if not names and not labs:
         patterns = config.getini("testpaths") if here == config.rootpath else []
         found = [here / name for each in patterns for name in glob.glob(each, recursive=True)]
         paths = found or [here]
     return labs, [path for path in paths if path not in labs]
+
+
+def _is_repeat_target(argument: str, path: Path) -> bool:
+    """Return whether an argument is like `lock::test_nested`, which pytest itself would reject."""
+    return "::" in argument and os.path.isdir(path) and os.path.isdir(_GIVEN / path.name)
 
 
 def _selects_labs(path: Path) -> bool:
