@@ -118,8 +118,19 @@ def _is_lab(directory: Path) -> bool:
     files = [directory / file.name for file in _children(_GIVEN / name, "[!_]*.py")]
     return bool(files) and (
         _is_ours(directory.parent, "labs")
+        or _is_submission(directory)
         or any(_imports(file, {"labs.node", "kv.messages.Maybe"}) for file in files)
         or "%load_ext autograder.notebook" in _read(directory / f"{name}.ipynb")
+    )
+
+
+def _is_submission(directory: Path) -> bool:
+    """Return whether a course collected a directory. Its student must not decide how pytest treats it."""
+    return any(
+        os.path.exists(batch.with_name("course.toml"))
+        or _is_lab(batch.with_name("source") / directory.name)
+        for batch in directory.parents[1:3]  # a milestone is one level deeper
+        if batch.name == "submitted"
     )
 
 

@@ -182,6 +182,16 @@ def test_own_tests_are_recognized(installed: Run, work: Path, arguments: str, fi
     assert " 1 passed" in installed(write(work, files), f"{arguments} --seed 1")
 
 
+@pytest.mark.parametrize("evidence", ["course.toml", "source/lock/lock.ipynb"])
+def test_collected_submission_is_never_another_project(
+    installed: Run, tmp_path: Path, evidence: str
+) -> None:
+    write(tmp_path, {evidence: "# %load_ext autograder.notebook"})
+    write(tmp_path / "submitted/eve/lock", {"lock.py": "", "conftest.py": "open('ran', 'w')"})
+    assert "test_acquire_and_release" in installed(tmp_path, "submitted/eve/lock --collect-only")
+    assert not (tmp_path / "ran").exists()
+
+
 def test_help_in_a_course_lists_the_options(installed: Run, work: Path) -> None:
     (work / "labs").rename(work / "source")
     assert "--seeds" in installed(work, "--help")
