@@ -24,9 +24,11 @@ from autograder.report.summary import confinement
 from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 from autograder.verdict import TestVerdict, Verdict
 
-# nbgrader's pages have no padding between table columns, a 10-pixel `rem`, and no marker on a summary.
+# nbgrader's pages have a fixed header, a 10-pixel `rem`, no padding in tables and no marker on a summary.
 _STYLE = f"""<style>{CSS}
+th + th, td + td {{ padding-left: 1em }}
 .run-page .run-table :is(th, td) {{ text-align: start; padding: 4px 12px 4px 0 }}
+.run-page section {{ scroll-margin-top: 100px }}
 .run-page h2, .run-picture .run-title {{ font-size: 16px; font-weight: 600 }}
 .run-page summary, .run-picture summary {{ display: list-item; cursor: pointer }}
 .run-page code, .run-picture code {{ color: inherit; background: var(--panel) }}

@@ -73,7 +73,7 @@ def enables_labs(file: Path) -> bool:
 
 def refusal(cause: object) -> str:
     """Return the message with which commands and the formgrader stop."""
-    return f"nbgrader stopped before running any code or changing any grade. {cause}"
+    return f"nbgrader stopped before running any submission or changing any grade. {cause}"
 
 
 def describe_error(error: BaseException, file: Path) -> str:
