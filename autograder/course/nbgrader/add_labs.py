@@ -9,7 +9,7 @@ import os
 import shutil
 import sys
 from collections.abc import Iterator, Sequence
-from contextlib import chdir, contextmanager
+from contextlib import chdir, contextmanager, suppress
 from pathlib import Path
 
 from jupyter_core.paths import jupyter_config_path
@@ -18,10 +18,16 @@ from traitlets.config import Config
 from traitlets.config.loader import JSONFileConfigLoader, PyFileConfigLoader
 
 from autograder.catalog import Lab
-from autograder.course.distribution.update import Update, plan_lab_update, replace_file
+from autograder.course.distribution.update import (
+    Action,
+    Change,
+    Update,
+    plan_lab_update,
+    replace_file,
+)
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader import guard
-from autograder.course.nbgrader.assignments import course_settings, is_lab
+from autograder.course.nbgrader.assignments import course_settings, is_lab, lab_notebooks
 from autograder.course.nbgrader.paths import step_directory
 
 _BLOCK = """\
@@ -101,6 +107,9 @@ def plan_labs(course: CourseDirectory, labs: Sequence[Lab]) -> list[Update]:
             raise CourseError(
                 f"{directory} is your own assignment, and the lab needs that name. Nothing was changed."
             )
+        if lab_notebooks(course, lab.name):  # so a missing notebook was renamed
+            with suppress(ValueError):
+                update.changes.remove(Change(Path(f"{lab.name}.ipynb"), Action.ADD))
         updates.append(update)
     return updates
 

@@ -24,6 +24,8 @@ from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.settings.nbgrader_dates import Query, query_file
 from autograder.grading.notebook import cells
 
+CHECK_PREFIX = cells.check_id("test_")
+
 
 class Labs(Configurable):
     """The section `c.Labs` of nbgrader's configuration."""
@@ -86,16 +88,21 @@ def is_lab(course: CourseDirectory, name: str) -> bool:
     if assignment_named(name) is None:
         return False
     notebooks = source_notebooks(course, name)
-    return not notebooks or any(is_lab_notebook(path, in_doubt=True) for path in notebooks)
+    return not notebooks or any(check_cells(path) != [] for path in notebooks)
 
 
-def is_lab_notebook(path: Path, in_doubt: bool = False) -> bool:
-    """Return whether a notebook has a suite's graded cells, or `in_doubt` if it is unreadable."""
+def check_cells(path: Path) -> list[str] | None:
+    """Return the IDs of a notebook's cells that a suite grades, or None if it is unreadable."""
     try:
         notebook = cells.parse(path.read_bytes())
     except (OSError, cells.InvalidNotebook):
-        return in_doubt
-    return any(cell.id.startswith(cells.check_id("test_")) for cell in notebook.cells)
+        return None
+    return [cell.id for cell in notebook.cells if cell.id.startswith(CHECK_PREFIX)]
+
+
+def lab_notebooks(course: CourseDirectory, name: str) -> list[Path]:
+    """Return those of an assignment's source notebooks that a suite grades."""
+    return list(filter(check_cells, source_notebooks(course, name)))
 
 
 def has_own_late_policy(parent: Configurable) -> bool:

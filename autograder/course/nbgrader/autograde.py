@@ -27,6 +27,7 @@ from autograder.course.errors import CourseError
 from autograder.course.nbgrader.assignments import (
     Labs,
     course_settings,
+    has_own_late_policy,
     require_one_policy,
     source_notebooks,
 )
@@ -37,6 +38,7 @@ from autograder.course.nbgrader.jobs import (
     RESULTS_DIR,
     GradingContext,
     Job,
+    Stamp,
     create_job,
     grade_or_reuse,
     read_saved_points,
@@ -67,7 +69,7 @@ from autograder.course.nbgrader.preprocessors import (
     disable_kernel,
 )
 from autograder.course.nbgrader.staging import create_staging_directory, stage_student_work
-from autograder.course.runner.cached_jobs import run_all
+from autograder.course.runner.cached_jobs import hash_inputs, run_all
 from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.grading_config import GradingConfig
 
@@ -116,6 +118,7 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             sync_due_date(self.coursedir, self.lab.assignment)
             self.grading = self.create_context(config)
             self.require_cells()
+            self.read_deadlines()
             outdated = self.sync_points()
             RunSuite.needs_review = {}
             students = self.stage_submissions(outdated)
@@ -301,12 +304,32 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             for step in ("submitted", "autograded")
         )
         force = self.force and fnmatchcase(student, self._student_pattern)
-        return create_job(student, submitted, graded, self.grading, force)
+        job = create_job(student, submitted, graded, self.grading, force)
+        if student not in self._deadlines:  # the gradebook was reset
+            job = replace(job, previous_stamp=Stamp())
+        if deadline := self._deadlines.get(student, self._deadline):
+            terms = hash_inputs([job.stamp.terms, deadline])
+            job = replace(job, stamp=Stamp(job.stamp.hand_in, terms))
+        return job
+
+    def read_deadlines(self) -> None:
+        """Note the inputs of nbgrader's own late penalty, which it assigns only while it grades."""
+        is_used = has_own_late_policy(self)
+        unused = "" if Labs(parent=self).use_nbgrader_late_policy else "disabled"
+        with Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook:
+            assignment = gradebook.find_assignment(self.lab.assignment)
+            self._deadline = str(assignment.duedate) if is_used else unused
+            self._deadlines = {
+                each.student_id: str(each.duedate)
+                if is_used and assignment.duedate
+                else self._deadline
+                for each in assignment.submissions
+            }
 
     def jobs(self, students: list[str]) -> Iterator[Job]:
         """Yield the jobs for submissions that are new, changed, or forced."""
-        for student in students:
-            job = self.job_for(student)
+        excluded = self.coursedir.student_id_exclude.split(",")
+        for job in (self.job_for(each) for each in students if each not in excluded):
             if job.force or not job.is_done:
                 yield job
 

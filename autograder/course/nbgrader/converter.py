@@ -6,18 +6,20 @@ import re
 from collections.abc import Iterable
 from fnmatch import fnmatchcase
 from glob import glob, has_magic
+from pathlib import Path
 from typing import Any, ClassVar
 
 from nbgrader.converters import BaseConverter, NbGraderException
 from traitlets.utils.importstring import import_item
 
-from autograder.catalog import Lab
+from autograder.catalog import Lab, assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.assignments import (
     Labs,
+    check_cells,
     course_settings,
     is_lab,
-    is_lab_notebook,
+    lab_notebooks,
     source_notebooks,
 )
 from autograder.course.nbgrader.paths import step_directory
@@ -70,13 +72,26 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         return self.settings.assignment(self.coursedir.assignment_id)
 
     def require_source(self) -> None:
-        """Raise `CourseError` unless the course has the lab's notebook."""
+        """Raise `CourseError` unless the lab's source has its notebook once, and nothing private."""
         name = self.lab.name
-        if not any(map(is_lab_notebook, source_notebooks(self.coursedir, name))):
+        source = step_directory(self.coursedir, "source", ".", name)
+        notebooks = lab_notebooks(self.coursedir, name)
+        if not notebooks:
             raise CourseError(
-                f"{step_directory(self.coursedir, 'source', '.', name)} has no readable notebook of "
-                f"the lab. Restore it, or run `autograder add-lab {name}`."
+                f"{source} has no readable notebook of the lab. Restore it, or run "
+                f"`autograder add-lab {name}`."
             )
+        checks = [id for path in notebooks for id in check_cells(path) or ()]
+        if len(set(checks)) < len(checks):
+            listed = " and ".join(map(str, notebooks))
+            raise CourseError(f"A check in {listed} would count twice. Remove the copy.")
+        secret = self.settings.grading_config(self.lab).secret_path()
+        for setting, path in (("hidden_tests", self.lab.hidden_tests), ("secret_file", secret)):
+            if path and Path(path).resolve().is_relative_to(source.resolve()):
+                raise CourseError(
+                    f"{setting}: students would receive {path} with the lab or its feedback. Use a "
+                    "place outside the source directory."
+                )
 
     def failure(self, sentence: str) -> NbGraderException:
         """Log an error and return the exception that ends the command."""
@@ -89,11 +104,12 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
             self.lab = self.find_lab()
             self.start_lab()
             return
-        if not Labs(parent=self).require_unconfined:
-            for path in filter(is_lab_notebook, source_notebooks(self.coursedir, name)):
+        # A clone's homework may be based on a lab's notebook, but `./lock` is the lab itself.
+        if not Labs(parent=self).require_unconfined or assignment_named(Path(name).name.lower()):
+            for path in lab_notebooks(self.coursedir, name):
                 raise CourseError(
                     f"{path} is a lab's notebook, which works only in an assignment with the lab's "
-                    f"name, not in {name}."
+                    f"name, not in {name!r}."
                 )
         self.start_homework()
 

@@ -20,7 +20,7 @@ from sqlalchemy.orm import ORMExecuteState, with_loader_criteria
 from autograder.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.grades.ledger import Ledger
-from autograder.course.nbgrader.assignments import course_settings, is_lab
+from autograder.course.nbgrader.assignments import CHECK_PREFIX, course_settings, is_lab
 from autograder.course.nbgrader.due_dates import sync_due_date
 from autograder.course.nbgrader.policy import open_term, refresh_policy
 
@@ -50,7 +50,11 @@ class _LabExport(ExportPlugin):  # type: ignore[misc]  # nbgrader has no types
         course, scores, failed = CourseDirectory(parent=self), Scores(), []
         known = {*LABS, *course_settings(course).policies()}
         wanted = known.intersection(self.assignment or known)
-        for name in [each.name for each in gradebook.assignments if each.name in wanted]:
+        for name in [
+            each.name
+            for each in gradebook.assignments
+            if each.name in wanted and not _is_homework(each)
+        ]:
             try:
                 if is_lab(course, name):
                     scores[name] = self._scores(course, name, gradebook)
@@ -114,8 +118,9 @@ class _OwnExport(_LabExport):
 
     def write(self, gradebook: Gradebook, scores: Scores) -> None:
         selected, hidden = set(map(str, self.student)), []
+        excluded = set(CourseDirectory(parent=self).student_id_exclude.split(","))
         for name, by_student in scores.items():
-            held = {student for student, score in by_student.items() if score is None}
+            held = {student for student, score in by_student.items() if score is None} - excluded
             if held & (selected or held):
                 self.log.warning(
                     "%s is left out, because this exporter cannot mark a grade as held. For its other "
@@ -137,6 +142,12 @@ class _OwnExport(_LabExport):
             gradebook.db.expunge_all()
             event.listen(gradebook.db(), "do_orm_execute", hide)
         self.plugin.export(gradebook)
+
+
+def _is_homework(assignment: Assignment) -> bool:
+    """Return whether the gradebook shows that an assignment is no lab. Its source may be gone."""
+    names = [cell.name for notebook in assignment.notebooks for cell in notebook.grade_cells]
+    return bool(names) and not any(name.startswith(CHECK_PREFIX) for name in names)
 
 
 def _with_score(row: str, scores: dict[_Key, str]) -> str:

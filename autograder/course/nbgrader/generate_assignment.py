@@ -84,15 +84,9 @@ class HandOut(_LabGenerator):
     def start_lab(self) -> None:
         lab = self.lab
         source = step_directory(self.coursedir, "source", ".", lab.name)
-        secret = self.settings.grading_config(lab).secret_path()
-        for setting, path in (("hidden_tests", lab.hidden_tests), ("secret_file", secret)):
-            if path and Path(path).resolve().is_relative_to(source.resolve()):
-                raise self.failure(
-                    f"{setting}: students would receive {path} with the lab. Use a place outside "
-                    "the source directory."
-                )
         if not self.changed_stubs:
-            for location in _edited_stubs(source, lab):
+            marker = ClearSolutions(parent=self).begin_solution_delimeter
+            for location in _edited_stubs(source, lab, marker):
                 raise self.failure(
                     f"{location} is not the lab's stub, and students would receive its contents. "
                     "Restore the stub, or pass --HandOut.changed_stubs=True if this is intended."
@@ -170,7 +164,7 @@ def _cover_notebook(lab: Lab) -> NotebookNode:
     return notebook
 
 
-def _edited_stubs(folder: Path, lab: Lab) -> Iterator[str]:
+def _edited_stubs(folder: Path, lab: Lab, marker: str = "BEGIN SOLUTION") -> Iterator[str]:
     """Yield a description of each lab file or file cell that differs from its stub.
 
     A cell with a marked solution region does not count, because nbgrader clears the region.
@@ -183,7 +177,7 @@ def _edited_stubs(folder: Path, lab: Lab) -> Iterator[str]:
             continue
         if text is not None and not saved.is_stub(file, text):
             yield str(path)
-        if cell is not None and "BEGIN SOLUTION" not in cell and not saved.is_stub(file, cell):
+        if cell is not None and marker not in cell and not saved.is_stub(file, cell):
             yield f"The cell of {path.name} in {folder / lab.name}.ipynb"
 
 
@@ -197,7 +191,7 @@ def load_source_notebooks(
     notebooks = {}
     for path in sorted(folder.glob("*.ipynb")):
         notebook = nbformat.read(path, as_version=4)
-        _add_header_questions(notebook, path.stem, lab, gradebook, parent)
+        _match_released_cells(notebook, path.stem, lab, gradebook, parent)
         resources = {"nbgrader": {"assignment": lab.assignment}}
         for preprocessor in (
             ClearOwnSolutions(parent=parent, enforce_metadata=False),
@@ -210,10 +204,10 @@ def load_source_notebooks(
     return notebooks
 
 
-def _add_header_questions(
+def _match_released_cells(
     notebook: NotebookNode, name: str, lab: Lab, gradebook: Gradebook, parent: LoggingConfigurable
 ) -> None:
-    """Add the cells of the course's header and footer that the gradebook expects, such as a pledge."""
+    """Drop the questions that the gradebook lacks, and add those of the course's header and footer."""
 
     def grade_id(cell: NotebookNode) -> Any:
         return cell.metadata.get("nbgrader", {}).get("grade_id")
@@ -224,6 +218,12 @@ def _add_header_questions(
         }
     except MissingEntry:
         return
+    for cell in list(notebook.cells):
+        if grade_id(cell) and grade_id(cell) not in expected:
+            parent.log.warning(
+                "The cell %s is not graded, because it was added after the release", grade_id(cell)
+            )
+            notebook.cells.remove(cell)
     if expected := expected - {INSTRUCTOR_CELL, *map(grade_id, notebook.cells)}:
         own = {id(cell) for cell in notebook.cells}
         course = getattr(parent, "coursedir", None) or CourseDirectory(parent=parent)

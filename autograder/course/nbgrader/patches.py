@@ -29,7 +29,7 @@ from autograder.course.nbgrader.assignments import (
     Labs,
     course_settings,
     is_lab,
-    is_lab_notebook,
+    lab_notebooks,
     settings_problem,
     source_notebooks,
 )
@@ -123,11 +123,7 @@ def _get_source_assignments(self: NbGraderAPI) -> set[str]:
     course, names = self.coursedir, set(_original_get_source_assignments(self))
     if Labs(parent=self).require_unconfined:
         names = {name for name in names if source_notebooks(course, name)}
-    labs = [
-        name
-        for name in filter(assignment_named, names)
-        if any(map(is_lab_notebook, source_notebooks(course, name)))
-    ]
+    labs = [name for name in filter(assignment_named, names) if lab_notebooks(course, name)]
     if labs:
         settings = course_settings(course)
         names.update(f"{lab}-{name}" for lab in labs for name in settings.of(lab).milestones)

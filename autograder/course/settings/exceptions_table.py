@@ -8,7 +8,13 @@ from datetime import datetime, tzinfo
 from pathlib import Path
 
 from autograder.course.settings.deadlines import parse_extension, parse_time
-from autograder.course.settings.policy import Adjustment, PolicySettings, SettingsError, at_key
+from autograder.course.settings.policy import (
+    ENTER_DUE,
+    Adjustment,
+    PolicySettings,
+    SettingsError,
+    at_key,
+)
 from autograder.course.spreadsheets.cells import iso_time
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.spreadsheets.records import Record, read_records
@@ -51,7 +57,7 @@ def _entries(
     """Yield each of a row's values with the name of its table in `PolicySettings`."""
     extension, time, points, reason = (row.get(name, "").removeprefix("'") for name in _OPTIONAL)
     if (extension or time) and not due:
-        raise ValueError(f"it has no effect, because {row['lab']} has no due date")
+        raise ValueError(f"it has no effect, because {row['lab']} has no due date. {ENTER_DUE}")
     if extension and due:
         yield "extensions", parse_extension(iso_time(extension), due, zone)
     if time:

@@ -15,6 +15,10 @@ Text = Annotated[str, msgspec.Meta(min_length=1)]
 Hours = Annotated[int, msgspec.Meta(ge=0, le=10_000)]
 BY_STUDENT = ("extensions", "adjustments", "submitted_at")
 INHERITED = ("late_penalty", "grace_hours", "checkoff_scores")  # by a milestone, from its lab
+ENTER_DUE = (
+    "If the lab has a late_penalty, a date from `nbgrader db assignment add LAB --duedate TIME` "
+    "counts too"
+)
 
 
 class SettingsError(Exception):
@@ -72,7 +76,7 @@ def resolve_times(table: Any, key: str, zone: tzinfo | None) -> Any:
     if "due" not in table:
         for name in ("late_penalty", "grace_hours", "extensions", "submitted_at"):
             if name in table and not (name in INHERITED and _has_due_milestone(table)):
-                raise SettingsError(f"{key}.{name} has no effect without {key}.due.")
+                raise SettingsError(f"{key}.{name} has no effect without {key}.due. {ENTER_DUE}.")
         return table
     with at_key(f"{key}.due"):
         due = parse_time(table["due"], zone)

@@ -58,6 +58,12 @@ def refused(name: str, *arguments: str) -> None:
     print("REFUSED", code, file=sys.stderr)
 
 
+def forget(lab: str) -> None:
+    """Remove an assignment from the gradebook."""
+    with Gradebook(DATABASE, COURSE) as gradebook:
+        gradebook.remove_assignment(lab)
+
+
 def extend(lab: str, student: str, days: str) -> None:
     """Grant an extension in nbgrader."""
     with Gradebook(DATABASE, COURSE) as gradebook:

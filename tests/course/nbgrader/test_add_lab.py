@@ -47,6 +47,12 @@ def test_running_it_again_changes_nothing(tmp_path):
     assert contents(tmp_path) == before
 
 
+def test_a_renamed_notebook_is_not_added_again():
+    add("lock")
+    Path("source/lock/lock.ipynb").rename("source/lock/lab3.ipynb")
+    assert "up to date" in add("lock")
+
+
 def test_an_upgrade_replaces_only_unedited_files(monkeypatch):
     add("lock")
     Path("source/lock/README.md").write_text("Mine.")
@@ -117,6 +123,8 @@ def test_an_own_assignment_may_have_a_labs_name(tmp_path):
     text = nbformat.writes(nbformat.v4.new_notebook(cells=list(map(nbformat.from_dict, cells))))
     write_root(tmp_path, {"source/raft/raft.ipynb": text, "submitted/ada/raft/raft.ipynb": text})
     add("lock")
-    Clone(tmp_path).steps(["generate_assignment", "*"], ["autograde", "raft"], ["export"])
+    Clone(tmp_path).steps(["generate_assignment", "*"], ["autograde", "raft"])
+    Path("source/raft").rename("archive")
+    Clone(tmp_path).steps(["export"])
     assert scores(Clone(tmp_path))["raft", "ada"] == "2.0"
     assert "class Lock" in Path("release/lock/lock.ipynb").read_text()

@@ -159,7 +159,9 @@ def test_regenerating_after_grading_never_removes_the_release(tmp_path):
     notebook = nbformat.read(source, 4)
     notebook.cells.append(nbformat.from_dict(added("why", "markdown", 5, True, "Why?")))
     nbformat.write(notebook, source)
-    assert "The earlier release was kept" in course.steps(["refused", *regenerate])
+    log = course.steps(["refused", *regenerate], ["autograde", "lock", "--force"])
+    assert "The earlier release was kept" in log
+    assert "The cell why is not graded" in log
     assert contents(tmp_path / "release") == release
 
 
@@ -172,9 +174,10 @@ def test_hidden_tests_and_the_secret_are_not_released_with_the_source(tmp_path):
         ["refused", "generate_assignment", "lock"],
         ["write", "course.toml", 'secret_file = "source/lock/secret"'],
         ["refused", "generate_assignment", "lock"],
+        ["refused", "autograde", "lock"],
     )
     assert f"There is no submission in {tmp_path}/submitted/*/lock." in log
-    assert log.count("students would receive") == 2
+    assert log.count("students would receive") == 3
     assert not (tmp_path / "release").exists()
 
 

@@ -132,11 +132,16 @@ def test_a_lab_is_never_taken_for_homework(course):
         ["autograde", "*"],
         ["grades", "all.json"],
         ["refused", "generate_assignment", "week2"],
+        ["refused", "generate_assignment", "lock/", "--force", "--Labs.require_unconfined=True"],
+        ["write", "source/lock/Copy.ipynb", (course.folder / "source/lock/lock.ipynb").read_text()],
+        ["refused", "autograde", "lock"],
+        ["write", "source/lock/Copy.ipynb", "{"],
         ["write", "source/lock/lock.ipynb", "{"],
         ["refused", "autograde", "lock", "--force"],
     )
     assert course.grades("all.json")["ada"]["score"] == 0
     assert "works only in an assignment with the lab's name" in log
+    assert "would count twice" in log
     assert "has no readable notebook of the lab" in log
     assert not (course.home / "ran").exists()
 

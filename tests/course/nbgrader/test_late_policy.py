@@ -78,6 +78,30 @@ def test_a_conflict_or_a_hold_affects_only_its_own_assignment(tmp_path):
     assert "Traceback" not in log
 
 
+def test_regrading_follows_nbgraders_own_policy_and_gradebook(tmp_path):
+    course = join(tmp_path, 'c.CourseDirectory.student_id_exclude = "ta"')
+    write_root(tmp_path, {"campus.py": EXPORTER})
+    submit(course, "ada")
+    submit(course, "ta")
+
+    def grade(file, *options):
+        return ["autograde", "lock", ZERO, *options], ["export", f"--to={file}", CAMPUS]
+
+    course.steps(
+        ["enroll", "ta"],
+        ["due", "lock", DUE],
+        *grade(1),
+        ["extend", "lock", "ada", "5"],
+        *grade(2),
+        ["extend", "lock", "ada", "1"],
+        *grade(3),
+        *grade(4, "--Labs.use_nbgrader_late_policy=False"),
+        ["forget", "lock"],
+        *grade(5, "--Labs.use_nbgrader_late_policy=False"),
+    )
+    assert [float(scores(course, file)["lock", "ada"]) for file in "12345"] == [0, 100, 0, 100, 100]
+
+
 @pytest.mark.parametrize(
     ("settings", "days"),
     [
