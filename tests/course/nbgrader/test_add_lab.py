@@ -1,5 +1,6 @@
 """`autograder add-lab` can run again, and never overwrites an instructor's edits."""
 
+import shutil
 from pathlib import Path
 
 import nbformat
@@ -122,9 +123,11 @@ def test_an_own_assignment_may_have_a_labs_name(tmp_path):
     cells = [cell("solution", region("SOLUTION", "x = 1")), cell("test", "assert x == 1")]
     text = nbformat.writes(nbformat.v4.new_notebook(cells=list(map(nbformat.from_dict, cells))))
     write_root(tmp_path, {"source/raft/raft.ipynb": text, "submitted/ada/raft/raft.ipynb": text})
+    write_root(tmp_path, {"submitted/ada/raft/raft.py": "x = 1"})
     add("lock")
     Clone(tmp_path).steps(["generate_assignment", "*"], ["autograde", "raft"])
-    Path("source/raft").rename("archive")
+    for archived in ("source/raft", "autograded"):
+        shutil.rmtree(archived)
     Clone(tmp_path).steps(["export"])
     assert scores(Clone(tmp_path))["raft", "ada"] == "2.0"
     assert "class Lock" in Path("release/lock/lock.ipynb").read_text()

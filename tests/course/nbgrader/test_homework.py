@@ -38,6 +38,23 @@ def test_homework_is_graded_by_its_own_tests_if_that_is_allowed(course: Clone) -
     }
 
 
+def test_feedback_omits_hidden_tests_only_on_request(course: Clone) -> None:
+    write_root(course.folder, {"course.toml": "unconfined = true\n"})
+    hiding = (course.folder / "nbgrader_config.py").read_text() + (
+        "c.GenerateFeedback.preprocessors.insert("
+        "0, 'autograder.course.nbgrader.generate_feedback.HideTests')"
+    )
+    course.steps(
+        ["generate_assignment", "hw1"],
+        ["autograde", "hw1"],
+        ["generate_feedback", "hw1", "--CourseDirectory.feedback_directory=usual"],
+        ["write", "nbgrader_config.py", hiding],
+        ["generate_feedback", "hw1"],
+    )
+    assert "HIDDEN TESTS" in (course.folder / "usual/ada/hw1/hw1.html").read_text()
+    assert "HIDDEN TESTS" not in (course.folder / "feedback/ada/hw1/hw1.html").read_text()
+
+
 def test_homework_is_rejected_by_default(course: Clone) -> None:
     with pytest.raises(
         AssertionError, match=r"hw1 is not a lab, .* set `unconfined = true` in course"
