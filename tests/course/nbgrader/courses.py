@@ -1,6 +1,8 @@
 """Small nbgrader courses that the lock lab has joined. All submissions are model-written."""
 
 import csv
+import os
+import sys
 
 from autograder.catalog import LABS
 from autograder.grading.tests import list_tests
@@ -16,6 +18,8 @@ weights.{TEST} = 100
 left_out = {[test.name for test in list_tests(LABS["lock"]) if test.name != TEST]}
 """
 DUE, TWO_DAYS_LATE = "2020-11-02 23:59:00 UTC", "2020-11-04 12:00:00 UTC"
+# Without our configuration, nbgrader creates a gradebook only if `alembic` is on the path.
+ACTIVATED = {"PATH": os.pathsep.join([os.path.dirname(sys.executable), os.environ["PATH"]])}
 
 
 def join(directory, config="", settings=""):
@@ -23,7 +27,7 @@ def join(directory, config="", settings=""):
     if not (directory / "nbgrader_config.py").exists():
         write_root(directory, {"nbgrader_config.py": config})
     write_root(directory, {"course.toml": settings + QUICK, "home/.keep": ""})
-    course = Clone(directory)
+    course = Clone(directory, ACTIVATED)
     course.run("-m", "autograder", "add-lab", "lock")
     return course
 

@@ -8,6 +8,7 @@ import nbformat
 from tests.course.classes import SOLVED
 from tests.course.clone import EXCHANGE, Clone, added
 from tests.course.nbgrader.courses import (
+    ACTIVATED,
     DUE,
     QUICK,
     TWO_DAYS_LATE,
@@ -40,6 +41,7 @@ class Collect(ExchangeCollect):
 OWN_SETTINGS = """
 import secrets
 secrets.token_hex = lambda size: "a" * 2 * size  # the salt of HASHED AUTOTEST
+c.Execute.coalesce_streams = True  # a kernel splits printed text at arbitrary points
 c.AssignLatePenalties.plugin_class = "campus.Half"
 c.GenerateAssignment.preprocessors.append("campus.Stamp")
 """
@@ -71,7 +73,7 @@ def teach_ps1(course):
 
 def test_the_quickstart_course_is_the_same_with_and_without_a_lab(tmp_path):
     Clone(tmp_path).run("-m", "nbgrader", "quickstart", "cs451", "--autotest")
-    plain = Clone(tmp_path / "cs451")
+    plain = Clone(tmp_path / "cs451", ACTIVATED)
     write_root(plain.folder, {"campus.py": PLUGINS})
     append(plain.folder / "nbgrader_config.py", OWN_SETTINGS)
     joined = join(shutil.copytree(plain.folder, tmp_path / "joined"))
