@@ -41,7 +41,8 @@ class Collect(ExchangeCollect):
 OWN_SETTINGS = """
 import secrets
 secrets.token_hex = lambda size: "a" * 2 * size  # the salt of HASHED AUTOTEST
-c.Execute.coalesce_streams = True  # a kernel splits printed text at arbitrary points
+from nbgrader.preprocessors import Execute
+Execute.coalesce_streams = True  # not configurable; a kernel splits printed text at arbitrary points
 c.AssignLatePenalties.plugin_class = "campus.Half"
 c.GenerateAssignment.preprocessors.append("campus.Stamp")
 """
