@@ -228,7 +228,8 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             raise self.failure(
                 f"The tests in test_{part}.py are worth {grading.points[missing[0]]} points, but "
                 f"nbgrader has no cell {missing[0]} for them. Restore it in the lab's source notebook. "
-                f'For a module that you added in a clone, add a code cell `check("{lab}", "{part}")` '
+                "A module that you added in a clone needs a new one. "
+                f'Add a code cell `check("{lab}", "{part}")` '
                 f"after the other checks in the chapter on {lab} in book/, and run `autograder stubs`. "
                 f"Then run `nbgrader generate_assignment {lab} --force`. If "
                 "nbgrader has already graded this lab, grade it with `autograder grade-class` instead."
