@@ -66,7 +66,9 @@ def environment(site: Path, entry_points: dict[str, str]) -> Run:
             cwd=directory, env={"PATH": os.environ["PATH"], **variables},
             capture_output=True, text=True, timeout=120,
         )  # fmt: skip
-        output = re.sub(r"(?m)^plugins: .*| in [\d.]+s|==+", "", done.stdout + done.stderr)
+        output = re.sub(
+            r"(?m)^plugins: .*| in [\d.]+s( \([\d:]+\))?|==+", "", done.stdout + done.stderr
+        )
         return f"{output}exit code {done.returncode}"
 
     return run
