@@ -5,7 +5,7 @@ The chapters are the MyST pages `book/<lab>.md` and `book/<lab>_*.md`, in the bo
     ```{literalinclude} ../labs/kv/server.py
     ```
 
-becomes the `%%writefile` cell for that file, and a code cell `check("kv", "losses")` becomes a
+becomes the `%%labfile` cell for that file, and a code cell `check("kv", "losses")` becomes a
 graded cell worth the points of that test module. Cells and text tagged `book` are omitted, because
 they depend on features of the book.
 """
@@ -124,7 +124,7 @@ def _new_cell(kind: str, source: str) -> Cell:
 
 
 def _text_cells(lab: Lab, text: str, stubs: Mapping[str, bytes]) -> Iterator[Cell]:
-    """Split Markdown text into cells, with a `%%writefile` cell for each included file."""
+    """Split Markdown text into cells, with a `%%labfile` cell for each included file."""
     pieces = _INCLUDED.split(text)
     for number, piece in enumerate(pieces):
         if number % 2:
@@ -144,13 +144,13 @@ def _require_plain_markdown(lab: Lab, text: str) -> str:
 
 
 def _file_cell(lab: Lab, file: str, stubs: Mapping[str, bytes]) -> Cell:
-    """Create the `%%writefile` cell that contains a file's stub."""
+    """Create the `%%labfile` cell that contains a file's stub."""
     if file not in lab.files:
         raise StubsError(
             f"the notebook of {lab.name} includes {file}, which students do not write."
         )
     text = stubs[file].decode().removesuffix("\n")  # the magic adds it back
-    cell = _new_cell("code", f"%%writefile {PurePosixPath(file).name}\n{text}")
+    cell = _new_cell("code", f"%%labfile {PurePosixPath(file).name}\n{text}")
     return _add_nbgrader_metadata(cell, file_id(file), solution=True)
 
 
