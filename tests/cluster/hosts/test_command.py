@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import gc
 import os
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 
 import psutil
@@ -72,8 +74,10 @@ def passes(root: Path, test: object) -> None:
 def wait_until_dead(processes: list[psutil.Process]) -> None:
     """Wait until the processes have exited. Zombies count, because another process reaps orphans."""
     deadline = time.monotonic() + 5
-    while any(p.is_running() and p.status() != psutil.STATUS_ZOMBIE for p in processes):
-        assert time.monotonic() < deadline, processes
+    for process in processes:
+        with suppress(psutil.NoSuchProcess):  # it can be reaped at any moment
+            while process.status() != psutil.STATUS_ZOMBIE:
+                assert time.monotonic() < deadline, process
 
 
 def test_executable_receives_init_and_replies(root: Path) -> None:
@@ -164,8 +168,8 @@ def test_crash_kills_child_processes(root: Path) -> None:
     async def body(cluster: Cluster) -> None:
         node = await cluster.start(PLAIN_NODE)
         await cluster.call(node, {"type": "fork"})
-        family = psutil.Process().children(recursive=True)
-        mine = [p for p in family if str(root / PLAIN_NODE) in " ".join(p.cmdline())]
+        parent = psutil.Process(node.handle.pid)
+        mine = [parent, *parent.children()]
         assert len(mine) == 2
         await cluster.crash(node)
         assert node.exit_status == ExitStatus(None, 9)
@@ -218,6 +222,7 @@ def test_no_file_descriptor_leaks(root: Path) -> None:
         await cluster.call(node, {"type": "echo", "echo": 1})
 
     passes(root, body)
+    gc.collect()  # or it might close an earlier test's descriptor between the counts
     before = len(os.listdir("/dev/fd"))
     passes(root, body)
     assert len(os.listdir("/dev/fd")) == before
