@@ -4,17 +4,22 @@ With `pytest solutions -p tests.reference`, a test's first seed runs on processe
 grade, and then inline, where it must give the same traces and histories. The other seeds run only
 inline, which is cheaper, unless only processes can judge the test. `--prefer-inline` treats the first
 seed like the others.
+
+A long test has only one seed, so these runs also require that it ignores the network profile.
 """
 
 from __future__ import annotations
 
 from collections.abc import Generator
 from dataclasses import replace
+from unittest.mock import patch
 
 import pytest
 
+from autograder.cluster.network import Network
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.grading.suite_session import suite_session, worker_cpu
+from autograder.suites.seeds import LONG
 from autograder.suites.support.marks import needs_processes
 from tests.helpers import first_difference, recording
 from tests.mutants.runner import HybridRunner
@@ -65,6 +70,15 @@ def pytest_collection_finish(session: pytest.Session) -> None:
     judge = suite_session(config)
     process_runs = 0 if config.option.prefer_inline else 1
     judge.runner = _ReferenceRunner(judge.settings, worker_cpu(config), process_runs)
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+    if item.name not in LONG.get(item.path.parent.name, ()):
+        return (yield)
+    refusal = AssertionError("a test in LONG must not depend on the network profile")
+    with patch.object(Network, "_install_profile", side_effect=refusal):
+        return (yield)
 
 
 @pytest.hookimpl(wrapper=True)

@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Any
 import pytest
 
 from autograder.catalog import REPOSITORY
+from tests.book.session import WIDE, Session, open_session
+from tests.book.shared_python import share_python
 from tests.book.site import Site, build, served
 from tests.report.conftest import HEIGHT, Reader, Watched, launched, watch
 
@@ -79,3 +81,24 @@ def address(site: Site) -> Iterator[str]:
     """The URL of the served site."""
     with served(site.html) as url:
         yield url
+
+
+@pytest.fixture(scope="package")
+def python_session(browser: Browser, address: str) -> Iterator[Session]:
+    with open_session(browser, address, WIDE, reduced_motion="reduce") as session:
+        share_python(session.page.context, address)
+        yield session
+        session.errors.clear()  # each test has checked its own
+
+
+@pytest.fixture
+def session(python_session: Session) -> Iterator[Session]:
+    """A tab with empty storage, whose Python is already running."""
+    tabs = python_session.page.context.pages
+    tabs[-1].evaluate("localStorage.clear()")
+    python_session.errors.clear()
+    yield python_session
+    for opened in python_session.page.context.pages[len(tabs) :]:
+        opened.close()
+    python_session.page.goto("about:blank")
+    assert python_session.errors == []

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 if TYPE_CHECKING:
@@ -32,9 +33,12 @@ _BLOCKS_ARE_FOCUSABLE = """() => {
   const scrolls = (node) => node.scrollWidth > node.clientWidth || node.scrollHeight > node.clientHeight;
   return [...document.querySelectorAll(blocks)].filter(scrolls).every((node) => node.tabIndex === 0);
 }"""
-# Axe is not loaded into frames, so it must not wait for them.
-_RUN_AXE = """async () => {
-  const report = await axe.run({ resultTypes: ["violations"], preload: false, iframes: false });
+_CACHE_CONTRAST = Path(__file__).with_name("cache_contrast.js").read_text(encoding="utf-8")
+# Axe is not loaded into frames, so it must not wait for them. Each rule has a fixed impact.
+_RUN_AXE = """async (impacts) => {
+  const ignored = axe._audit.rules.filter((rule) => !impacts.includes(rule.impact));
+  const rules = Object.fromEntries(ignored.map((rule) => [rule.id, { enabled: false }]));
+  const report = await axe.run({ rules, resultTypes: ["violations"], preload: false, iframes: false });
   return report.violations;
 }"""
 
@@ -90,10 +94,10 @@ class Session:
         self.page.wait_for_function(_BLOCKS_ARE_FOCUSABLE)
         if not self.page.evaluate("'axe' in window"):
             self.page.evaluate(AXE_SCRIPT)
+        self.page.evaluate(_CACHE_CONTRAST)
         return [
             f"{name}: {violation['id']}: {node['html'][:200]}: {node['failureSummary'][:300]}"
-            for violation in self.page.evaluate(_RUN_AXE)
-            if violation["impact"] in _SERIOUS
+            for violation in self.page.evaluate(_RUN_AXE, list(_SERIOUS))
             for node in violation["nodes"][:3]
         ]
 

@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY, own_files
 from book.cache_key import CELL
-from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
-from tests.book.shared_python import share_python
+from tests.book.session import PYTHON_TIMEOUT, Session
 from tests.book.site import BOOK, Site, chapters
 from tests.book.workspace import Workspace
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser, ElementHandle
+    from playwright.sync_api import ElementHandle
 
 PAGES = [name for name in chapters() if CELL.search((BOOK / f"{name}.md").read_text("utf-8"))]
 SOLUTIONS = REPOSITORY / "solutions"
@@ -40,21 +38,11 @@ STORE = """(files) => {
 }"""
 
 
-@pytest.fixture(scope="module")
-def session(browser: Browser, address: str) -> Iterator[Session]:
-    with open_session(browser, address, WIDE, reduced_motion="reduce") as session:
-        share_python(session.page.context, address)
-        yield session
-        session.errors.clear()  # each test has checked its own
-
-
 @pytest.mark.parametrize("name", PAGES)
 def test_every_button_works(session: Session, site: Site, name: str) -> None:
     """First with empty storage; then, with solutions stored, the buttons that asked for one."""
     page = session.page
     [other_tab] = [tab for tab in page.context.pages if tab is not page]
-    other_tab.evaluate("localStorage.clear()")
-    session.errors.clear()
     session.open(f"{name}.html")
     offered = page.query_selector_all("article .live-button:not([hidden])")
     offered = [button for button in offered if button.text_content() in LABELS]
@@ -70,14 +58,11 @@ def test_every_button_works(session: Session, site: Site, name: str) -> None:
     other_tab.evaluate(STORE, {file: (SOLUTIONS / file).read_text("utf-8") for file in own_files()})
     for button in withheld:
         _press(session, button)
-    assert session.errors == []
 
 
 @pytest.mark.parametrize("name", ["first", *LABS])
 def test_every_step_opens_and_its_tests_run_on_the_stubs(session: Session, name: str) -> None:
     tab = Workspace(session.page, session.address, session.errors)
-    tab.page.context.pages[-1].evaluate("localStorage.clear()")
-    tab.errors.clear()
     tab.enter(f"{name}.html")
     assert re.fullmatch(r"Finished\. \d+ of [1-9]\d* tests passed\.", tab.run("Run all steps"))
     assert "UNKNOWN" not in tab.page.evaluate("JSON.stringify(localStorage)")
@@ -88,14 +73,10 @@ def test_every_step_opens_and_its_tests_run_on_the_stubs(session: Session, name:
         ).wait_for()
         assert tab.page.locator("#test-list .untried").count() == 0
         assert tab.page.locator("#step .check:empty").count() == 0
-    assert tab.errors == []
 
 
 def test_explore_reports_a_stub_with_a_replay_command_and_a_diagram(session: Session) -> None:
     page = session.page
-    [other_tab] = [tab for tab in page.context.pages if tab is not page]
-    other_tab.evaluate("localStorage.clear()")
-    session.errors.clear()
     session.open("twopc_lab.html")
     session.press("Explore")
     session.wait_for("FAIL: a schedule fails without any fault.")
@@ -103,7 +84,6 @@ def test_explore_reports_a_stub_with_a_replay_command_and_a_diagram(session: Ses
     assert "is not implemented" in output.inner_text()
     assert "--lab twopc --scenario two_transactions --replay none" in output.inner_text()
     assert output.locator("iframe").count() == 1
-    assert session.errors == []
 
 
 def _check_note(site: Site, button: ElementHandle) -> None:

@@ -69,6 +69,17 @@ def test_page_layout_figures_and_accessibility(laptop: Session, name: str) -> No
     assert laptop.errors == []
 
 
+def test_the_audit_finds_faint_text_after_similar_readable_text(laptop: Session) -> None:
+    laptop.open("caches.html")
+    laptop.set_display(WIDE, "light")
+    laptop.page.locator("article").evaluate(
+        """(article) => article.innerHTML = `<div><p>readable</p></div>
+          <div><p style="color: #ddd">faint</p></div> <div style="background: #333"><p>dim</p></div>`"""
+    )
+    found = [re.search(r">(\w+)</p>", each)[1] for each in laptop.accessibility_violations()]
+    assert found == ["faint", "dim"]
+
+
 def test_dark_theme_persists_across_pages(browser: Browser, address: str) -> None:
     with open_session(browser, address, WIDE, color_scheme="light") as session:
         session.open("networks.html")

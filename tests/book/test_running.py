@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from tests.book.session import PYTHON_TIMEOUT, WIDE, open_session
+from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
 from tests.book.workspace import Workspace
 
 if TYPE_CHECKING:
@@ -37,20 +37,19 @@ def test_cell_runs_and_the_page_survives_runaway_programs(browser: Browser, addr
             assert output.inner_text().strip() == "still here"
 
 
-def test_caption_is_marked_after_an_edit(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("linearizability.html")
-        cell = session.page.locator(".cell.tag_try-price")
-        caption = cell.locator(".diagram-caption")
-        source = cell.locator(".cell_input pre").text_content()
-        original = caption.inner_text()
-        session.press("Change and run", below="def night_of_the_price")
-        session.wait_for("Done.")
-        assert caption.inner_text() == original
-        session.write("This cell", f"{source}# edited")
-        session.press("Run")
-        caption.get_by_text("Before your edit:").wait_for(timeout=PYTHON_TIMEOUT)
-        assert caption.inner_text() == f"Before your edit: {original}"
+def test_caption_is_marked_after_an_edit(session: Session) -> None:
+    session.open("linearizability.html")
+    cell = session.page.locator(".cell.tag_try-price")
+    caption = cell.locator(".diagram-caption")
+    source = cell.locator(".cell_input pre").text_content()
+    original = caption.inner_text()
+    session.press("Change and run", below="def night_of_the_price")
+    session.wait_for("Done.")
+    assert caption.inner_text() == original
+    session.write("This cell", f"{source}# edited")
+    session.press("Run")
+    caption.get_by_text("Before your edit:").wait_for(timeout=PYTHON_TIMEOUT)
+    assert caption.inner_text() == f"Before your edit: {original}"
 
 
 def test_folded_code_follows_its_figure(browser: Browser, address: str) -> None:
@@ -65,45 +64,43 @@ def test_folded_code_follows_its_figure(browser: Browser, address: str) -> None:
         assert cell.locator(".cell_input").is_visible()
 
 
-def test_unfinished_solution_keeps_the_figure(browser: Browser, address: str) -> None:
+def test_unfinished_solution_keeps_the_figure(session: Session) -> None:
     """The button appears with the first edit of the lab, and disappears when the stub is restored."""
-    with open_session(browser, address, WIDE) as session:
-        page = session.page
-        session.open("raft.html")
-        cell = page.locator("article .cell", has_text="def an_ordinary_election")
-        bar, output = cell.locator(".live-bar"), cell.locator(".cell_output")
-        figure = output.text_content()
-        cell.locator(".cell-source > summary").click()
-        assert bar.get_by_role("button").count() == 0
-        other = Workspace(page.context.new_page(), address)
-        other.page.route("**/worker.js", lambda route: route.abort())
-        other.open(str(bar.get_by_role("link", name="raft lab").get_attribute("href")))
-        other.editor.press("Control+Home")
-        other.page.keyboard.type("# started\n")
-        bar.get_by_role("button").wait_for()
-        other.click("Versions")
-        other.page.get_by_role("listbox").select_option("The original stub")
-        other.click("Restore this version")
-        bar.get_by_role("button").wait_for(state="hidden")
-        other.editor.press("Control+Home")
-        other.page.keyboard.type("# started again\n")
-        bar.get_by_role("button", name="Change and run").click()
-        session.wait_for("The cell failed.")
-        message = cell.locator(".live-error").inner_text()
-        assert "It runs your raft/log.py and raft/raft.py" in message
-        assert "Raft.__init__" in message
-        assert output.text_content() == figure
-        assert session.accessibility_violations() == []
+    page = session.page
+    session.open("raft.html")
+    cell = page.locator("article .cell", has_text="def an_ordinary_election")
+    bar, output = cell.locator(".live-bar"), cell.locator(".cell_output")
+    figure = output.text_content()
+    cell.locator(".cell-source > summary").click()
+    assert bar.get_by_role("button").count() == 0
+    other = Workspace(page.context.new_page(), session.address)
+    other.page.add_init_script("window.Worker = class { postMessage() {} }")
+    other.open(str(bar.get_by_role("link", name="raft lab").get_attribute("href")))
+    other.editor.press("Control+Home")
+    other.page.keyboard.type("# started\n")
+    bar.get_by_role("button").wait_for()
+    other.click("Versions")
+    other.page.get_by_role("listbox").select_option("The original stub")
+    other.click("Restore this version")
+    bar.get_by_role("button").wait_for(state="hidden")
+    other.editor.press("Control+Home")
+    other.page.keyboard.type("# started again\n")
+    bar.get_by_role("button", name="Change and run").click()
+    session.wait_for("The cell failed.")
+    message = cell.locator(".live-error").inner_text()
+    assert "It runs your raft/log.py and raft/raft.py" in message
+    assert "Raft.__init__" in message
+    assert output.text_content() == figure
+    assert session.accessibility_violations() == []
 
 
-def test_edit_affects_later_cells(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("own_system.html")
-        session.press("Change and run", below="LOG = ")
-        session.wait_for("Done.")
-        session.write("This cell", 'LOG = ""')
-        session.press("Change and run", below="LOG.splitlines")
-        session.page.locator(".live-output", has_text="PASS").wait_for(timeout=PYTHON_TIMEOUT)
+def test_edit_affects_later_cells(session: Session) -> None:
+    session.open("own_system.html")
+    session.press("Change and run", below="LOG = ")
+    session.wait_for("Done.")
+    session.write("This cell", 'LOG = ""')
+    session.press("Change and run", below="LOG.splitlines")
+    session.page.locator(".live-output", has_text="PASS").wait_for(timeout=PYTHON_TIMEOUT)
 
 
 def test_failed_download_is_retried_only_on_request(browser: Browser, address: str) -> None:
@@ -119,12 +116,11 @@ def test_failed_download_is_retried_only_on_request(browser: Browser, address: s
         session.wait_for("Done.")
 
 
-def test_question_runs_a_copy_of_its_cell(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("networks.html")
-        session.press("Try it here")
-        session.wait_for("Done.")
-        assert session.page.locator("#questions .live-output .run-live svg").count() == 1
+def test_question_runs_a_copy_of_its_cell(session: Session) -> None:
+    session.open("networks.html")
+    session.press("Try it here")
+    session.wait_for("Done.")
+    assert session.page.locator("#questions .live-output .run-live svg").count() == 1
 
 
 def test_editor_and_python_load_only_on_request(browser: Browser, address: str) -> None:

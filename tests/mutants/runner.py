@@ -28,7 +28,7 @@ _BROKEN_EDIT_ERRORS = (
     "UnboundLocalError",
     "ImportError",
 )
-INLINE_TIME_LIMIT = 20.0  # seconds
+INLINE_TIME_LIMIT = 60.0  # seconds; above the longest finite run, which would otherwise run twice
 
 
 class _TimeLimitExceeded(KeyboardInterrupt):

@@ -1,20 +1,15 @@
-"""Long tests run on a third of the seeds."""
+"""Long tests run on a third of the seeds. `tests/reference.py` checks that they are entitled to."""
 
 from __future__ import annotations
 
 import subprocess
 import sys
-from collections.abc import Iterator
-from contextlib import closing
 from pathlib import Path
 
 import pytest
 
 from autograder.catalog import REPOSITORY
-from autograder.cluster.network_profile import NetworkProfile, seed_for_run
-from autograder.suites.seeds import LONG, SEEDS, runs_of
-from autograder.testing import suite_of
-from tests.mutants.runner import HybridRunner
+from autograder.suites.seeds import SEEDS, runs_of
 
 SOLUTIONS = REPOSITORY / "solutions"
 COUNTING = """
@@ -39,19 +34,3 @@ def test_pytest_uses_the_reduced_seed_count(tmp_path: Path) -> None:
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=120)
     assert "test_long_lease 1\n" in done.stdout
     assert "test_newcomers 3\n" in done.stdout
-
-
-@pytest.fixture(scope="module")
-def hybrid_runner() -> Iterator[HybridRunner]:
-    """A runner that all tests of the reference solutions share."""
-    with closing(HybridRunner(SOLUTIONS, None)) as hybrid:
-        yield hybrid
-
-
-@pytest.mark.parametrize(("lab", "name"), [(lab, name) for lab in LONG for name in LONG[lab]])
-def test_a_long_test_ignores_the_network_profile(
-    hybrid_runner: HybridRunner, lab: str, name: str
-) -> None:
-    seed = seed_for_run(1, NetworkProfile.QUIET.value)
-    outcome = hybrid_runner.run(suite_of(lab, optional=True)[name], seed, SOLUTIONS, inline=True)
-    assert (outcome.seen, outcome.is_usual) == ("", True)
