@@ -28,7 +28,7 @@ from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.decorators import fallback_of
-from autograder.cluster.runner.judgment import judge
+from autograder.cluster.runner.judgment import STUB, judge
 from autograder.cluster.runner.secret import PUBLIC
 from autograder.cluster.runner.variants import Variant, variants_of
 from autograder.cluster.sandbox import SANDBOX_LEVELS, confinements, scratch_directory
@@ -182,7 +182,7 @@ class Runner:
         self._processors: set[int] | None = None  # the CPU affinity before pinning
 
     def run(self, test: Test, run_seeds: list[int]) -> list[Outcome]:
-        """Run a test with each seed, stopping early after a slow failure.
+        """Run a test with each seed, stopping early after a slow failure or at an unfinished stub.
 
         Only the outcome that will be reported keeps its trace, because a trace can take many megabytes.
         """
@@ -193,6 +193,8 @@ class Runner:
             reported = shortest_failure(outcomes)
             outcomes = [other if other is reported else other.without_trace() for other in outcomes]
             if outcome.verdict is not Verdict.PASS and outcome.real_seconds > _SLOW_FAILURE:
+                break
+            if outcome.verdict is Verdict.FAIL and STUB.match(outcome.seen):
                 break
         return outcomes
 
