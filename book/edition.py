@@ -3,7 +3,7 @@
 The setting `book_labs` in `_config.yml` selects the labs. A link to a page that exists but is not in
 the edition becomes plain text, whereas a link to a missing page is still a warning.
 If `book_outlines` is false, the site omits the most detailed hint of each step. It is the dropdown
-"Hint: an outline", and is also removed from the page's copy in `_sources`.
+"Hint: an outline", and is also removed from the page's copy in `_sources` and from the labs' notebooks.
 
 The table of contents and the links are filtered during the build, so chapters need no conditional text.
 """
@@ -25,6 +25,7 @@ from sphinx.errors import ConfigError
 
 from autograder.catalog import LABS
 from autograder.course.stubs.notebook import pages_in
+from autograder.course.stubs.outlines import remove_outlines_in
 
 ALWAYS_INCLUDED = "Foundations"  # a caption in `_toc.yml`
 _HEADING = re.compile(r"^# (.+)$", re.MULTILINE)
@@ -95,8 +96,9 @@ def _omit_outlines_from_page(app: Sphinx, name: str, source: list[str]) -> None:
 
 
 def _omit_outlines_from_copies(app: Sphinx, error: Exception | None) -> None:
-    """Edit the downloadable page sources, which Sphinx copies directly from the disk."""
+    """Edit the downloadable page sources and notebooks, which Sphinx copies directly from the disk."""
     if not app.config.book_outlines:
+        remove_outlines_in(Path(app.outdir, "_downloads"))
         for copy in Path(app.outdir, "_sources").rglob("*.md"):
             copy.write_text(remove_outlines(copy.read_text(encoding="utf-8")), encoding="utf-8")
 

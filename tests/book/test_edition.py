@@ -8,7 +8,7 @@ import pytest
 from bs4 import BeautifulSoup
 from sphinx.errors import ConfigError
 
-from autograder.catalog import LABS
+from autograder.catalog import GIVEN, LABS
 from autograder.course.stubs.notebook import pages_in, pages_of
 from book.edition import remove_outlines, select_labs
 from tests.book.site import BOOK, contents
@@ -122,7 +122,8 @@ def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str
     files = {
         "book/_toc.yml": "format: jb-book\nroot: intro\n"
         "parts: [{caption: One, chapters: [{file: plain}]}]\n",
-        "book/plain.md": f"# Not a notebook\n{HINTS}",
+        "book/plain.md": f"# Not a notebook\n{HINTS}\n{{download}}`../lock.ipynb`\n",
+        "lock.ipynb": (GIVEN / "lock" / "lock.ipynb").read_text("utf-8"),
     }
     settings = {
         "book_outlines: true": f"book_outlines: {outlines}",
@@ -137,6 +138,9 @@ def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str
     everywhere = {"intro.html", "plain.html", "searchindex.js", *sources}
     assert _files_with("wombat", html) == _files_with("narwhal", html) == everywhere
     assert _files_with("quokka", html) == (everywhere if outlines == "true" else set())
+    [download] = (path.read_text("utf-8") for path in html.glob("_downloads/*/lock.ipynb"))
+    assert "Hint: the idea" in download
+    assert ("Hint: an outline" in download) == (outlines == "true")
 
 
 @pytest.mark.parametrize(

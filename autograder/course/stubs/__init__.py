@@ -12,8 +12,8 @@ Inside a function, a region is replaced by a `NotImplementedError` that names th
 class or module, it is replaced by a comment. The hint after the colon also becomes a comment.
 Everything outside regions is copied unchanged. A region may not hide a public signature or docstring.
 
-Start with `build` in `generate.py`, which also generates each lab's notebook. The result is committed,
-and a test regenerates it.
+Start with `build` in `generate.py`, which also generates each lab's notebook and hints file. The result
+is committed, and a test regenerates it.
 """
 
 from autograder.course.stubs.generate import Change, build, check

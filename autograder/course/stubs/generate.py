@@ -9,6 +9,7 @@ from pathlib import Path
 
 from autograder.catalog import LABS
 from autograder.course.stubs.markers import MarkerError, StubsError
+from autograder.course.stubs.outlines import edition_has_outlines, without_outlines
 from autograder.course.stubs.source import stub_source
 from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints
 
@@ -51,10 +52,10 @@ class Change:
 def build(solutions: Path, labs: Path) -> list[Change]:
     """Regenerate the lab directories in `labs` from `solutions`, and return the changes.
 
-    A lab with a chapter in `book/`, next to `solutions`, also gets a notebook. Other files in a
-    lab's directory are removed. If `labs/fingerprints.json` exists, the new fingerprints are added
-    to it. The node library, other files directly in `labs`, and directories without a solution are
-    left alone.
+    A lab with a chapter in `book/`, next to `solutions`, also gets a notebook and a hints file. Other
+    files in a lab's directory are removed. If `labs/fingerprints.json` exists, the new fingerprints are
+    added to it. The node library, other files directly in `labs`, and directories without a solution
+    are left alone.
 
     Raises:
         StubsError: If a source is invalid. Nothing has been changed in that case.
@@ -110,13 +111,14 @@ def _updated_fingerprints(table: Path, derived: Mapping[Path, bytes]) -> bytes:
 
 
 def _notebooks(book: Path, labs: Path, derived: Mapping[Path, bytes]) -> dict[Path, bytes]:
-    """Build the notebooks of the labs that have a chapter in `book`."""
+    """Build the notebooks and hints files of the labs that have a chapter in `book`."""
     if not book.is_dir():
         return {}
     from autograder.course.stubs.notebook import build_notebooks  # slow to import
 
     stubs = {file.relative_to(labs).as_posix(): content for file, content in derived.items()}
-    return {labs / name: content for name, content in build_notebooks(book, stubs).items()}
+    files = {labs / name: content for name, content in build_notebooks(book, stubs).items()}
+    return files if edition_has_outlines(book.parent) else without_outlines(files)
 
 
 def _stub(file: Path) -> bytes:

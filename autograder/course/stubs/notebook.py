@@ -7,23 +7,31 @@ The chapters are the MyST pages `book/<lab>.md` and `book/<lab>_*.md`, in the bo
 
 becomes the `%%labfile` cell for that file, and a code cell `check("kv", "losses")` becomes a
 graded cell worth the points of that test module. Cells and text tagged `book` are omitted, because
-they depend on features of the book.
+they depend on features of the book. The exceptions are each step's hints (see `steps.py`) and the
+main figure (see `pictures.py`).
 """
 
 from __future__ import annotations
 
 import ast
-import json
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-import jupytext
-import yaml
-
-from autograder.catalog import LABS, Lab
+from autograder.catalog import LABS, REPOSITORY, Lab
 from autograder.course.stubs.markers import StubsError
+from autograder.course.stubs.myst import PageCell, cells_of, load_yaml
+from autograder.course.stubs.outlines import HINTS_FILE, encode_notebook
+from autograder.course.stubs.pictures import FIGURE_TAG, render_picture
+from autograder.course.stubs.steps import (
+    Step,
+    check_call,
+    find_steps,
+    parse_check,
+    render_help,
+    render_hints_file,
+)
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.notebook.cells import check_id, expected_ids, file_id
 from autograder.grading.tests import OWN_LAYERS, tests_of
@@ -48,7 +56,17 @@ def build_notebook(lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes]) -
     Raises:
         StubsError: Unless each file and each test module has exactly one cell, in the expected order.
     """
-    cells = list(_build_cells(lab, pages, stubs))
+    return _lab_files(lab, pages, stubs, REPOSITORY / "book")[f"{lab.name}.ipynb"]
+
+
+def _lab_files(
+    lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes], book: Path
+) -> dict[str, bytes]:
+    """Return a lab's notebook and hints file, by their names."""
+    sources = [cell for page in pages for cell in cells_of(page)]
+    handout = stubs.get(f"{lab.name}/README.md", b"").decode().replace("\r\n", "\n")
+    steps = find_steps(lab, sources, handout, book)
+    cells = list(_build_cells(lab, sources, steps, stubs, book))
     ids = [cell["id"] for cell in cells if cell["metadata"]]
     if ids != expected_ids(lab):
         expected = ", ".join(expected_ids(lab))
@@ -64,15 +82,19 @@ def build_notebook(lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes]) -
         "autograder": {"lab": lab.name, "stubs": fingerprints},
     }
     notebook = {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
-    return (json.dumps(notebook, indent=1, sort_keys=True, ensure_ascii=False) + "\n").encode()
+    return {
+        f"{lab.name}.ipynb": encode_notebook(notebook),
+        HINTS_FILE: render_hints_file(lab, steps).encode(),
+    }
 
 
 def build_notebooks(book: Path, stubs: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Build the notebook of each lab that has a chapter. The keys are paths relative to `labs/`."""
+    """Build the notebook and hints file of each lab that has a chapter, by their paths in `labs/`."""
     return {
-        f"{lab.name}/{lab.name}.ipynb": build_notebook(lab, texts, stubs)
+        f"{lab.name}/{name}": content
         for lab in LABS.values()
         if (texts := [path.read_text(encoding="utf-8") for path in pages_of(lab.name, book)])
+        for name, content in _lab_files(lab, texts, stubs, book).items()
     }
 
 
@@ -84,7 +106,7 @@ def pages_of(lab: str, book: Path) -> list[Path]:
     toc = book / "_toc.yml"
     if not toc.is_file():
         return [page for page in [book / f"{lab}.md"] if page.is_file()]
-    names = pages_in(yaml.safe_load(toc.read_text(encoding="utf-8")))
+    names = pages_in(load_yaml(toc.read_text(encoding="utf-8")))
     return [book / f"{name}.md" for name in names if name == lab or name.startswith(f"{lab}_")]
 
 
@@ -99,13 +121,23 @@ def pages_in(contents: Mapping[str, Any]) -> Iterator[str]:
 # --- cells ----------------------------------------------------------------------------------------
 
 
-def _build_cells(lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes]) -> Iterator[Cell]:
+def _build_cells(
+    lab: Lab,
+    sources: Sequence[PageCell],
+    steps: Sequence[Step],
+    stubs: Mapping[str, bytes],
+    book: Path,
+) -> Iterator[Cell]:
     """Yield the notebook's cells. Their IDs depend only on the pages."""
     number = 0
-    for cell in (cell for page in pages for cell in jupytext.reads(page, fmt="md:myst").cells):
-        if _BOOK_ONLY_TAG in cell.metadata.get("tags", []):
-            continue
-        if cell.cell_type == "code":
+    help_cells = {step.position: _help_cells(lab, step, n) for n, step in enumerate(steps, 1)}
+    for position, cell in enumerate(sources):
+        if FIGURE_TAG in cell.tags:
+            text, attachments = render_picture(book, lab.name)
+            parts = [_new_cell("markdown", text) | {"id": "figure", "attachments": attachments}]
+        elif _BOOK_ONLY_TAG in cell.tags:
+            parts = []
+        elif cell.is_code:
             parts = [_code_cell(lab, cell.source)]
         else:
             parts = list(_text_cells(lab, cell.source, stubs))
@@ -114,6 +146,12 @@ def _build_cells(lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes]) -> 
                 number += 1
                 part["id"] = f"{part['cell_type']}-{number}"
             yield part
+        yield from help_cells.get(position, ())
+
+
+def _help_cells(lab: Lab, step: Step, number: int) -> Iterator[Cell]:
+    for kind, text in render_help(step):
+        yield _new_cell("markdown", _require_plain_markdown(lab, text)) | {"id": f"{kind}-{number}"}
 
 
 def _new_cell(kind: str, source: str) -> Cell:
@@ -138,7 +176,8 @@ def _require_plain_markdown(lab: Lab, text: str) -> str:
     if match := _MYST_SYNTAX.search(text):
         line = text[match.start() :].strip().partition("\n")[0]
         raise StubsError(
-            f"the notebook of {lab.name} cannot render `{line}`. Tag that text `book`."
+            f"the notebook of {lab.name} cannot render `{line}`. Tag that text `book` or, "
+            "if it is in a hint, write it in plain Markdown."
         )
     return text
 
@@ -157,8 +196,6 @@ def _file_cell(lab: Lab, file: str, stubs: Mapping[str, bytes]) -> Cell:
 def _code_cell(lab: Lab, source: str) -> Cell:
     """Create a code cell, which is graded if it calls `check` on a test module."""
     cell = _new_cell("code", source)
-    if call := named_check(source):
-        _validate_named_check(lab, *call)
     module = _checked_module(lab, source)
     if module is None:
         return cell
@@ -166,35 +203,18 @@ def _code_cell(lab: Lab, source: str) -> Cell:
     return _add_nbgrader_metadata(cell, check_id(module), points=points)
 
 
-def _check_call(source: str) -> ast.Call | None:
-    match ast.parse("" if source.startswith("%") else source).body:
-        case [ast.Expr(ast.Call(ast.Name("check")) as call)]:
-            return call
-    return None
-
-
 def named_check(source: str) -> tuple[str, list[str]] | None:
     """Parse a cell `check("raft", tests=[...])` into its lab and test names, or return None."""
-    match _check_call(source):
-        case ast.Call(_, [ast.Constant(str(lab))], [ast.keyword("tests", names)]):
-            return lab, list(ast.literal_eval(names))
+    match parse_check(source):
+        case (lab, _, names) if names:
+            return lab, names
     return None
-
-
-def _validate_named_check(lab: Lab, checked_lab: str, names: list[str]) -> None:
-    if checked_lab != lab.name:
-        raise StubsError(f"the notebook of {lab.name} checks {checked_lab!r}.")
-    known = {test.name for path in lab.suite for test in tests_of(lab, path.stem)}
-    if unknown := [name for name in names if name not in known]:
-        raise StubsError(f"{lab.name} has no test named {unknown[0]!r}.")
 
 
 def _checked_module(lab: Lab, source: str) -> str | None:
     """Return the test module of a cell such as `check("kv", "losses")`, or None for other cells."""
-    match _check_call(source):
-        case ast.Call(_, [ast.Constant(str(name)), ast.Constant(str(part))]):
-            if name != lab.name:
-                raise StubsError(f"the notebook of {lab.name} checks {name!r}.")
+    match check_call(source):
+        case ast.Call(_, [_, ast.Constant(str(part))]):
             if part == OWN_LAYERS:
                 return None
             module = f"test_{part!s}"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from urllib.parse import urlsplit
 
@@ -10,10 +9,10 @@ from bs4 import BeautifulSoup, Tag
 from docutils.nodes import make_id
 from markdown_it import MarkdownIt
 
-from autograder.cluster.runner.decorators import RULES, Citation
+from autograder.cluster.runner.decorators import Citation
+from autograder.course.stubs.rules import rule_label, section_title
 
 LIMITS = "LIMITS.md"  # in `labs/`; every handout links to it
-_NUMBER = re.compile(r"^\d+\. ")
 
 
 def anchors(citation: Citation) -> list[str]:
@@ -50,8 +49,8 @@ def _anchor(title: str) -> str:
 
 
 def _mark_section(handout: BeautifulSoup, heading: Tag) -> None:
-    title = _NUMBER.sub("", heading.get_text())
-    attributes = {"id": _anchor(title), "data-label": f"Handout: {title}"}
+    title = section_title(heading.get_text())
+    attributes = {"id": _anchor(title), "data-label": rule_label(title)}
     section = handout.new_tag("section", attrs=attributes)
     heading.insert_after(section)
     while (part := section.find_next_sibling()) and part.name not in ("h2", "h3"):
@@ -59,7 +58,7 @@ def _mark_section(handout: BeautifulSoup, heading: Tag) -> None:
     for rules in section.find_all("ol", recursive=False):
         start = int(str(rules.get("start", "1")))
         for number, rule in enumerate(rules.find_all("li", recursive=False), start):
-            label = f"Rule {number}" if title == RULES else f"{title}, rule {number}"
-            if rule.strong and rule.get_text().lstrip().startswith(rule.strong.get_text()):
-                label += f": {rule.strong.get_text().rstrip('.')}"
+            bold = rule.strong.get_text() if rule.strong else ""
+            name = bold if rule.get_text().lstrip().startswith(bold) else ""
+            label = rule_label(title, number, name)
             rule.attrs |= {"id": f"{_anchor(title)}-{number}", "data-label": label}

@@ -11,7 +11,7 @@ import nbformat
 import pytest
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
-from autograder.course.stubs import StubsError, check
+from autograder.course.stubs import StubsError, build, check
 from autograder.course.stubs.notebook import build_notebook, build_notebooks
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.notebook import cells
@@ -19,6 +19,7 @@ from autograder.grading.tests import list_tests
 
 LAB = LABS["lock"]
 TEXT = (REPOSITORY / "book" / "lock_lab.md").read_text(encoding="utf-8")
+TEXT = TEXT.replace("[](lock.md)", "the chapter")  # whose title differs in the small books here
 STUBS = {file: (GIVEN / file).read_bytes() for lab in LABS.values() for file in lab.files}
 
 
@@ -66,8 +67,9 @@ def test_each_module_has_a_locked_cell_worth_its_points(lab: Lab) -> None:
 
 
 def test_generation_is_deterministic() -> None:
-    built = build_notebooks(REPOSITORY / "book", STUBS)["lock/lock.ipynb"]
-    assert built == build_notebooks(REPOSITORY / "book", STUBS)["lock/lock.ipynb"]
+    stubs = STUBS | {"lock/README.md": (GIVEN / "lock" / "README.md").read_bytes()}
+    built = build_notebooks(REPOSITORY / "book", stubs)["lock/lock.ipynb"]
+    assert built == build_notebooks(REPOSITORY / "book", stubs)["lock/lock.ipynb"]
     assert built == (GIVEN / "lock" / "lock.ipynb").read_bytes()
 
 
@@ -131,7 +133,9 @@ def test_book_only_content_is_omitted() -> None:
     assert first.startswith("Said in both.")
     text = built.decode()
     assert [
-        word for word in ("clerk`", "Hint:", "suite_table", "picture shows") if word in text
+        word
+        for word in ("clerk`", "where to begin", "suite_table", "picture shows")
+        if word in text
     ] == []
 
 
@@ -156,13 +160,13 @@ def test_myst_syntax_is_rejected(text: str) -> None:
 
 
 def test_an_unknown_test_module_is_rejected() -> None:
-    with pytest.raises(StubsError, match="test_nothing"):
+    with pytest.raises(StubsError, match="no tests that match 'nothing'"):
         build_notebook(LAB, [TEXT.replace('"pace"', '"nothing"')], STUBS)
 
 
 def test_only_labs_with_a_chapter_get_a_notebook(tmp_path: Path) -> None:
     (tmp_path / "lock.md").write_text(TEXT, encoding="utf-8")
-    assert set(build_notebooks(tmp_path, STUBS)) == {"lock/lock.ipynb"}
+    assert set(build_notebooks(tmp_path, STUBS)) == {"lock/lock.ipynb", "lock/HINTS.md"}
 
 
 TOC = """
@@ -189,7 +193,7 @@ def test_several_pages_make_one_notebook_in_the_order_of_the_book(tmp_path: Path
         "order.md": "Of no lab.\n",
     }.items():
         (tmp_path / name).write_text(text, encoding="utf-8")
-    (built,) = build_notebooks(tmp_path, STUBS).values()
+    built = build_notebooks(tmp_path, STUBS)["lock/lock.ipynb"]
     one_page = build_notebook(LAB, [TEXT], STUBS)
     assert sources_in(built) == [*sources_in(one_page), "The end."]
 
@@ -202,12 +206,11 @@ def sources_in(notebook: bytes) -> list[str]:
 def test_check_detects_a_stale_notebook(tmp_path: Path) -> None:
     for name, content in {
         "solutions/lock/lock.py": STUBS["lock/lock.py"],
-        "labs/lock/lock.py": STUBS["lock/lock.py"],
-        "labs/lock/lock.ipynb": build_notebook(LAB, [TEXT], STUBS),
         "book/lock.md": TEXT.encode(),
     }.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_bytes(content)
+    build(tmp_path / "solutions", tmp_path / "labs")
     assert check(tmp_path / "solutions", tmp_path / "labs") == []
     (tmp_path / "book" / "lock.md").write_text(beginning_with("Read this first."))
     (message,) = check(tmp_path / "solutions", tmp_path / "labs")

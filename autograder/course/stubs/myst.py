@@ -1,0 +1,93 @@
+"""Reading of the book's MyST pages, and conversion of their text to plain Markdown.
+
+Jupytext finds the same cells, but would double the time of every `autograder handout` in a clone.
+"""
+
+from __future__ import annotations
+
+import functools
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import yaml
+
+from autograder.course.stubs.markers import StubsError
+
+_FRONT_MATTER = re.compile(r"\A---\n(.*?)^---\n", re.MULTILINE | re.DOTALL)
+_OPTIONS = re.compile(r"\A((?::.*\n)+)")
+_FENCE = (
+    r"^(?P<fence>(?P<mark>[%s])(?P=mark){2,}+)(?P<info>.*)\n"
+    r"(?P<body>(?:.*\n)*?)(?P=fence)(?P=mark)* *$"
+)
+_FENCE_OR_BREAK = re.compile(_FENCE % "`~" + r"|^\+\+\+(?P<metadata>.*)", re.MULTILINE)
+FENCE_OR_HEADING = re.compile(_FENCE % "`~:" + r"|^#+ (?P<heading>.+)", re.MULTILINE)
+# Code spans match too, so that `handlers[kind](request)` is not taken for a link.
+_REFERENCE = re.compile(
+    r"(?:\{(?P<role>term|download|ref|doc)\})?`(?P<span>[^`]+)`"
+    r"|\[(?P<text>[^\[\]]*)\]\((?!https?:)(?P<target>[^)\s]+)\)"
+)
+
+
+class PageCell(NamedTuple):
+    """A code cell of a page, or the text between two code cells or `+++` lines."""
+
+    is_code: bool
+    source: str
+    tags: list[str]
+
+
+@functools.cache
+def load_yaml(text: str) -> Any:
+    """Parse YAML or JSON, or raise `StubsError`. Callers share the result, and must not change it."""
+    try:
+        return yaml.safe_load(text) or {}
+    except yaml.YAMLError as error:
+        raise StubsError(f"the book has invalid YAML: {error}") from None
+
+
+def cells_of(page: str) -> Iterator[PageCell]:
+    """Yield the cells of a page, except blank text."""
+    page = _FRONT_MATTER.sub("", page) + "\n+++"
+    start, metadata = 0, ""
+    for match in _FENCE_OR_BREAK.finditer(page):
+        if match["fence"] and not match["info"].startswith("{code-cell}"):
+            continue
+        if text := page[start : match.start()].strip():
+            yield PageCell(False, text, load_yaml(metadata).get("tags", []))
+        if match["fence"]:
+            yield _code_cell(match["body"])
+        start, metadata = match.end(), match["metadata"] or ""
+
+
+def _code_cell(body: str) -> PageCell:
+    if options := _FRONT_MATTER.match(body) or _OPTIONS.match(body):
+        metadata = load_yaml(re.sub(r"(?m)^:", "", options[1]))
+        return PageCell(True, body[options.end() :].strip(), metadata.get("tags", []))
+    return PageCell(True, body.strip(), [])
+
+
+def without_references(text: str, book: Path) -> str:
+    """Replace links to pages and files with words, because a notebook may be far from both."""
+
+    def words(match: re.Match[str]) -> str:
+        if match["target"]:
+            return match["text"] or _name_in_book(match["target"], book)
+        if not match["role"]:
+            return match[0]
+        title, *target = re.split(r"\s+<", match["span"])
+        is_titled = target or match["role"] in ("term", "download")
+        return title if is_titled else _name_in_book(title, book)
+
+    return _REFERENCE.sub(words, text)
+
+
+def _name_in_book(target: str, book: Path) -> str:
+    """Describe a page or a labeled section by its title."""
+    page = book / f"{target.removesuffix('.md')}.md"
+    label = "" if page.is_file() else re.escape(f"({target.lstrip('#')})=\n")
+    for each in sorted(book.glob("*.md")) if label else [page]:
+        if heading := re.search(rf"(?m)^{label}[\s+]*#+ (.+)", each.read_text(encoding="utf-8")):
+            return f"*{heading[1]}* (in the book)"
+    raise StubsError(f"a hint links to {target}, which is not a page or a section in {book}.")
