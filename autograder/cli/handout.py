@@ -30,7 +30,7 @@ lab_option = click.option(
 course_option = click.option(
     "--course",
     type=click.Path(path_type=Path),
-    help="The settings whose points and visible tests students receive. "
+    help="The settings whose points, visible tests and hints students receive. "
     "Default: course.toml in the current directory.",
 )
 
@@ -58,13 +58,16 @@ def handout_command(folder: Path, names: tuple[str, ...], course: Path | None = 
 @click.command("start")
 @folder_argument
 @lab_option
-def start_command(folder: Path, names: tuple[str, ...]) -> None:
+@course_option
+def start_command(folder: Path, names: tuple[str, ...], course: Path | None = None) -> None:
     """Create a directory in which to work on the labs.
 
-    FOLDER must be new or empty. It receives the stubs, notebooks and handouts, and a README that
-    explains how to begin.
+    FOLDER must be new or empty. It receives the stubs, notebooks, handouts and hints, and a README
+    that explains how to begin.
     """
-    _write_directory(folder, names, write_workspace)
+    _write_directory(
+        folder, names, partial(write_workspace, settings=settings_for_students(course))
+    )
     click.echo(f"To begin, read README.md in that directory: cd {quote_path(folder)}")
 
 

@@ -85,7 +85,6 @@ def test_handout_contains_stubs_and_provided_files(handout: Path) -> None:
             ).read_bytes()
     assert (handout / "labs" / "node" / "node.py").is_file()
     assert (handout / "autograder" / "suites" / "lock" / f"{lock.MODULES[0]}.py").is_file()
-    assert "pytest labs/mapreduce" in (handout / "README.md").read_text()
 
 
 def test_lab_can_be_graded_inside_the_handout(handout: Path, tmp_path: Path) -> None:

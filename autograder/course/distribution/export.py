@@ -22,6 +22,7 @@ from autograder.course.distribution.type_checkers import TYPE_CHECKER_SETTINGS
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
+from autograder.course.stubs.outlines import HINTS_FILE, without_outlines
 from autograder.course.submissions.students import lab_dependencies
 from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
 from autograder.version import STAMP_FILE, version_stamp
@@ -31,6 +32,12 @@ _LABS_INIT = Path("labs", "__init__.py")
 _HANDOUT_README, _START_README = (
     Path(__file__).with_name(f"{name}.md") for name in ("handout", "start")
 )
+_WARM_UP_LAB = "gossip"  # the book's first lab is the first two challenges of this one
+_WARM_UP = """\
+Begin with the book's first lab, which takes about half an hour: `echo.py` and then `unique_ids.py` in
+`labs/gossip`. `-k echo` and `-k ids` select their tests. The rest of `gossip` comes much later.
+
+"""
 
 
 def exported_files() -> list[Path]:
@@ -91,7 +98,7 @@ def _check_stubs() -> None:
 def write_handout(folder: Path, labs: Sequence[Lab], settings: CourseSettings | None = None) -> int:
     """Write the labs and the autograder into a new or empty directory, and return the file count.
 
-    With `settings`, the labs include the course's points and visible tests.
+    With `settings`, the labs include the course's points, visible tests and choice of hints.
 
     Raises:
         CourseError: If the directory is not empty or the stubs in `labs/` were modified.
@@ -165,7 +172,10 @@ def _copy_files(
             "refresh the labs in this one."
         )
     contents = with_course_points(_contents(files, readme, labs), labs, settings)
-    contents[MANIFEST_FILE] = Manifest().after_delivery(contents).encode()
+    manifest = Manifest().for_course(settings)
+    if not manifest.outlines:
+        contents = without_outlines(contents)
+    contents[MANIFEST_FILE] = manifest.after_delivery(contents).encode()
     for path, data in contents.items():
         target = directory / path
         target.parent.mkdir(parents=True, exist_ok=True)
@@ -191,11 +201,16 @@ def _is_for_students(path: Path, labs: Sequence[Lab]) -> bool:
 
 
 def _render_readme(readme: Path, labs: Sequence[Lab]) -> str:
+    first, *others = sorted(labs, key=lambda lab: lab.name != _WARM_UP_LAB)
+    has_warm_up = first.name == _WARM_UP_LAB
     rows = "\n".join(
-        f"| [`{lab.name}`](labs/{lab.name}/README.md) | {lab.title} | {', '.join(lab.files)} |"
-        for lab in labs
+        f"| [`{lab.name}`](labs/{lab.name}/README.md) | {lab.title} | {', '.join(lab.files)} "
+        f"| [hints](labs/{lab.name}/{HINTS_FILE}) |"
+        for lab in (first, *others)
     )
-    text = readme.read_text(encoding="utf-8").replace("@LABS@", rows).replace("@LAB@", labs[0].name)
+    text = readme.read_text(encoding="utf-8").replace("@LABS@", rows).replace("@LAB@", first.name)
+    text = text.replace("@WARM_UP@", _WARM_UP if has_warm_up else "")
+    text = text.replace("@ONLY@", " -k echo" if has_warm_up else "")
     book = public_url("Documentation")
     text = text.replace("@BOOK@", f"[The course's book]({book})" if book else "The course's book")
     return with_address(text, install_source())

@@ -15,6 +15,7 @@ import msgspec
 
 from autograder.catalog import REPOSITORY
 from autograder.course.errors import CourseError
+from autograder.course.settings.course_toml import CourseSettings
 from autograder.version import current_version
 
 MANIFEST_FILE = Path("labs", "manifest.json")
@@ -28,11 +29,18 @@ class Manifest(msgspec.Struct, frozen=True):
     Attributes:
         version: The version of the course that last wrote the directory.
         files: By path, the digest of each version of the file that was delivered, oldest first.
+        outlines: False if a course's settings left the outlines out of the hints.
     """
 
     version: str = ""
     files: dict[str, list[str]] = {}
     format: int = _FORMAT
+    outlines: bool = True
+
+    def for_course(self, settings: CourseSettings | None) -> Manifest:
+        """Return a copy whose `outlines` follows `settings` or else the running handout, if any."""
+        source = settings or read_manifest(REPOSITORY) or self
+        return msgspec.structs.replace(self, outlines=source.outlines)
 
     def digests(self, path: Path) -> list[str]:
         return self.files.get(path.as_posix(), [])
@@ -47,7 +55,7 @@ class Manifest(msgspec.Struct, frozen=True):
             originals = source.digests(path) if path.parts[0] == "labs" else []
             latest = originals[-1] if originals else digest(data)
             recorded[path.as_posix()] = [*(d for d in self.digests(path) if d != latest), latest]
-        return Manifest(current_version(), recorded)
+        return Manifest(current_version(), recorded, outlines=self.outlines)
 
     def encode(self) -> bytes:
         return msgspec.json.encode(self, order="sorted") + b"\n"

@@ -108,6 +108,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     visible_tests: Text | None = None
     hidden_tests: Text | None = None
     exceptions: Text | None = None  # after parsing, this file's entries are in `labs`
+    outlines: bool = True  # whether students receive each step's most detailed hint
 
     @property
     def zone(self) -> tzinfo | None:
