@@ -147,6 +147,7 @@ MODULES: dict[str, str] = {
     "course.spinning": "course.runner.infinite_loops",
     "course.store": "course.runner.result_store",
     "course.student_points": "course.distribution.student_points",
+    "course.submission_files.file_names": "grading.file_names",
     "course.submission_times": "course.submissions.timestamps",
     "course.submissions": "course.submissions.students",
     "course.suite_files": "course.distribution.suite_files",
@@ -198,7 +199,7 @@ MODULES: dict[str, str] = {
     "handin.files": "course.submission_files.python_files",
     "handin.folder": "course.submission_files.directory",
     "handin.guesses": "course.submission_files.python_files",
-    "handin.names": "course.submission_files.file_names",
+    "handin.names": "grading.file_names",
     "handin.notebooks": "course.submission_files.notebooks",
     "handin.nothing": "course.submission_files.selection",
     "handin.scripts": "course.submission_files.notebooks",
@@ -260,7 +261,7 @@ MODULES: dict[str, str] = {
     "notebook.board": "grading.notebook.display",
     "notebook.build": "course.stubs.notebook",
     "notebook.cells": "grading.notebook.cells",
-    "notebook.child": "grading.notebook.live_checks",
+    "notebook.child": "grading.notebook.check_run",
     "notebook.events": "grading.notebook.events",
     "notebook.live": "grading.notebook.live_checks",
     "notebook.magics": "grading.notebook.magics",
@@ -756,6 +757,14 @@ NAMES: dict[str, str] = {
         GONE=_ABANDON_RATE not_given_back=_find_rejected_release""",
     "gossip.workloads.transactions": "Keys=KeyGenerator",
     "grading.grade": "Collector=VerdictCollector Order=GradingRequest shown=_display_path",
+    "grading.notebook.file_sync": """
+        WriteAction=autograder.grading.notebook.file_cells:WriteAction
+        install_writefile=autograder.grading.notebook.file_cells:install_writefile""",
+    "grading.notebook.live_checks": """
+        ChecksInterrupted=autograder.grading.notebook.check_run:ChecksInterrupted
+        RunnerCrashed=autograder.grading.notebook.check_run:RunnerCrashed
+        RunnerProcess=autograder.grading.notebook.check_run:RunnerProcess
+        run=autograder.grading.notebook.check_run:run""",
     "grading.provenance": "digest=_hash_contents weakest=_weakest_level",
     "grading.sweep.tally": "count_of=counted",
     "grading.tests": "suite_of=autograder.cluster.runner.discovery:suite_of",
@@ -903,9 +912,12 @@ NAMES: dict[str, str] = {
         settings_in=autograder.course.nbgrader.assignments:load_course_settings
         worths=cell_points""",
     "notebook.beside": """
-        Act=WriteAction KEPT=_BACKUP_SUFFIX Saved=SavedNotebook act_for=_choose_action
-        content=read_text differences=sync_warnings guard=install_writefile
-        guarded=_safe_writefile lab_in=_find_lab same=_same_text saved_in=read_saved_notebook""",
+        Act=autograder.grading.notebook.file_cells:WriteAction
+        KEPT=autograder.grading.notebook.cell_record:BACKUP_SUFFIX Saved=SavedNotebook
+        act_for=autograder.grading.notebook.file_cells:choose_action content=read_text
+        differences=sync_warnings guard=autograder.grading.notebook.file_cells:install_writefile
+        guarded=autograder.grading.notebook.file_cells:_writefile lab_in=find_lab same=same_text
+        saved_in=read_saved_notebook""",
     "notebook.board": """
         Board=ResultsTable CELL=_CELL_STYLE COLOURS=_COLORS HEIGHT=_FRAME_HEIGHT row=_format_row""",
     "notebook.build": """
@@ -926,7 +938,7 @@ NAMES: dict[str, str] = {
     "notebook.live": """
         Brief=NoTraceback SHOWN=_MAX_FAILURES TOLD=_MAX_ERROR_LENGTH UNDER=_INDENT
         WIDTH=_ERROR_WIDTH checks=_build_request in_lines=wrap_failure
-        root_of=_find_solution_directory take=_handle_event""",
+        root_of=_find_solution_directory take=autograder.grading.notebook.check_run:_handle_event""",
     "notebook.magics": """
         ABOVE=_PREAMBLE _FUTURE HERE=_HEREDOC _INDENT KEPT=_COMMENT_OR_IMPORT _MAGICS
         TARGET=_REDIRECTION WRITES=_WRITE_COMMAND below=_command_body dedented=_dedent_cell

@@ -5,34 +5,44 @@ Each lab's notebook starts with these lines::
     %load_ext autograder.notebook
     from autograder.notebook import check
 
-You write your code in `%%writefile` cells, or edit the `.py` files next to the notebook, and call
+You write your code in `%%labfile` cells, or edit the `.py` files next to the notebook, and call
 `check` to test it. These helpers run only in your own kernel. Grading extracts your files from the
 notebook and never runs it.
 """
 
 from __future__ import annotations
 
+import pathlib
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    import pathlib
-
     from autograder.explorer.report import Exploration
     from autograder.explorer.scenario import Scenario
 
 __all__ = ["check", "explore", "load_ipython_extension"]
 
 
-def check(lab: str, part: str = "", *, tests: Sequence[str] = (), pictures: str = "") -> None:
+def check(
+    lab: str,
+    part: str = "",
+    *,
+    tests: Sequence[str] = (),
+    pictures: str = "",
+    seed: int | None = None,
+    seeds: int | None = None,
+    output: bool = False,
+) -> None:
     """Run a lab's tests on your files and display the results.
 
-    The tests run on the files on disk, so run a `%%writefile` cell after you edit it. The working
+    The tests run on the files on disk, so run a `%%labfile` cell after you edit it. Only while a
+    file is still the stub does its saved cell count instead, as it would in a submission. The working
     directory must be the lab's directory or its parent, which is the case in the lab's notebook.
 
-    In a notebook, a table shows each verdict as it arrives, followed by the details of up to two
-    different failures. Elsewhere, the results are printed as text. The tests run in a separate
-    process, and interrupting the kernel stops them.
+    In a notebook, a table shows each verdict as it arrives. With ipywidgets, you can then select any
+    failure, rerun the failed tests and try more seeds. Without it, up to two different failures follow
+    the table. Outside a notebook, the results are printed as text. The tests run in a separate process,
+    and interrupting the kernel stops them.
 
     Args:
         lab: The lab's name, such as "kv".
@@ -42,21 +52,27 @@ def check(lab: str, part: str = "", *, tests: Sequence[str] = (), pictures: str 
             With neither `part` nor `tests`, the whole suite runs.
         pictures: A directory in which to save a page for each failure, with every node's state at
             every step. The diagram in the cell has room for only the last steps of a long run.
+        seed: The seed of each test's first run, such as the `--seed` of a failure.
+        seeds: The number of runs per test. The default is 3, or 1 with `seed`. Long tests run a third
+            as often.
+        output: Whether to show the last 200 lines that the nodes printed in the first run of each
+            passing test.
 
     Raises:
         ChecksFailed: If a selected test does not pass, unless it is optional. The message
             describes the first failure and includes a command that reproduces it.
         CannotCheck: If the lab or the selected tests do not exist, both `part` and `tests` are
-            given, the working directory is wrong, or the test process crashes.
+            given, a seed or the working directory is wrong, or the test process crashes.
         KeyboardInterrupt: If the run is interrupted.
 
     Example:
         >>> check("kv", "losses")  # doctest: +SKIP
-        >>> check("lock", tests=["test_many_clients"])  # doctest: +SKIP
+        >>> check("lock", tests=["test_many_clients"], seeds=30)  # doctest: +SKIP
     """
     from autograder.grading.notebook.live_checks import show_checks
 
-    show_checks(lab, part, [tests] if isinstance(tests, str) else tests, str(pictures))
+    names = [tests] if isinstance(tests, str) else tests
+    show_checks(lab, part, names, str(pictures), seed, seeds, output)
 
 
 def explore(
@@ -100,20 +116,25 @@ def explore(
 
 
 def load_ipython_extension(shell: Any) -> None:
-    """Make `%%writefile` preserve edits that you made to a lab file outside the notebook.
+    """Add the magics `%%labfile` and `%keep`, and let cells import the labs' modules.
 
-    IPython calls this function for `%load_ext autograder.notebook`. After that, running the cell of
-    a lab file that was edited elsewhere has one of two results:
+    IPython calls this function for `%load_ext autograder.notebook`. A cell that starts with
+    `%%labfile server.py` then saves its text as that file. If you edited the file elsewhere, the cell
+    never overwrites it:
 
-    - If the cell is still the stub, the file is left unchanged.
-    - If the cell was edited too, the file is renamed to a backup such as `server.py~`, and then the
-      cell is written.
+    - If the cell is still the stub, it does nothing.
+    - Otherwise it shows the difference and fails. Press a button, or run `%keep file server.py` or
+      `%keep cell server.py`. The other version goes to a backup such as `server.py.backup-1`.
 
-    Both cases print a message. Other files and `%%writefile -a` behave as usual.
+    `%%writefile` follows the same rule for Python files. An import such as
+    `from kv.server import KVServer` gets the file's current code each time that you run it.
 
     Args:
         shell: The running IPython shell.
     """
-    from autograder.grading.notebook.file_sync import install_writefile
+    from autograder.grading.notebook.file_cells import install_magics, take_stock
+    from autograder.grading.notebook.imports import install_imports
 
-    install_writefile(shell)
+    install_magics(shell)
+    install_imports(shell, pathlib.Path.cwd())
+    take_stock(pathlib.Path.cwd())

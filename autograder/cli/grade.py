@@ -30,11 +30,14 @@ from autograder.course.settings.grading_config import UNCONFINED, GradingConfig,
 from autograder.grading.course_points import PointsError, Practice, for_practice, is_working_in
 from autograder.grading.grade import GradingRequest, Progress, append_to_journal, exit_code, grade
 from autograder.grading.locations import is_clone, labs_in, locate_labs
+from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
 from autograder.report import terminal
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import grade_page
+from autograder.sanitize import MAX_SENTENCE, line
+from autograder.shell import relative_path
 from autograder.suites.seeds import SEEDS
 from autograder.verdict import Grade, TestVerdict
 
@@ -118,7 +121,8 @@ def grade_command(
     """Grade the solution directory ROOT and print a report.
 
     ROOT may also be one lab's directory, such as labs/kv, or the directory that contains labs/. It
-    defaults to the current directory. Tests that you wrote yourself are not run.
+    defaults to the current directory. Tests that you wrote yourself are not run. If a file is still the
+    stub and you edited its cell in the lab's notebook, the saved cell is graded.
 
     For several labs, the report has one line per lab, the failures, and a total.
 
@@ -139,18 +143,25 @@ def grade_command(
     if minimize is None:
         minimize = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
     console = Console()
-    request = GradingRequest(
-        root, labs, seed, seeds, clock, jobs, figures, sandbox, display_name, minimize
-    )
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
-    if html_file is None:
-        result = _grade_with_progress(request, console, on_verdict)
-    else:
-        result = _grade_to_html(request, console, html_file, on_verdict)
+    with counted_files(root, labs) as files:
+        display_name = display_name or (None if files == root else relative_path(root.absolute()))
+        request = GradingRequest(
+            files, labs, seed, seeds, clock, jobs, figures, sandbox, display_name, minimize
+        )
+        if html_file is None:
+            result = _grade_with_progress(request, console, on_verdict)
+        else:
+            result = _grade_to_html(request, console, html_file, on_verdict)
     terminal.show(result, console, verbose=verbose)
     for note in (note for practice in practices for note in practice.notes):
         console.print(Text(note), soft_wrap=True)
-    for notice in find_notices(root, [lab.name for lab in labs]):
+    differences = [
+        line(warning, MAX_SENTENCE)
+        for lab in labs
+        for warning in sync_warnings(root / lab.name, lab, cells_count=True)
+    ]
+    for notice in (*differences, *find_notices(root, [lab.name for lab in labs])):
         console.print(Text.assemble(("warning", "bold yellow"), f"  {notice}"), soft_wrap=True)
     if json_file is not None:
         json_file.write_bytes(msgspec.json.format(msgspec.json.encode(result), indent=2) + b"\n")

@@ -44,7 +44,8 @@ def update_command(
     FOLDER is a directory from `autograder start` or `autograder handout`, by default the current
     directory. Missing labs and files are added, and unedited files are replaced or, if the course no
     longer has them, removed. A file that you edited is never changed: if the course changed it too,
-    the new version is saved next to it as NAME.new.
+    the new version is saved next to it as NAME.new. A notebook's new version is LAB.new.ipynb, and has
+    your code and the cells that you added.
 
     This command downloads nothing, so upgrade the package first, as the directory's README explains.
     """
@@ -78,6 +79,12 @@ def _change_lines(update: Update, verbose: bool) -> Iterator[str]:
 
 def _describe(change: Change) -> str:
     name = change.path.as_posix()
+    if change.copy and change.carried:
+        return (
+            f"{name} (edited; replace it with {change.copy.name}, the new version with your code)"
+        )
+    if change.carried:
+        return f"{name} (with the code from your notebook)"
     if change.copy:
         return f"{name} (edited; the course's new version is in {change.copy.name})"
     return f"{name} (edited)" if change.action is Action.KEEP else name

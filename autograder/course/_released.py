@@ -15,7 +15,6 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import collect
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import PathParts, ReadError
-from autograder.course.submission_files.notebooks import MAX_NOTEBOOK_BYTES
 from autograder.course.submissions.receipts import Times
 from autograder.course.submissions.students import Student, is_real_directory
 from autograder.course.submissions.timestamps import read_time
@@ -55,7 +54,7 @@ def read_answers(folder: Path, lab: Lab, ids: Collection[str]) -> dict[str, str]
 def read_cells(folder: Contents, path: PathParts) -> Collection[cells.Cell]:
     """Return a notebook's cells, or an empty list if it cannot be parsed."""
     try:
-        return cells.parse(folder.read(path, MAX_NOTEBOOK_BYTES)).cells
+        return cells.parse(folder.read(path, cells.MAX_NOTEBOOK_BYTES)).cells
     except (ReadError, cells.InvalidNotebook):
         return []
 

@@ -82,6 +82,7 @@ def run_cluster_test(item: pytest.Function) -> None:
         command = session.command(item, reported.seed, minimized.plan)
         verdict = _with_minimized_run(verdict, reported, minimized, command)
         reported, plan = minimized.outcome, minimized.plan
+    logs.attach_output(item, reported)
     reported = states.record(session.runner, test, reported, plan)
     verdict = msgspec.structs.replace(verdict, state=summarize_state(reported))
     states.inspect(item, session.runner, test, reported, plan)

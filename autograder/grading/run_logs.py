@@ -18,6 +18,8 @@ from autograder.shell import display_path
 from autograder.verdict import Verdict
 
 MAX_PASSING_RUNS = 10  # with more runs per test, `--logs` saves only the failures
+OUTPUT_PROPERTY = "printed"
+_ATTACHED_LINES, _ATTACHED_LENGTH = 200, 300  # a run's last lines, and the characters of each
 LOGS_HELP = (
     "save each run's printed lines, messages, faults and state in DIR, as a text file and as a page "
     f"(with over {MAX_PASSING_RUNS} seeds, only failed runs). -s shows the printed lines directly"
@@ -42,11 +44,13 @@ class RunLogs:
         self._is_worker = hasattr(config, "workerinput")
         self._saves_passes = (option.seeds or 0) <= MAX_PASSING_RUNS
         self._has_run = self._has_shown = False
+        self.attaches_output = False  # to each test's report, for a notebook
 
     @property
     def enabled(self) -> bool:
         """Whether any option needs the runs' transcripts."""
-        return self._is_live or self._reports_passes or self._directory is not None
+        is_shown = self._is_live or self._reports_passes or self.attaches_output
+        return is_shown or self._directory is not None
 
     def saves(self, outcome: Outcome) -> bool:
         """Return whether `record` writes a run to files."""
@@ -74,6 +78,17 @@ class RunLogs:
                 Path(f"{stem}.html").write_text(page.log_page(log, f"{stem.name}.log"), "utf-8")
             except OSError as error:
                 pytest.exit(f"--logs: cannot save {stem}: {error.strerror}", returncode=4)
+
+    def attach_output(self, item: pytest.Item, outcome: Outcome) -> None:
+        """Add the end of a run's printed output to the test's report, if that was requested."""
+        if not self.attaches_output:
+            return
+        from autograder.report.logs import text  # slow to import
+
+        lines = [each.rstrip()[:_ATTACHED_LENGTH] for each in text.printed_lines(outcome)]
+        if (omitted := len(lines) - _ATTACHED_LINES) > 0:
+            lines[:omitted] = [f"… {omitted:,} earlier lines; pytest -s shows them"]
+        item.user_properties.append((OUTPUT_PROPERTY, "\n".join(lines)))
 
     def _show(self, text: str) -> None:
         # pytest-xdist discards a worker's standard output.

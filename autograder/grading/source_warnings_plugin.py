@@ -9,6 +9,7 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.grading.locations import is_own
+from autograder.grading.notebook.file_sync import sync_warnings
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.selection import is_course_file
 from autograder.grading.source_warnings import find_notices, is_outdated
@@ -33,6 +34,10 @@ class Notices:
         own = [path for path in paths if not is_course_file(path)]
         labs = [name for name in LABS if any(path.parent.name == name for path in paths)]
         notices = find_notices(self._root, labs or (LABS if own else ()), own)
+        for lab in labs:
+            notices += [
+                line(each, MAX_SENTENCE) for each in sync_warnings(self._root / lab, LABS[lab])
+            ]
         if not own and not is_own(self._root):
             notices += [
                 line(

@@ -44,7 +44,7 @@ def find_private_path(root: Path, lab: Lab) -> Path | None:
     return None
 
 
-def file_problem(root: Path, file: str) -> str | None:
+def file_problem(root: Path, file: str, limit: int = SIZE_LIMIT) -> str | None:
     """Return the reason why a file cannot be run, or None if it can."""
     path = root / file
     try:
@@ -58,6 +58,6 @@ def file_problem(root: Path, file: str) -> str | None:
         return f"{file} is a link that points outside the directory: submit the file itself"
     if not stat.S_ISREG(status.st_mode):
         return f"{file} is not a regular file"
-    if status.st_size > SIZE_LIMIT:
-        return f"{file} has {status.st_size:,} bytes, but the limit for a source file is {SIZE_LIMIT:,}"
+    if status.st_size > limit:
+        return f"{file} has {status.st_size:,} bytes, but the limit for a source file is {limit:,}"
     return None

@@ -35,10 +35,10 @@ def download(session: Session, name: str, directory: Path) -> Path:
 
 
 def fill_in(notebook: Path) -> None:
-    """Write the solutions into the notebook's `%%writefile` cells."""
+    """Write the solutions into the notebook's `%%labfile` cells."""
     content = json.loads(notebook.read_text("utf-8"))
     for file, solution in SOLUTIONS.items():
-        magic = f"%%writefile {file}\n"
+        magic = f"%%labfile {file}\n"
         (cell,) = [cell for cell in content["cells"] if cell["source"][:1] == [magic]]
         cell["source"] = [magic, solution.read_text("utf-8")]
     notebook.write_text(json.dumps(content), encoding="utf-8")

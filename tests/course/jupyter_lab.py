@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import os
 import re
 import subprocess
 import sys
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -24,13 +26,22 @@ OPTIONS = (
     "--IdentityProvider.token=",
     "--ServerApp.password=",
     "--LabApp.news_url=",
+    "--LabApp.extension_manager=readonly",
 )
+SETTINGS = {
+    "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},
+    "notebook-extension/tracker": {"windowingMode": "none"},  # keeps every cell in the page
+}
 
 
 @contextmanager
 def jupyter_lab(folder: Path, home: Path) -> Iterator[int]:
     """Serve a directory and yield the port. Settings and kernels are isolated in `home`."""
     places = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "IPYTHONDIR", "HOME")
+    for name, values in SETTINGS.items():
+        file = home / f"JUPYTER_CONFIG_DIR/lab/user-settings/@jupyterlab/{name}.jupyterlab-settings"
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(json.dumps(values))
     server = subprocess.Popen(
         [sys.executable, "-m", "jupyter", "lab", *OPTIONS, f"--ServerApp.root_dir={folder}"],
         env={**os.environ, **{place: str(home / place) for place in places}},
@@ -39,38 +50,70 @@ def jupyter_lab(folder: Path, home: Path) -> Iterator[int]:
         text=True,
     )
     assert server.stderr is not None
-    try:
-        match = next(filter(None, map(SERVER_URL.search, server.stderr)), None)
-        assert match is not None, "JupyterLab does not start"
-        yield int(match[1])
-    finally:
-        server.terminate()
-        server.communicate()
+    with server, ThreadPoolExecutor(1) as drain:
+        try:
+            match = next(filter(None, map(SERVER_URL.search, server.stderr)), None)
+            assert match is not None, "JupyterLab does not start"
+            drain.submit(server.stderr.read)  # a full pipe would stop the server
+            yield int(match[1])
+        finally:
+            server.terminate()
 
 
 class OpenNotebook:
     """A notebook that is open in JupyterLab."""
 
     def __init__(self, page: Page) -> None:
-        self._page = page
+        self.page = page
 
     def cell(self, text: str) -> Locator:
         """Return the code cell whose source contains `text`."""
-        source = self._page.locator(".cm-content", has_text=text)
-        return self._page.locator(".jp-CodeCell").filter(has=source)
+        source = self.page.locator(".cm-content", has_text=text)
+        return self.page.locator(".jp-CodeCell").filter(has=source)
 
     def run(self, text: str) -> Locator:
         """Run a cell and return its output area."""
         self.cell(text).locator(".cm-content").click()
-        self._page.keyboard.press("Shift+Enter")
+        self.page.keyboard.press("Shift+Enter")
         return self.cell(text).locator(".jp-OutputArea")
 
-    def fill(self, text: str, source: str) -> None:
-        """Replace a cell's source and run it."""
+    def type(self, text: str, source: str) -> None:
+        """Replace a cell's source key by key, and run it."""
         self.cell(text).locator(".cm-content").click()
-        self._page.keyboard.press("Control+a")
-        self._page.keyboard.insert_text(source)
-        self._page.keyboard.press("Shift+Enter")
+        keyboard = self.page.keyboard
+        keyboard.press("Control+a")
+        for number, line in enumerate(source.splitlines()):
+            for key in (
+                ("Enter", "Shift+Home") if number else ()
+            ):  # selects the automatic indentation
+                keyboard.press(key)
+            code = line.lstrip()
+            keyboard.insert_text(line.removesuffix(code))
+            keyboard.type(code)
+        keyboard.press("Shift+Enter")
+
+    def menu(self, *labels: str) -> None:
+        """Choose a command from the main menu."""
+        self.page.locator(".lm-MenuBar").get_by_text(labels[0], exact=True).click()
+        for label in labels[1:]:
+            self.page.locator(".lm-Menu").get_by_text(label, exact=True).click()
+
+    def save(self) -> None:
+        """Save the document in front, and wait until it is on disk."""
+        with self.page.expect_response(
+            lambda reply: reply.request.method == "PUT" and "/api/contents/" in reply.url
+        ):
+            self.page.keyboard.press("Control+s")
+
+    @contextmanager
+    def editor(self, name: str) -> Iterator[None]:
+        """Open a file in JupyterLab's editor. Afterward, save and close it."""
+        self.page.locator(".jp-DirListing").get_by_text(name, exact=True).dblclick()
+        self.page.locator(".jp-FileEditor .cm-content").click()
+        yield
+        self.save()
+        self.page.locator(".lm-TabBar-tab.jp-mod-dirty", has_text=name).wait_for(state="detached")
+        self.menu("File", "Close Tab")
 
 
 @contextmanager

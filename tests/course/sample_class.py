@@ -250,7 +250,7 @@ except OSError:
 MUTANT = read(MUTANTS / "lock" / "names_are_stripped.toml")
 CLASS = (
     Student("alice", complete_submission, frozenset()),
-    Student("ben", only_cells, frozenset(), ("Only a notebook was submitted",)),
+    Student("ben", only_cells, frozenset(), ()),
     Student("cleo", unchanged_notebook, TESTS),
     Student("dan", nothing, TESTS, ("Nothing was submitted",)),
     Student("eve", forged, TESTS, ("Links are not followed: notes.txt",)),
@@ -268,7 +268,7 @@ CLASS = (
         ),
     ),
     Student("hal", late_mutant, frozenset(MUTANT.recipe.caught_by)),
-    Student("ida", windows_files, frozenset(), ("Only .py files were submitted",)),
+    Student("ida", windows_files, frozenset(), ()),
     Student("jan", without_kv, frozenset()),
     Student("kim", conflicting_file_and_cell, frozenset(), ("were both edited",)),
     Student("leo", syntax_error, TESTS),
@@ -281,7 +281,7 @@ CLASS = (
     Student("quy", with_attack(FORKS), TESTS),
     Student("rob", with_attack(EXITS), TESTS),
     Student("sue", with_attack(FORGES_VERDICT), frozenset()),
-    Student("tim", only_cells, frozenset(), ("Only a notebook was submitted",)),
+    Student("tim", only_cells, frozenset(), ()),
 )
 
 

@@ -9,12 +9,14 @@ import json
 import tarfile
 from pathlib import Path
 
+import nbformat
 import pytest
 
 from autograder.catalog import GIVEN, LABS, Lab
+from autograder.course.distribution.carry_over import carry_over
 from autograder.course.lms.merging import solved_files
 from autograder.course.submission_files import collect
-from autograder.grading.notebook import file_sync
+from autograder.grading.notebook import file_cells, file_sync
 from tests.course.submission_files.helpers import write
 
 Files = dict[str, bytes]
@@ -118,8 +120,25 @@ def test_file_sync_recognizes_stubs_of_another_version(
     for file in lab.files:
         path = tmp_path / Path(file).name
         for text in (cells[path.name], cells[path.name] + WORK):
-            action = file_sync._choose_action(path, file, text.decode(), saved)
-            assert action is file_sync.WriteAction.WRITE
+            action = file_cells.choose_action(path, file, text.decode(), saved)
+            assert action is file_cells.WriteAction.WRITE
         path.write_bytes(files[path.name] + WORK)
-        action = file_sync._choose_action(path, file, files[path.name].decode(), saved)
-        assert action is file_sync.WriteAction.KEEP_FILE
+        action = file_cells.choose_action(path, file, files[path.name].decode(), saved)
+        assert action is file_cells.WriteAction.KEEP_FILE
+
+
+def test_the_new_notebook_gets_the_code_and_added_cells(lab, old, tmp_path):
+    name, folder = f"{lab.name}.ipynb", tmp_path / lab.name
+    new = current(lab)[name]
+    for untouched in (current(lab), old):
+        write(folder, untouched)
+        assert carry_over(folder, lab, new) is None
+    used = json.loads(notebook(lab, old, WORK)[name])
+    used["cells"][:0] = map(nbformat.v4.new_code_cell, ["print(1)", "%%writefile mine.py\nA = 1"])
+    write(folder, {name: json.dumps(used).encode()})
+    before, carried = collect(folder, lab).files, carry_over(folder, lab, new)
+    write(folder, {name: carried})
+    assert collect(folder, lab).files == before
+    assert b"%%writefile" not in carried
+    nbformat.validate(parsed := json.loads(carried))
+    assert len(parsed["cells"]) == len(json.loads(new)["cells"]) + 2

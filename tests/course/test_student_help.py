@@ -60,6 +60,17 @@ def test_course_can_leave_out_the_outlines(command: str) -> None:
     assert files_with(IDEA, "work") == BOTH
 
 
+def test_update_keeps_the_outlines_out_until_the_course_restores_them() -> None:
+    Path("without.toml").write_text("outlines = false")
+    run("start", "work", "--lab", "lock")
+    run("update", "work", "--lab", "lock", "--course", "without.toml")
+    assert "is up to date" in run("update", "work", "--lab", "lock")
+    assert files_with(OUTLINE, "work") == set()
+    Path("course.toml").touch()
+    run("update", "work", "--lab", "lock")
+    assert files_with(OUTLINE, "work") == BOTH
+
+
 def test_edition_without_outlines_generates_none() -> None:
     shutil.copytree(REPOSITORY / "solutions" / "lock", "solutions/lock")
     Path("book").mkdir()

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from autograder.catalog import LABS, REPOSITORY, Lab, own_files
+from autograder.course.distribution.carry_over import carry_over
 from autograder.course.distribution.export import (
     handout_contents,
     with_course_points,
@@ -27,6 +28,7 @@ from autograder.course.distribution.ruff_settings import RUFF_FILE
 from autograder.course.distribution.student_points import is_student_file
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.stubs.outlines import without_outlines
 from autograder.grading.fingerprints import is_handout_version
 
 LAB_MANIFEST = Path(".manifest.json")  # in a lab's directory in an nbgrader course
@@ -47,11 +49,13 @@ class Change:
 
     Attributes:
         copy: For a kept file that the course has changed too, the path of the course's new version.
+        carried: For a notebook, the course's new version with the student's code in it.
     """
 
     path: Path
     action: Action
     copy: Path | None = None
+    carried: bytes | None = None
 
 
 @dataclass(frozen=True)
@@ -71,10 +75,9 @@ class Update:
         for change in self.changes:
             if change.action is Action.REMOVE:
                 _remove(self.directory, change.path)
-            elif change.action is not Action.KEEP:
-                replace_file(self.directory / change.path, self.contents[change.path])
-            elif change.copy:
-                replace_file(self.directory / change.copy, self.contents[change.path])
+            elif change.action is not Action.KEEP or change.copy:
+                data = change.carried or self.contents[change.path]
+                replace_file(self.directory / (change.copy or change.path), data)
         replace_file(self.directory / self.manifest_file, manifest.encode())
 
 
@@ -90,7 +93,7 @@ def plan_update(
         CourseError: If there is no such directory, or the running version cannot update it.
     """
     directory = _find_directory(start)
-    manifest = read_manifest(directory) or released_manifest()
+    manifest = (read_manifest(directory) or released_manifest()).for_course(settings)
     present = [lab for lab in LABS.values() if _has_lab(directory, lab)]
     labs = [lab for lab in LABS.values() if lab in present or lab in wanted]
     if missing := [lab.name for lab in labs if not lab.has_suite]:
@@ -101,6 +104,8 @@ def plan_update(
     is_handout = (directory / "autograder" / "__init__.py").is_file()
     contents = handout_contents(labs) if is_handout else workspace_contents(labs)
     contents = with_course_points(contents, labs, settings)
+    if not manifest.outlines:
+        contents = without_outlines(contents)
     if _would_hide_ruff_settings(directory, manifest):
         contents[Path(f"{RUFF_FILE}.new")] = contents.pop(RUFF_FILE)
     knows_points = settings is not None or any(map(is_student_file, contents))
@@ -172,23 +177,28 @@ def _would_hide_ruff_settings(directory: Path, manifest: Manifest) -> bool:
 def _change(directory: Path, manifest: Manifest, path: Path, data: bytes) -> Change | None:
     """Decide how to deliver a file. Return None if the directory already has it."""
     target = directory / path
-    if not os.path.lexists(target):
-        return Change(path, Action.ADD)
+    is_new = manifest.digests(path)[-1:] != [digest(data)]
+    # An instructor's paths name no lab. They get no second notebook, which nbgrader would release.
+    lab = LABS.get(path.parent.name) if path.suffix == ".ipynb" and is_new else None
+    carried = carry_over(target.parent, lab, data) if lab else None
+    if not os.path.lexists(target):  # the student may have renamed it
+        return Change(path, Action.ADD, carried=carried)
     if _contains(target, data):
         return None
     if _is_unedited(target, path, manifest):
         return Change(path, Action.REPLACE)
-    if manifest.digests(path)[-1:] == [digest(data)]:  # the course has not changed the file
+    if not is_new:
         return Change(path, Action.KEEP)
     suffixes = itertools.chain([".new"], (f".new{number}" for number in itertools.count(2)))
+    names = (f"{path.stem}{end}.ipynb" if lab else path.name + end for end in suffixes)
     copy = next(
         copy
-        for copy in (path.with_name(path.name + suffix) for suffix in suffixes)
+        for copy in map(path.with_name, names)
         if not os.path.lexists(directory / copy)
-        or _contains(directory / copy, data)
+        or _contains(directory / copy, carried or data)
         or _is_unedited(directory / copy, path, manifest)
     )
-    return Change(path, Action.KEEP, copy)
+    return Change(path, Action.KEEP, copy, carried)
 
 
 def _contains(file: Path, data: bytes) -> bool:

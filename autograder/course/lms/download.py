@@ -19,7 +19,7 @@ from autograder.course.submission_files.archives import (
     zip_entry_name,
 )
 from autograder.course.submission_files.directory import SKIPPED_DIRECTORIES, PathParts
-from autograder.course.submission_files.file_names import is_archive, is_notebook, is_python
+from autograder.grading.file_names import is_archive, is_notebook, is_python
 
 MAX_FILES = 200_000
 MAX_DEPTH = 32  # directories

@@ -12,7 +12,7 @@ from typing import Any, ClassVar
 from nbgrader.converters import BaseConverter, NbGraderException
 from traitlets.utils.importstring import import_item
 
-from autograder.catalog import Lab, assignment_named
+from autograder.catalog import REPOSITORY, Lab, assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.assignments import (
     Labs,
@@ -25,6 +25,8 @@ from autograder.course.nbgrader.assignments import (
 from autograder.course.nbgrader.paths import step_directory
 from autograder.course.nbgrader.preprocessors import WeighCells
 from autograder.course.settings.course_toml import CourseSettings, SettingsError
+from autograder.course.stubs import StubsError
+from autograder.course.stubs.outlines import edition_has_outlines, remove_outlines_in
 
 
 class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no types
@@ -34,6 +36,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
     input_step: ClassVar[str]
     settings = CourseSettings()
     lab: Lab
+    _has_outlines = True
 
     def start(self) -> None:
         """Convert the assignments, and then raise `NbGraderException` if any of them failed."""
@@ -43,7 +46,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
             self.coursedir.assignment_id = name
             try:
                 self._start_assignment(name)
-            except (CourseError, SettingsError) as error:
+            except (CourseError, SettingsError, StubsError) as error:
                 failures.append(self.failure(str(error)))
             except NbGraderException as error:
                 failures.append(error)
@@ -66,6 +69,12 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
             if (value := getattr(self, key)) is not None:
                 setattr(converter, key, value)
         converter.start()
+
+    def set_permissions(self, assignment_id: str, student_id: str) -> None:
+        """Remove the outlines from a finished directory, if the course leaves them out."""
+        if not self._has_outlines:
+            remove_outlines_in(Path(self._format_dest(assignment_id, student_id)))
+        super().set_permissions(assignment_id, student_id)
 
     def find_lab(self) -> Lab:
         """Return the lab or milestone with the assignment's name."""
@@ -102,6 +111,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         if is_lab(self.coursedir, name):
             self.settings = WeighCells.settings = course_settings(self.coursedir)
             self.lab = self.find_lab()
+            self._has_outlines = self.settings.outlines and edition_has_outlines(REPOSITORY)
             self.start_lab()
             return
         # A clone's homework may be based on a lab's notebook, but `./lock` is the lab itself.

@@ -30,7 +30,9 @@ th + th, td + td {{ padding-left: 1em }}
 .run-page .run-table :is(th, td) {{ text-align: start; padding: 4px 12px 4px 0 }}
 .run-page section {{ scroll-margin-top: 100px }}
 .run-page h2, .run-picture .run-title {{ font-size: 16px; font-weight: 600 }}
-.run-page summary, .run-picture summary {{ display: list-item; cursor: pointer }}
+.text_cell img {{ max-width: 100% }}
+details > blockquote {{ font-size: inherit }}
+summary {{ display: list-item; cursor: pointer }}
 .run-page code, .run-picture code {{ color: inherit; background: var(--panel) }}
 .run-table .run-verdict.fail {{ color: var(--paper); background: var(--lost); border-color: var(--lost) }}
 .run-folded {{ border-left: 3px solid var(--lost); margin: 6px 0; padding-left: 8px }}

@@ -44,6 +44,7 @@ from autograder.course.nbgrader.preprocessors import (
     WeighCells,
 )
 from autograder.course.nbgrader.staging import is_answer
+from autograder.grading.notebook.cell_record import BACKUP_SUFFIX
 from autograder.grading.notebook.file_sync import read_saved_notebook, read_text
 
 
@@ -91,6 +92,8 @@ class HandOut(_LabGenerator):
                     f"{location} is not the lab's stub, and students would receive its contents. "
                     "Restore the stub, or pass --HandOut.changed_stubs=True if this is intended."
                 )
+        for backup in source.glob(f"*.py{BACKUP_SUFFIX}*"):
+            raise self.failure(f"Students would receive the backup {backup}. Move it elsewhere.")
         with self._keeping_release():
             super().start_lab()
         if not self.no_database:

@@ -164,7 +164,7 @@ def find_assignment(name: str) -> Lab | None:
 
 
 class ClearOwnSolutions(ClearSolutions):  # type: ignore[misc]  # nbgrader has no types
-    """A preprocessor that clears solutions as nbgrader does, but keeps stubs in `%%writefile` cells.
+    """A preprocessor that clears solutions as nbgrader does, but keeps stubs in `%%labfile` cells.
 
     Such a cell is cleared only if it has a marked solution region.
     """

@@ -124,7 +124,7 @@ def file_written_by(cell: NotebookNode, lab: Lab) -> str | None:
 
 
 def _fill_file(cell: NotebookNode, text: bytes | None) -> None:
-    """Put a student's file into its `%%writefile` cell.
+    """Put a student's file into its `%%labfile` cell.
 
     `text` is None if an earlier cell already shows the file.
     """

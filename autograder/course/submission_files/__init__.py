@@ -1,6 +1,6 @@
 """Extraction of a student's source files from a submission.
 
-The code may be in `.py` files at any depth, in the `%%writefile` cells of notebooks, or in both.
+The code may be in `.py` files at any depth, in the `%%labfile` cells of notebooks, or in both.
 Those may be inside archives, and may have been renamed by a learning platform, a browser or an
 editor. Submissions are untrusted: no link is followed, no code is run, and the number and size of
 the files that are read are limited.

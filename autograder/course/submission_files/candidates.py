@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from autograder.course.submission_files.directory import PathParts, format_path
-from autograder.course.submission_files.file_names import Affixes, is_archive
+from autograder.grading.file_names import Affixes, is_archive
 from autograder.grading.fingerprints import is_handout_version
 
 

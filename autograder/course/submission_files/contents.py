@@ -21,7 +21,7 @@ from autograder.course.submission_files.directory import (
     format_paths,
     is_skipped,
 )
-from autograder.course.submission_files.file_names import is_archive
+from autograder.grading.file_names import is_archive
 
 _MAX_ARCHIVES = 8  # at each level of nesting
 MAX_ARCHIVE_BYTES = 64 << 20  # for all archives together

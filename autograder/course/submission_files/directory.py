@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable
 from itertools import islice
 from pathlib import Path
 
-from autograder.course.submission_files.file_names import is_notebook, is_python
+from autograder.grading.file_names import is_notebook, is_python
 from autograder.sanitize import line
 
 MAX_DEPTH = 8  # nested directories

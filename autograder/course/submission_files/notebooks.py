@@ -23,23 +23,29 @@ from autograder.course.submission_files.directory import (
     format_path,
     format_paths,
 )
-from autograder.course.submission_files.file_names import Affixes, is_notebook, match_name
 from autograder.course.submission_files.source_text import defined_names, main_definition, normalize
 from autograder.grading import instructor_tests
+from autograder.grading.file_names import Affixes, is_notebook, match_name
 from autograder.grading.notebook import cells
-from autograder.grading.notebook.cells import Cell, Notebook, file_id, split_header
+from autograder.grading.notebook.cells import (
+    MAX_NOTEBOOK_BYTES,
+    MAX_NOTEBOOKS,
+    Cell,
+    Notebook,
+    file_id,
+    split_header,
+)
 from autograder.grading.notebook.magics import split_cell
 from autograder.grading.validation import SIZE_LIMIT
 from autograder.sanitize import line
 
-MAX_NOTEBOOK_BYTES = 32 << 20  # including images
-MAX_NOTEBOOKS = 3
 _MAX_FILES_PER_NOTEBOOK = 30
 # Match only the string literals that `repr` can produce.
 _ESCAPE = r"\\(?:[nrt'\"\\]|x[0-9a-f]{2}|u[0-9a-f]{4}|U00(?:0[0-9a-f]|10)[0-9a-f]{4})"
 _STRING = rf"'(?:[^'\\\n]|{_ESCAPE})*'|\"(?:[^\"\\\n]|{_ESCAPE})*\""
 _JUPYTER_CELL = re.compile(
-    rf"^get_ipython\(\)\.run_cell_magic\('(?:write)?file', ({_STRING}), ({_STRING})\)", re.MULTILINE
+    rf"^get_ipython\(\)\.run_cell_magic\('(?:write|lab)?file', ({_STRING}), ({_STRING})\)",
+    re.MULTILINE,
 )
 _COLAB_CELL = re.compile(r"^# Commented out IPython magic.*\n((?:#.*(?:\n|\Z))+)", re.MULTILINE)
 
@@ -145,7 +151,7 @@ def read_cells(notebook: cells.Notebook, lab: Lab, ranked: Rank, found: Candidat
 def _unlabeled_cells(notebook: cells.Notebook, lab: Lab) -> Iterator[tuple[str, bytes]]:
     """Yield (file, text) for each cell that defines a lab file's main class or function.
 
-    Only code cells that write no lab file count, such as one whose `%%writefile` line and ID are gone.
+    Only code cells that write no lab file count, such as one whose `%%labfile` line and ID are gone.
     """
     files = {main_definition(file): file for file in lab.files}
     ids = set(map(cells.file_id, lab.files))
@@ -168,7 +174,6 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Itera
     known = {*expected, *_handout_cell_ids(lab), cells.check_id(instructor_tests.PART)}
     known.update(cell.id for cell in notebook.cells if cell.is_released)
     extra = [cell.id for cell in notebook.cells if cell.graded and cell.id not in known]
-    code = [cell for cell in notebook.cells if cell.is_code]
     place = format_path(path)
     if not is_usual_path(path, lab.name, f"{lab.name}.ipynb"):
         yield f"The notebook is {place}, not {lab.name}.ipynb."
@@ -184,8 +189,6 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Itera
         yield f"Cells were moved. Their order is now {_format_ids(order)}."
     if extra:
         yield f"Graded cells that are not part of the lab are worth nothing: {_format_ids(extra)}."
-    if code and not any(cell.has_outputs for cell in code):
-        yield f"{place} has no outputs. This does not affect the grade."
     if notebook.language and "python" not in notebook.language.lower():
         yield f"{place} specifies another kernel, {line(notebook.language, 40)}. Grading uses no kernel."
 
@@ -203,7 +206,7 @@ def _format_ids(ids: Iterable[str]) -> str:
 
 
 def parse_exported_script(script: str) -> Notebook | None:
-    """Recover the `%%writefile` cells from an exported notebook, or return None if there are none.
+    """Recover the `%%labfile` cells from an exported notebook, or return None if there are none.
 
     Jupyter and VS Code export such a cell as `get_ipython().run_cell_magic('writefile', 'lock.py',
     '...')`. Colab comments out its lines, below a fixed notice.

@@ -26,18 +26,18 @@ from autograder.course.submission_files.directory import (
     format_path,
     format_paths,
 )
-from autograder.course.submission_files.file_names import (
-    Affixes,
-    is_python,
-    lab_named,
-    match_name,
-    original_name,
-)
 from autograder.course.submission_files.source_text import (
     defined_names,
     handout_text,
     main_definition,
     normalize,
+)
+from autograder.grading.file_names import (
+    Affixes,
+    is_python,
+    lab_named,
+    match_name,
+    original_name,
 )
 from autograder.grading.fingerprints import is_handout_version
 from autograder.grading.notebook.cells import PYTHON_FILE
@@ -213,7 +213,9 @@ def find_by_definition(folder: Contents, lab: Lab, found: Candidates) -> None:
             )
     for name, file in missing.items():
         if file in found.unlabeled and _is_missing(found, file):
-            note = f"has no %%writefile line and no ID, but defines {name} and was used"
+            note = (
+                f"has no %%labfile or %%writefile line and no ID, but defines {name} and was used"
+            )
             cells = [Candidate(cell.text, cell.rank, (note,)) for cell in found.unlabeled[file]]
             found.cells.setdefault(file, []).extend(cells)
 

@@ -16,13 +16,6 @@ from autograder.course.submission_files.candidates import (
 )
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import PathParts, format_path, format_paths
-from autograder.course.submission_files.file_names import (
-    is_archive,
-    is_notebook,
-    is_python,
-    lab_named,
-    match_name,
-)
 from autograder.course.submission_files.notebooks import (
     rank_notebooks,
     read_notebooks,
@@ -35,6 +28,13 @@ from autograder.course.submission_files.python_files import (
     find_named_files,
 )
 from autograder.course.submission_files.source_text import handout_text, main_definition
+from autograder.grading.file_names import (
+    is_archive,
+    is_notebook,
+    is_python,
+    lab_named,
+    match_name,
+)
 
 MAX_WARNINGS = 40
 _MAX_EXPLAINED_FILES = 3
@@ -119,10 +119,8 @@ def _choose(candidates: Candidates, file: str) -> tuple[Candidate | None, list[s
     if on_disk and cell and on_disk.text.rstrip() != cell.text.rstrip():
         if not is_edited(on_disk, stub):
             chosen = cell
-            if is_edited(cell, stub):  # otherwise they may be stubs from different versions
-                warnings.append(f"{file}: only the cell was edited, so the cell was used.")
         elif not is_edited(cell, stub):
-            warnings.append(f"{file}: only the file was edited, so the file was used.")
+            chosen = on_disk
         elif not _was_tested_locally(on_disk, candidates.files[file][0], cell):
             chosen = cell
             warnings.append(
@@ -172,15 +170,9 @@ def _describe_duplicates(
 
 
 def _describe_origin(candidates: Candidates, lab: Lab) -> Iterator[str]:
-    """Yield a message if the code came only from files, only from cells, or from an exported script."""
-    files = any(file in candidates.files for file in lab.files)
-    cells = any(file in candidates.cells for file in lab.files)
-    if files and not cells:
-        yield "Only .py files were submitted, without notebook cells for them. The files were used."
+    """Yield a message if the code came from an exported script."""
     if candidates.scripts:
         yield f"{format_paths(candidates.scripts)} is a notebook saved as a script. Its cells were used."
-    elif cells and not files:
-        yield "Only a notebook was submitted, without .py files. Its cells were used."
 
 
 def _fill_in_stubs(

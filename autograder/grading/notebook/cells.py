@@ -21,6 +21,8 @@ from autograder.grading.notebook.magics import Header as Header
 from autograder.grading.notebook.magics import Piece, split_cell
 from autograder.grading.notebook.magics import split_header as split_header
 
+MAX_NOTEBOOK_BYTES = 32 << 20  # including images
+MAX_NOTEBOOKS = 3  # that are searched for one lab
 MAX_CELLS = 100_000  # later cells are ignored
 _MAX_REPAIR_BYTES = 4 << 20  # larger notebooks must be strict JSON
 _MAX_SOURCE_BYTES = 4 << 20  # a longer cell counts as empty
@@ -81,7 +83,7 @@ def expected_ids(lab: Lab) -> list[str]:
 
 
 def resolve_file(name: str, lab: Lab) -> str | None:
-    """Return the lab file or helper module that `%%writefile name` refers to, or None.
+    """Return the lab file or helper module that `%%labfile name` refers to, or None.
 
     Only the last two parts of the path count, so `../kv/server.py` is always `kv/server.py`.
     """
@@ -267,7 +269,7 @@ def written_files(notebook: Notebook, lab: Lab) -> list[WrittenFile]:
     """Return the files that a notebook's cells write, in cell order.
 
     Texts that a kernel would not write come first. These are from non-code cells and from cells
-    whose `%%writefile` line is commented out.
+    whose `%%labfile` line is commented out.
     """
     ids = {file_id(file): file for file in lab.files}
     files: list[WrittenFile] = []
@@ -313,11 +315,11 @@ def _describe_irregularities(piece: Piece, cell: Cell, lab: Lab, file: str) -> l
     """Return notes on anything unusual about the cell that writes a file."""
     notes = [] if cell.is_code else ["is not a code cell, but was treated as one"]
     if piece.is_low or piece.is_off:
-        notes.append("has other text above %%writefile, so Jupyter cannot run it")
+        notes.append("has other text above its %% line, so Jupyter cannot run it")
     if piece.header is None:
-        notes.append("has no %%writefile line, and was identified by its ID")
+        notes.append("has no %%labfile or %%writefile line, and was identified by its ID")
     elif piece.header.name not in (PurePosixPath(file).name, file):
         notes.append("writes to another name, but was used for this file")
     elif file in lab.files and cell.id != file_id(file):
-        notes.append("has lost its ID, and was identified by its %%writefile line")
+        notes.append("has lost its ID, and was identified by its first line")
     return notes

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-import importlib
-import sys
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import Protocol
 
 from autograder.checkers.labels import counted
-from autograder.report.render.html import document
+from autograder.grading.notebook import kernel
+from autograder.report.render.html import document, render_prose
 from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import TestVerdict, Verdict
 
@@ -34,6 +33,21 @@ class ResultsTable:
     state: str = "starting"
     left_out: Sequence[str] = ()  # tests that need processes, if this platform has none
     optional: Sequence[str] = ()  # tests that do not count
+    outputs: dict[str, str] = field(default_factory=dict)  # of the tests whose nodes printed
+    earlier: Mapping[str, TestVerdict] = field(default_factory=dict)
+
+    def continue_from(self, table: ResultsTable) -> None:
+        """Keep an earlier run's rows in view. They count for nothing, as the code may have changed."""
+        known = {**table.earlier, **table.verdicts}
+        names = (*table.earlier, *table.tests)
+        self.earlier = {name: known[name] for name in names if name in known}
+
+    def details(
+        self, name: str, messages: Mapping[str, str], figures: Mapping[tuple[str, str], str]
+    ) -> Failure:
+        """Return everything that is known about a finished test."""
+        figure, output = figures.get((self.lab, name)), self.outputs.get(name, "")
+        return Failure(name, messages[name], figure, output)
 
     @property
     def failed(self) -> list[TestVerdict]:
@@ -80,7 +94,8 @@ class ResultsTable:
             f"<p><strong>{escaped(line(warning, MAX_SENTENCE))}</strong></p>"
             for warning in self.warnings
         )
-        rows = "".join(self._html_row(name, points) for name, points in self.tests.items())
+        names = dict.fromkeys([*self.earlier, *self.tests])
+        rows = "".join(self._html_row(name, self.tests.get(name, 0)) for name in names)
         head = "".join(
             f'<th style="{_CELL_STYLE}">{name}</th>'
             for name in ("test", "points", "verdict", "guarantee")
@@ -89,19 +104,26 @@ class ResultsTable:
             f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>" if rows else ""
         )
         skipped = "".join(f"<p>{escaped(message)}</p>" for message in self.not_run())
-        return f"{warnings}{table}<p>{escaped(self.summary())}</p>{skipped}"
+        summary = f"<p>{escaped(self.summary())}</p>"
+        return f"{kernel.HIDE_DEAD_CONTROLS}{warnings}{table}{summary}{skipped}"
 
     def _html_row(self, name: str, points: int) -> str:
         decided = self.verdicts.get(name)
         cells = [f"<code>{escaped(name)}</code>"]
-        if decided is None:
+        if decided is None and (old := self.earlier.get(name)):
+            cells += [
+                "",
+                f"<em>was&nbsp;{old.status}</em>",
+                render_prose(line(old.promise, MAX_SENTENCE)),
+            ]
+        elif decided is None:
             cells += ["optional" if name in self.optional else f"/{points}", "", ""]
         else:
             color = _COLORS[decided.verdict if decided.is_attempted else Verdict.UNKNOWN]
             cells.append(decided.score)
             cells.append(f'<span style="color: {color}; font-weight: bold">{decided.status}</span>')
             text = decided.promise if decided.is_attempted else decided.evidence
-            cells.append(escaped(line(text, MAX_SENTENCE)))
+            cells.append(render_prose(line(text, MAX_SENTENCE)))
         return (
             "<tr>" + "".join(f'<td style="{_CELL_STYLE}">{cell}</td>' for cell in cells) + "</tr>"
         )
@@ -114,25 +136,37 @@ def _format_row(verdict: TestVerdict) -> str:
 
 @dataclass(frozen=True)
 class Failure:
-    """A test that did not pass, with its failure message (`words`) and its diagram, if any."""
+    """A test's failure message (`words`), diagram and printed output. A pass has only the output."""
 
     name: str
     words: str
     picture: str | None  # HTML from `autograder.report.diagram_files.figures_in`
+    output: str = ""
 
     def __repr__(self) -> str:
-        return f"{self.name}\n{self.words}"
+        return f"{self.name}\n{self.words or self.output}"
 
     def _repr_html_(self) -> str:
         """Render the diagram in a sandboxed frame, with only its own scripts and no network access."""
+        printed = folded("Printed output", self.output, is_open=not self.words)
         if self.picture is None:
-            return f"<p><code>{escaped(self.name)}</code></p><pre>{escaped(self.words)}</pre>"
+            words = self.words and f"<pre>{escaped(self.words)}</pre>"
+            return f"<p><code>{escaped(self.name)}</code></p>{words}{printed}"
         frame = attributes(
             srcdoc=document(self.name, self.picture), sandbox="allow-scripts",
             title=f"Diagram of {self.name}",
             style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
         )  # fmt: skip
-        return f"<iframe{frame}></iframe>"
+        return f"<iframe{frame}></iframe>{printed}"
+
+
+def folded(title: str, text: str, is_open: bool = False) -> str:
+    """Return HTML that folds a plain text under a title, or "" if the text is empty."""
+    return text and (
+        f'<details{" open" * is_open}><summary style="cursor: pointer">{title}</summary>'
+        f'<pre style="margin: 0.5em 1em; max-height: 24em; overflow: auto">{escaped(text)}</pre>'
+        "</details>"
+    )
 
 
 class Screen(Protocol):
@@ -149,14 +183,13 @@ class CellScreen:
     """A screen that updates a notebook cell's output in place."""
 
     def __init__(self, board: ResultsTable) -> None:
-        self._display: Any = importlib.import_module("IPython.display").display
-        self._handle = self._display(board, display_id=True)
+        self._handle = kernel.display(board, display_id=True)
 
     def update(self, board: ResultsTable, verdict: TestVerdict | None = None) -> None:
         self._handle.update(board)
 
     def show(self, failure: Failure) -> None:
-        self._display(failure)
+        kernel.display(failure)
 
 
 class TextScreen:
@@ -178,6 +211,4 @@ class TextScreen:
 
 def create_screen(board: ResultsTable) -> Screen:
     """Return a `CellScreen` in a notebook kernel, and a `TextScreen` anywhere else."""
-    ipython: Any = sys.modules.get("IPython")
-    shell = ipython.get_ipython() if ipython else None
-    return CellScreen(board) if hasattr(shell, "kernel") else TextScreen(board)
+    return CellScreen(board) if kernel.in_notebook() else TextScreen(board)

@@ -17,8 +17,11 @@ class Checks(msgspec.Struct, frozen=True):
     shown: str
     jobs: int
     tests: tuple[str, ...] = ()  # full test names, as an alternative to `part`
-    seed: int | None = None  # run only this seed
+    seed: int | None = None  # of the first run
     pictures: str | None = None  # the directory for a full page about each failure
+    seeds: int | None = None  # the number of runs per test; by default only one if `seed` is given
+    output: bool = False  # whether to report the lines that the nodes print
+    files: str = ""  # a directory with the code to test, if that is not `root`
 
 
 class Planned(msgspec.Struct, frozen=True, tag=True):
@@ -44,6 +47,7 @@ class Decided(msgspec.Struct, frozen=True, tag=True):
 
     verdict: TestVerdict
     said: str
+    output: str = ""  # the lines that the nodes printed in the reported run
 
 
 class Ended(msgspec.Struct, frozen=True, tag=True):

@@ -1,135 +1,157 @@
-"""Protection of a student's edits when a lab file and its `%%writefile` cell differ.
+"""The choice between a lab file and its cell in a student's directory, and the notes if they differ.
 
-A student may edit `server.py` in its cell or in an editor, but tests always run the file.
-Fingerprints distinguish an unedited stub from the student's work. A comparison with `labs/` would
-not, because students may edit the files there.
+The file counts, unless it is missing or still the stub while a saved cell was edited. The choice depends
+only on the two texts, so the collection of a submission can make the same one. Fingerprints distinguish
+a stub from the student's work. A comparison with `labs/` would not, because students may work there.
 """
 
 from __future__ import annotations
 
-import enum
-import os
-from collections.abc import Callable, Iterator, Mapping
+import hashlib
+import shutil
+import tempfile
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
 
 from autograder.catalog import LABS, Lab
+from autograder.grading.file_names import lab_named, match_name
 from autograder.grading.fingerprints import fingerprint, is_handout_version
 from autograder.grading.notebook import cells
-
-_BACKUP_SUFFIX = "~"
-
-_written_by_cells: dict[Path, str] = {}  # the text last written to each file in this kernel
-
-
-class WriteAction(enum.Enum):
-    """The action to take when a cell is about to write a lab file."""
-
-    WRITE = enum.auto()
-    KEEP_FILE = enum.auto()  # the cell is the stub, and the file was edited
-    KEEP_COPY = enum.auto()  # both were edited and differ, so back up the file first
+from autograder.grading.notebook.cell_record import read_record
+from autograder.grading.validation import file_problem
 
 
 @dataclass(frozen=True)
 class SavedNotebook:
-    """The notebook as last saved: each file's cell text and stub fingerprint."""
+    """A notebook as last saved: each file's cell text and stub fingerprint, its name and its hash."""
 
     texts: Mapping[str, str]
     stubs: Mapping[str, str]
+    name: str = ""
+    digest: str = ""
 
     def is_stub(self, file: str, text: str) -> bool:
         """Return whether `text` is the notebook's stub for a file, or another version of that stub."""
         return self.stubs.get(file) == fingerprint(text) or is_handout_version(text, file)
 
+    def is_work(self, file: str, text: str | None) -> bool:
+        """Return whether `text` is neither missing, blank nor a stub."""
+        return bool(text and text.strip() and not self.is_stub(file, text))
 
-def read_saved_notebook(folder: Path, lab: Lab) -> SavedNotebook:
-    """Read the lab's notebook in a directory. The result is empty if it is unreadable."""
+    def edited_cells(self) -> dict[str, str]:
+        """Return the text of each cell that holds the student's work, by file."""
+        return {file: text for file, text in self.texts.items() if self.is_work(file, text)}
+
+
+def read_saved_notebook(folder: Path, lab: Lab, name: str = "") -> SavedNotebook:
+    """Read a notebook in a directory, by default the lab's. The result is empty if it is unreadable."""
+    path = folder / (name or f"{lab.name}.ipynb")
     try:
-        notebook = cells.parse((folder / f"{lab.name}.ipynb").read_bytes())
+        notebook = cells.parse(data := path.read_bytes())
     except (OSError, cells.InvalidNotebook):
         return SavedNotebook({}, {})
-    texts = {written.file: written.text for written in cells.written_files(notebook, lab)}
-    return SavedNotebook(texts, notebook.stubs)
+    texts: dict[str, str] = {}
+    saved = SavedNotebook(texts, notebook.stubs, path.name, hashlib.sha256(data).hexdigest())
+    for written in cells.written_files(notebook, lab):
+        if written.file not in texts or saved.is_work(written.file, written.text):
+            texts[written.file] = written.text
+    return saved
 
 
-def sync_warnings(folder: Path, lab: Lab) -> Iterator[str]:
-    """Yield a warning for each edited cell that differs from its file."""
-    saved = read_saved_notebook(folder, lab)
-    for file in lab.files:
-        path = folder / file.split("/")[1]
-        on_disk, cell = read_text(path), saved.texts.get(file)
-        if (
-            on_disk is None
-            or cell is None
-            or _same_text(on_disk, cell)
-            or saved.is_stub(file, cell)
-        ):
-            continue
-        if _same_text(on_disk, _written_by_cells.get(path)):
-            continue  # the cell was run, but the notebook has not been saved yet
-        if saved.is_stub(file, on_disk):
-            yield f"The cell of {path.name} was edited but not run, so the tests use the stub."
-        else:
-            yield (
-                f"{path.name} and its cell were both edited and differ. The tests use the file. "
-                "Run the cell to overwrite the file, or copy the file into the cell."
-            )
+def saved_notebooks(folder: Path, lab: Lab) -> list[SavedNotebook]:
+    """Read the notebooks in a lab's directory, in the order in which collection prefers them."""
+    own = f"{lab.name}.ipynb"
+
+    def rank(name: str) -> tuple[bool, bool, int, str]:
+        affixes = match_name(name, own)
+        return affixes is None, name != own, -affixes.copy if affixes else 0, name
+
+    names = [
+        path.name
+        for path in folder.glob("[!.]*.ipynb")
+        if not file_problem(folder.parent, f"{folder.name}/{path.name}", cells.MAX_NOTEBOOK_BYTES)
+        and lab_named(path.stem) in (None, lab.name)
+    ]
+    preferred = sorted(names, key=rank)[: cells.MAX_NOTEBOOKS]
+    return [read_saved_notebook(folder, lab, name) for name in preferred]
 
 
-def _choose_action(path: Path, file: str, text: str, saved: SavedNotebook) -> WriteAction:
-    """Decide what to do when a cell is about to write `text` to `path`."""
-    on_disk = read_text(path)
-    if on_disk is None or _same_text(on_disk, text) or saved.is_stub(file, on_disk):
-        return WriteAction.WRITE
-    if saved.is_stub(file, text):
-        return WriteAction.KEEP_FILE
-    known = _same_text(on_disk, _written_by_cells.get(path)) or _same_text(
-        on_disk, saved.texts.get(file)
+def counted_cells(folder: Path, lab: Lab) -> dict[str, str]:
+    """Return the text of the saved cells that count instead of their files, by file."""
+    return {
+        file: text
+        for saved in reversed(saved_notebooks(folder, lab))
+        for file, text in saved.edited_cells().items()
+        if not saved.is_work(file, _file_text(folder, lab, file))
+    }
+
+
+@contextmanager
+def counted_files(root: Path, labs: Iterable[Lab]) -> Iterator[Path]:
+    """Yield a solution directory with the code that counts: `root`, or a copy if a cell counts."""
+    texts = dict(item for lab in labs for item in counted_cells(root / lab.name, lab).items())
+    if not texts:
+        yield root
+        return
+    files = [f"{lab}/{path.name}" for lab in LABS for path in (root / lab).glob("*.py")]
+    with tempfile.TemporaryDirectory(prefix="cells-") as directory:
+        copy = Path(directory, "labs")
+        for file in {*files, *texts}:
+            (copy / file).parent.mkdir(parents=True, exist_ok=True)
+            if file in texts:
+                (copy / file).write_text(texts[file], encoding="utf-8", errors="replace")
+            elif not file_problem(root, file):
+                shutil.copyfile(root / file, copy / file)
+        yield copy
+
+
+def sync_warnings(folder: Path, lab: Lab, *, cells_count: bool = False) -> Iterator[str]:
+    """Yield one warning for each file whose cell holds work that the tests do not use.
+
+    `cells_count` means that the tests run on `counted_files`, and not on the files as they are.
+    """
+    warnings: dict[str, str] = {}
+    for saved in saved_notebooks(folder, lab):
+        for file, cell in saved.edited_cells().items():
+            on_disk, name = _file_text(folder, lab, file), Path(file).name
+            record = read_record(_path(folder, lab, file))
+            not_run = f"The cell of {name} in {saved.name} was edited but not run"
+            if not saved.is_work(file, on_disk):
+                if not cells_count:
+                    warnings.setdefault(file, f"{not_run}, so these tests use the stub. Run it.")
+            elif same_text(cell, on_disk) or fingerprint(cell) == record.declined:
+                continue
+            elif record.written[-1:] != [fingerprint(on_disk or "")]:
+                warnings.setdefault(
+                    file,
+                    f"{name} and its cell were both edited and differ. Tests and grading use the "
+                    f"file. Run the cell in {saved.name} to compare them and keep one.",
+                )
+            elif saved.digest not in record.older_notebooks:
+                warnings.setdefault(
+                    file, f"{not_run}. Tests and grading use the older file until you run the cell."
+                )
+    yield from warnings.values()
+
+
+def _path(folder: Path, lab: Lab, file: str) -> Path:
+    owner, name = file.split("/")
+    return folder / name if owner == lab.name else folder.parent / file
+
+
+def _file_text(folder: Path, lab: Lab, file: str) -> str | None:
+    path = _path(folder, lab, file)
+    return (
+        None if file_problem(folder.parent, f"{path.parent.name}/{path.name}") else read_text(path)
     )
-    return WriteAction.WRITE if known else WriteAction.KEEP_COPY
 
 
-def install_writefile(shell: Any) -> None:
-    """Replace IPython's `%%writefile` with `_safe_writefile`, unless that was already done."""
-    original = shell.find_cell_magic("writefile")
-    if original is None or getattr(original, "guards", False):
-        return
-
-    def writefile(line: str, cell: str) -> None:
-        _safe_writefile(line, cell, original)
-
-    writefile.__doc__ = original.__doc__
-    writefile.guards = True  # type: ignore[attr-defined]
-    shell.register_magic_function(writefile, "cell", "writefile")
-
-
-def _safe_writefile(line: str, cell: str, original: Callable[[str, str], None]) -> None:
-    """Run `%%writefile` without losing edits that were made outside the notebook."""
-    header, _ = cells.split_header(f"%%writefile {line}")
-    lab, folder = _find_lab(Path.cwd()), Path.cwd()
-    name = header.name if header else ""
-    file = cells.resolve_file(name, lab) if lab else None
-    if lab is None or header is None or header.append or file not in lab.files:
-        original(line, cell)
-        return
-    path = folder / name
-    action = _choose_action(path, file, cell, read_saved_notebook(folder, lab))
-    if action is WriteAction.KEEP_FILE:
-        print(f"{name} was edited outside this notebook and was kept. This cell is still the stub.")
-        return
-    if action is WriteAction.KEEP_COPY:
-        copy = path.with_name(path.name + _BACKUP_SUFFIX)
-        os.replace(path, copy)
-        print(f"{name} differed from this cell. Its previous contents are in {copy.name}.")
-    original(line, cell)
-    _written_by_cells[path] = cell
-
-
-def _find_lab(folder: Path) -> Lab | None:
-    """Return the lab whose notebook is in a directory, preferring the lab with the directory's name."""
-    labs = sorted(LABS.values(), key=lambda lab: lab.name != folder.name)
-    return next((lab for lab in labs if (folder / f"{lab.name}.ipynb").is_file()), None)
+def find_lab(folder: Path) -> Lab | None:
+    """Return the lab that a directory is named after, or else the lab whose notebook it contains."""
+    with_notebook = (lab for lab in LABS.values() if (folder / f"{lab.name}.ipynb").is_file())
+    return LABS.get(lab_named(folder.name) or "") or next(with_notebook, None)
 
 
 def read_text(path: Path) -> str | None:
@@ -140,6 +162,6 @@ def read_text(path: Path) -> str | None:
         return None
 
 
-def _same_text(one: str, other: str | None) -> bool:
+def same_text(one: str, other: str | None) -> bool:
     """Return whether two texts are equal, ignoring whitespace at the end."""
     return other is not None and one.rstrip() == other.rstrip()

@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import importlib
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 
 from autograder.catalog import LABS
 from autograder.explorer import loading, session
@@ -17,6 +14,7 @@ from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import Schedule
 from autograder.explorer.simulator import SEED
 from autograder.grading.locations import nearest_solution_dir
+from autograder.grading.notebook import kernel
 from autograder.grading.notebook.file_sync import sync_warnings
 
 
@@ -76,12 +74,10 @@ def _solution_directory(root: str | Path | None, lab: str) -> Path:
 @contextmanager
 def _progress() -> Iterator[Callable[[str], None]]:
     """Yield a function that shows a line in a notebook's cell until the block ends."""
-    ipython: Any = sys.modules.get("IPython")
-    if not hasattr(ipython and ipython.get_ipython(), "kernel"):
+    if not kernel.in_notebook():
         yield lambda text: None
         return
-    display: Any = importlib.import_module("IPython.display").display
-    handle = display({"text/plain": "starting"}, raw=True, display_id=True)
+    handle = kernel.display({"text/plain": "starting"}, raw=True, display_id=True)
     try:
         yield lambda text: handle.update({"text/plain": text}, raw=True)
     finally:

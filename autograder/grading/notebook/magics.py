@@ -1,6 +1,6 @@
-"""Tolerant parsing of the `%%writefile` line in a cell.
+"""Tolerant parsing of the `%%labfile` line in a cell, or `%%writefile` in a released notebook.
 
-`%%writefile server.py` belongs on a cell's first line. In practice, students put comments, imports
+`%%labfile server.py` belongs on a cell's first line. In practice, students put comments, imports
 and other magics above it, indent it, comment it out, merge two cells, or use the shell's `cat >
 server.py`.
 """
@@ -10,9 +10,10 @@ from __future__ import annotations
 import re
 from typing import NamedTuple
 
-_MAGICS = ("%%writefile", "%%file")
+MAGIC = "%%labfile"
+_MAGICS = (MAGIC, "%%writefile", "%%file")
 _WRITE_COMMAND = re.compile(
-    r"^[ \t]{0,40}(?:(?P<off>#[ \t]{0,4})?(?:%%?write|%%)file\b(?P<words>.*)"
+    r"^[ \t]{0,40}(?:(?P<off>#[ \t]{0,4})?(?:%%?write|%%?lab|%%)file\b(?P<words>.*)"
     r"|!?[ \t]{0,4}cat\b(?P<shell>[^|;&\n]{0,200}))$",
     re.MULTILINE | re.IGNORECASE,
 )
@@ -27,7 +28,7 @@ _INDENT = re.compile(r"(?:[ \t]*\n)*([ \t]+)\S")
 
 
 class Header(NamedTuple):
-    """The file name and append flag of a `%%writefile` line, or of a similar command in a cell."""
+    """The file name and append flag of a `%%labfile` line, or of a similar command in a cell."""
 
     name: str  # the path exactly as written
     append: bool
@@ -43,14 +44,14 @@ class Piece(NamedTuple):
 
 
 def split_header(source: str) -> tuple[Header | None, str]:
-    """Split a cell into its leading `%%writefile` line and the rest, or return (None, source)."""
+    """Split a cell into its leading `%%labfile` line and the rest, or return (None, source)."""
     first, _, rest = source.lstrip("\r\n\t ").partition("\n")
-    magic, *words = first[:1_000].split()[:20] or [""]
+    magic, *words = first[:1_000].partition(" #")[0].split()[:20] or [""]
     return (_parse_arguments(words), rest) if magic in _MAGICS else (None, source)
 
 
 def _parse_arguments(words: list[str]) -> Header:
-    """Parse the words after `%%writefile`."""
+    """Parse the words after `%%labfile`."""
     name = " ".join(word for word in words if word not in ("-a", "--append"))
     return Header(name.strip("'\""), any(word in ("-a", "--append") for word in words))
 

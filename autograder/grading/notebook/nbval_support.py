@@ -1,7 +1,8 @@
 """Support for `pytest --nbval` on the labs' notebooks.
 
-nbval runs a notebook's cells in the notebook's directory, where `%%writefile` would replace a
-student's files. Here it runs them in a temporary copy of the labs instead.
+nbval runs a notebook's cells in the notebook's directory, where they would write a student's files.
+Here it runs them in a temporary copy of the labs instead. nbval tests a notebook, so the copy omits the
+files whose cells were edited.
 """
 
 from __future__ import annotations
@@ -18,9 +19,12 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.grading.locations import labs_in
+from autograder.grading.notebook.file_sync import read_saved_notebook
 
-# Cells whose output differs between runs: "Writing" or "Overwriting", and progress with timings.
-_VARYING_OUTPUT = re.compile(r"^(?:%%writefile |%load_ext |check\(|explore\()", re.MULTILINE)
+# Cells whose output differs between runs: the state of a file, and progress with timings.
+_VARYING_OUTPUT = re.compile(
+    r"^(?:%%(?:lab|write)file |%load_ext |check\(|explore\()", re.MULTILINE
+)
 
 
 def enable_nbval(config: pytest.Config, args: list[str]) -> None:
@@ -74,5 +78,8 @@ class LabNotebooks:
                 if (lab := directory.parent / name).is_dir():
                     ignore = shutil.ignore_patterns(".*", "__pycache__")
                     shutil.copytree(lab, root / name, ignore=ignore, ignore_dangling_symlinks=True)
+            saved = read_saved_notebook(directory, LABS[directory.name], item.path.name)
+            for file in saved.edited_cells():
+                (root / file).unlink(missing_ok=True)
             notebook.path = root / directory.name / item.path.name
             self._moved.add(notebook)

@@ -7,6 +7,7 @@ descendants.
 
 from __future__ import annotations
 
+import math
 import os
 import signal
 import sys
@@ -29,7 +30,9 @@ from autograder.cluster.runner.discovery import suite_of
 from autograder.grading import instructor_tests
 from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
+from autograder.grading.node_states import node_states
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
+from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
     OWN_LAYERS,
     ListedTest,
@@ -103,6 +106,23 @@ class Writer(Protocol):
     def flush(self) -> None: ...
 
 
+class _Details:
+    """A pytest plugin that collects printed output, and always records a single test's node states."""
+
+    def __init__(self) -> None:
+        self.outputs: dict[str, str] = {}
+
+    def pytest_collection_finish(self, session: pytest.Session) -> None:
+        run_logs(session.config).attaches_output = True
+        if len(session.items) == 1:
+            node_states(session.config).seconds_left = math.inf
+
+    @pytest.hookimpl(tryfirst=True)  # before the test's verdict is sent
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        if output := dict(report.user_properties).get(OUTPUT_PROPERTY):
+            self.outputs[report.nodeid.rpartition("::")[2]] = str(output)
+
+
 def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     """Run the requested tests, writing each event to `out` as it happens."""
 
@@ -112,8 +132,11 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
 
     def send_verdict(verdict: TestVerdict) -> None:
         passed = verdict.verdict is Verdict.PASS
-        send(Decided(weighted(lab, verdict), "" if passed else format_failure(verdict, None)))
+        message = "" if passed else format_failure(verdict, None)
+        send(Decided(weighted(lab, verdict), message, details.outputs.get(verdict.name, "")))
 
+    details = _Details()
+    plugins = [*plugins, details] if checks.output else plugins
     try:
         lab = for_practice(LABS[checks.lab], Path(checks.root)).lab
         modules = select_tests(lab, checks.part, checks.tests)
@@ -144,9 +167,10 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
 def pytest_arguments(checks: Checks) -> list[str]:
     """Return pytest's command-line arguments, without the tests."""
     request = GradingRequest(
-        Path(checks.root),
+        Path(checks.files or checks.root),
         [],
         seed=checks.seed,
+        seeds=checks.seeds,
         jobs=checks.jobs,
         figures=Path(checks.figures),
         display_name=checks.shown,

@@ -63,6 +63,7 @@ def test_an_upgrade_replaces_only_unedited_files(monkeypatch):
     files = contents(Path("source/lock"))
     assert files["README.md"] == b"Mine."
     assert {name for name in files if files[name].endswith(b"\n\n\n")} == {
+        "HINTS.md",
         "README.md.new",
         "lock.py",
         "lock.ipynb",

@@ -100,7 +100,7 @@ def test_the_quickstart_course_is_the_same_with_and_without_a_lab(tmp_path):
     assert any("class Lock" in cell.source for cell in released.cells)
 
 
-def test_a_course_keeps_its_layout_exchange_and_graded_header(tmp_path):
+def test_a_course_keeps_its_layout_exchange_graded_header_and_hints(tmp_path):
     pledge = nbformat.from_dict(added("pledge", "markdown", 5, True, "Sign here."))
     header = nbformat.writes(nbformat.v4.new_notebook(cells=[pledge]))
     write_root(tmp_path, {"campus.py": PLUGINS, "header.ipynb": header})
@@ -114,6 +114,7 @@ def test_a_course_keeps_its_layout_exchange_and_graded_header(tmp_path):
         c.Autograde.autograde_preprocessors.prepend(["nbgrader.preprocessors.ClearOutput"])
         """,
     )
+    (tmp_path / "course.toml").write_text(f"outlines = false\n{QUICK}")
     log = course.steps(["generate_assignment", "lock"], ["collect", "lock"])
     assert "the campus collects lock" in log
     assert (tmp_path / "masters/lock/lock.py").exists()
@@ -130,6 +131,9 @@ def test_a_course_keeps_its_layout_exchange_and_graded_header(tmp_path):
     assert scores(course) == {("lock", "ada"): "105.0", ("lock", "bob"): "0.0"}
     page = (tmp_path / "ada/feedback/lock/lock.html").read_text()
     assert "Lovelace" in page
+    assert "<summary>Hint: the idea</summary>" in page
+    for directory in ("release", "ada/feedback"):
+        assert b"Hint: an outline" not in b"".join(contents(tmp_path / directory).values())
     assert not re.search("worth( |&#32;)nothing", page)
     assert list(tmp_path.rglob(".autograding-*")) == []
 
@@ -157,7 +161,14 @@ def test_regenerating_after_grading_never_removes_the_release(tmp_path):
     release, source = contents(tmp_path / "release"), tmp_path / "source/lock/lock.ipynb"
     assert {*release} == {
         f"lock/{name}"
-        for name in ("README.md", "lock.ipynb", "lock.py", "grading.json", "nbgrader_config.json")
+        for name in (
+            "HINTS.md",
+            "README.md",
+            "lock.ipynb",
+            "lock.py",
+            "grading.json",
+            "nbgrader_config.json",
+        )
     }
     notebook = nbformat.read(source, 4)
     notebook.cells.append(nbformat.from_dict(added("why", "markdown", 5, True, "Why?")))

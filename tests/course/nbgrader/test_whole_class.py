@@ -145,7 +145,9 @@ def test_the_feedback_page_opens_and_shows_the_warnings(
         repeated = page.locator("dt", has_text="repeat").count()
         assert bool(repeated) == bool(student.fails)
         nothing_ran = any(text.startswith("Nothing ") for text in student.phrases)
-        assert bool(page.locator("img").count()) == (bool(repeated) and not nothing_ran)
+        assert page.locator("img[src^='data:image/png']").count() == 1  # the chapter's figure
+        diagrams = page.locator("img").count() - 1
+        assert bool(diagrams) == (bool(repeated) and not nothing_ran)
 
 
 def without_network(html: str) -> str:

@@ -84,7 +84,7 @@ def test_comments_and_imports_above_writefile_are_kept(tmp_path: Path) -> None:
     save(tmp_path, notebook)
     result = collect_checked(tmp_path)
     assert result.files[SERVER].decode() == text.replace("X =", "# my answer\nimport random\nX =")
-    assert warned(result, SERVER, "above %%writefile")
+    assert warned(result, SERVER, "above its %% line")
 
 
 def test_merged_cells_are_two_files(tmp_path: Path) -> None:

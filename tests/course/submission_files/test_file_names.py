@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from autograder.catalog import LABS, own_files
 from autograder.course.submission_files import collect
-from autograder.course.submission_files.file_names import lab_named, match_name, original_name
+from autograder.grading.file_names import lab_named, match_name, original_name
 from tests.course.submission_files.helpers import (
     CLERK,
     LAB,

@@ -26,8 +26,6 @@ from tests.course.submission_files.helpers import (
     write,
 )
 
-CELLS_ALONE = "Only a notebook was submitted, without .py files. Its cells were used."
-
 
 def source(cell: dict[str, Any]) -> str:
     return "".join(cell["source"])
@@ -43,14 +41,14 @@ def solved(folder: Path, notebook: dict[str, Any]) -> Submission:
 
 def test_files_are_extracted_from_cells(tmp_path: Path) -> None:
     save(tmp_path, filled())
-    assert collect_checked(tmp_path) == Submission(SOLVED, [CELLS_ALONE])
+    assert collect_checked(tmp_path) == Submission(SOLVED, [])
 
 
 def test_the_unedited_notebook_yields_the_stubs(tmp_path: Path) -> None:
     save(tmp_path, handout_notebook())
     result = collect_checked(tmp_path)
     assert result.files == STUBS
-    assert warned(result, "no outputs")
+    assert result.warnings == []
 
 
 def test_a_deleted_file_cell_is_the_stub(tmp_path: Path) -> None:
@@ -126,7 +124,7 @@ def test_a_cell_without_its_first_line_is_found_by_its_id(tmp_path: Path) -> Non
     server = cell(notebook, "file-server")
     server["source"] = server["source"][1:]
     result = solved(tmp_path, notebook)
-    assert warned(result, SERVER, "no %%writefile line")
+    assert warned(result, SERVER, "no %%labfile or %%writefile line")
 
 
 @pytest.mark.parametrize(
@@ -261,4 +259,4 @@ def test_other_labs_notebooks_and_checkpoints_are_ignored(tmp_path: Path) -> Non
     save(tmp_path, wrong, "lock.ipynb")
     save(tmp_path, wrong, ".ipynb_checkpoints/kv-checkpoint.ipynb")
     write(tmp_path, {"__pycache__/server.py": b"WRONG = 1\n"})
-    assert collect_checked(tmp_path) == Submission(SOLVED, [CELLS_ALONE])
+    assert collect_checked(tmp_path) == Submission(SOLVED, [])

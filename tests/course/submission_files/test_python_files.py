@@ -164,8 +164,8 @@ def test_other_labs_files_are_collected_from_their_directories(tmp_path: Path) -
     ("file", "cell", "taken", "words"),
     [
         (SOLVED, SOLVED, SOLVED, []),
-        (SOLVED, STUBS, SOLVED, ["only the file"]),
-        (STUBS, SOLVED, SOLVED, ["only the cell"]),
+        (SOLVED, STUBS, SOLVED, []),
+        (STUBS, SOLVED, SOLVED, []),
         (STUBS, STUBS, STUBS, []),
         (OTHER, SOLVED, OTHER, ["both edited", "The file was used"]),
     ],

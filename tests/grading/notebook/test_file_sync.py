@@ -2,38 +2,24 @@
 
 from __future__ import annotations
 
+import errno
 import json
-from collections.abc import Callable
+import os
+import subprocess
+import sys
 from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
-from autograder.grading.notebook import file_sync
+from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.course.submission_files import collect
+from autograder.grading.notebook import cell_record, file_cells, file_sync
+from autograder.grading.notebook.conflict import FileConflict
+from tests.course.nbgrader.courses import QUICK, TEST
 
 LAB = LABS["lock"]
 STUB = (GIVEN / "lock" / "lock.py").read_text(encoding="utf-8")
 MINE, YOURS = STUB + "MINE = 1\n", STUB + "YOURS = 1\n"
-
-
-class Shell:
-    """A fake of the part of IPython's shell that `file_sync` uses."""
-
-    def __init__(self) -> None:
-        self.magic: Callable[[str, str], None] = self.plain
-
-    def plain(self, line: str, cell: str) -> None:
-        Path(line).write_text(cell, encoding="utf-8")
-
-    def find_cell_magic(self, name: str) -> Callable[[str, str], None]:
-        assert name == "writefile"
-        return self.magic
-
-    def register_magic_function(
-        self, function: Callable[[str, str], None], kind: str, name: str
-    ) -> None:
-        assert (kind, name) == ("cell", "writefile")
-        self.magic = function
 
 
 @pytest.fixture
@@ -44,7 +30,6 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     (place / "lock.ipynb").write_bytes((GIVEN / "lock" / "lock.ipynb").read_bytes())
     (place / "lock.py").write_text(STUB, encoding="utf-8")
     monkeypatch.chdir(place)
-    monkeypatch.setattr(file_sync, "_written_by_cells", {})
     return place
 
 
@@ -52,14 +37,12 @@ def save_cell(folder: Path, text: str) -> None:
     """Save the notebook with this text in the file's cell, as Jupyter would."""
     notebook = json.loads((folder / "lock.ipynb").read_bytes())
     (cell,) = (each for each in notebook["cells"] if each["id"] == "file-lock")
-    cell["source"] = f"%%writefile lock.py\n{text}".removesuffix("\n")
+    cell["source"] = f"%%labfile lock.py\n{text}".removesuffix("\n")
     (folder / "lock.ipynb").write_text(json.dumps(notebook), encoding="utf-8")
 
 
 def run_cell(text: str, name: str = "lock.py") -> None:
-    shell = Shell()
-    file_sync.install_writefile(shell)
-    shell.magic(name, text)
+    file_cells.labfile(name, text)
 
 
 def on_disk(folder: Path) -> str:
@@ -107,66 +90,149 @@ def test_an_unreadable_notebook_causes_no_warnings(folder: Path, content: bytes 
     assert list(file_sync.sync_warnings(folder, LAB)) == []
 
 
-# --- %%writefile ----------------------------------------------------------------------------------
-
-
-def test_an_edited_cell_is_written(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_fix_that_was_saved_but_not_run_is_reported_once(folder):
+    save_cell(folder, YOURS + "# older")
     run_cell(MINE)
-    run_cell(YOURS)
-    assert on_disk(folder) == YOURS
-    assert sorted(path.name for path in folder.iterdir()) == ["lock.ipynb", "lock.py"]
-    assert capsys.readouterr().out == ""
+    save_cell(folder, YOURS)
+    (folder / "copy.ipynb").write_bytes((folder / "lock.ipynb").read_bytes())
+    [warning] = file_sync.sync_warnings(folder, LAB, cells_count=True)
+    assert "in lock.ipynb was edited but not run" in warning
 
 
-def test_an_unedited_cell_does_not_overwrite_an_edited_file(
-    folder: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    (folder / "lock.py").write_text(MINE)
-    run_cell(STUB)
-    assert on_disk(folder) == MINE
-    assert "lock.py was edited outside this notebook and was kept" in capsys.readouterr().out
+@pytest.mark.parametrize(("file", "cell"), [(MINE, STUB), (STUB, MINE), (MINE, MINE), ("", MINE)])
+def test_work_in_one_place_counts_everywhere_without_a_note(folder, file, cell):
+    (folder / "lock.py").write_text(file)
+    save_cell(folder, cell)
+    with file_sync.counted_files(folder.parent, [LAB]) as root:
+        assert on_disk(root / "lock") == MINE
+    submission = collect(folder, LAB)
+    assert (submission.files["lock/lock.py"].decode(), submission.warnings) == (MINE, [])
+    assert [*file_sync.sync_warnings(folder, LAB, cells_count=True)] == []
+    assert on_disk(folder) == file
 
 
-def test_the_file_is_backed_up_if_both_were_edited(
-    folder: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
-    (folder / "lock.py").write_text(YOURS)
-    run_cell(MINE)
-    assert on_disk(folder) == MINE
-    assert (folder / "lock.py~").read_text() == YOURS
-    assert "previous contents are in lock.py~" in capsys.readouterr().out
-
-
-def test_no_backup_is_made_of_the_saved_cells_text_after_a_restart(folder: Path) -> None:
+def test_links_and_pipes_are_not_copied_or_read(folder, tmp_path_factory):
+    outside = tmp_path_factory.mktemp("outside") / "secret"
+    outside.write_text("secret")
+    (folder / "helper.py").symlink_to(outside)
+    os.mkfifo(folder / "pipe.ipynb")
     save_cell(folder, MINE)
+    with file_sync.counted_files(folder.parent, [LAB]) as root:
+        assert os.listdir(root / "lock") == ["lock.py"]
+
+
+@pytest.mark.slow
+def test_grade_uses_the_copy_that_counts_and_commands_report_the_other(folder):
+    def run(*arguments):
+        command = [sys.executable, "-m", *arguments]
+        return subprocess.run(command, cwd=folder.parent, capture_output=True, text=True).stdout
+
+    (folder.parent / "course.toml").write_text(QUICK)
+    grade = ("autograder", "grade", "lock", "--course", "course.toml", "--jobs", "1")
+    save_cell(folder, (REPOSITORY / "solutions/lock/lock.py").read_text())
+    report = run(*grade)
+    assert ("100 of 100" in report, "cell" in report, on_disk(folder)) == (True, False, STUB)
+    assert run("pytest", f"lock::{TEST}").count("so these tests use the stub") == 1
     (folder / "lock.py").write_text(MINE)
+    report = run(*grade)
+    assert (" 0 of 100" in report, report.count("both edited")) == (True, 1)
+
+
+# --- cells ----------------------------------------------------------------------------------------
+
+
+@pytest.mark.slow
+def test_no_sequence_of_actions_loses_text(tmp_path):
+    command = [sys.executable, "-m", "tests.grading.notebook.student_model"]
+    variables = os.environ | {"IPYTHONDIR": str(tmp_path)}
+    done = subprocess.run(command, cwd=REPOSITORY, env=variables, capture_output=True, text=True)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def conflict(text, name="lock.py"):
+    with pytest.raises(FileConflict):
+        run_cell(text, name)
+
+
+def backups(folder):
+    return [path.read_bytes() for path in sorted(folder.glob("*.backup-*"))]
+
+
+def test_a_stub_cell_leaves_an_edited_file_without_a_note(folder, capsys):
+    (folder / "lock.py").write_text(MINE)
+    run_cell(STUB)
+    assert (on_disk(folder), capsys.readouterr().out) == (MINE, "")
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "cp1252"])
+def test_each_conflict_gets_an_exact_backup_that_is_never_collected(folder, encoding):
+    versions = [f"# é {number}\r\n{YOURS}".encode(encoding) for number in (1, 2)]
+    for data in versions:
+        (folder / "lock.py").write_bytes(data)
+        conflict(MINE)
+        file_cells.keep("cell lock.py")
+    assert (on_disk(folder), backups(folder)) == (MINE, versions)
+    submission = collect(folder, LAB)
+    assert ([*submission.files], submission.warnings) == (["lock/lock.py"], [])
+
+
+def test_a_choice_applies_only_to_the_difference_that_was_shown(folder, capsys):
+    (folder / "lock.py").write_text(YOURS)
+    conflict(MINE)
+    assert "file | YOURS = 1\ncell | MINE = 1" in capsys.readouterr().out
+    (folder / "lock.py").write_text("LATER = 1")
+    file_cells.keep("cell lock.py")
+    assert (on_disk(folder), backups(folder)) == ("LATER = 1", [])
+
+
+def test_keeping_the_file_does_not_let_the_old_cell_overwrite_it(folder):
+    (folder / "lock.py").write_text(YOURS)
+    conflict(MINE)
+    file_cells.keep("file lock.py")
+    conflict(MINE + "# edited without loading the file")
+    assert (on_disk(folder), backups(folder)) == (YOURS, [MINE.encode()])
+
+
+@pytest.mark.parametrize("name", ["helper.py", "./lock.py", "../lock/lock.py", "'lock.py'"])
+def test_the_rule_covers_helpers_and_other_spellings(folder, name):
+    Path(name.strip("'")).write_text(YOURS)
+    conflict(MINE, name)
+
+
+@pytest.mark.parametrize("damage", [b"", b"[1]", b'{"written": 3}', b"\xff"])
+def test_a_damaged_record_is_a_conflict_unless_the_cell_was_saved(folder, damage):
+    run_cell(MINE)
+    (folder / ".ipynb_checkpoints/lock.py.cell.json").write_bytes(damage)
+    conflict(YOURS)
+    save_cell(folder, MINE)
     run_cell(YOURS)
-    assert on_disk(folder) == YOURS
-    assert not (folder / "lock.py~").exists()
+    assert (on_disk(folder), backups(folder)) == (YOURS, [])
 
 
-def test_a_missing_file_is_written(folder: Path) -> None:
-    (folder / "lock.py").unlink()
-    run_cell(STUB)
-    assert on_disk(folder) == STUB
+def test_cells_that_append_can_run_again(folder):
+    for _ in range(2):
+        run_cell(STUB)
+        run_cell("MINE = 1\n", "-a lock.py")
+    assert on_disk(folder) == MINE
 
 
-def test_other_files_are_written_normally(folder: Path) -> None:
-    (folder / "notes.txt").write_text("a")
-    run_cell("b", "notes.txt")
-    assert (folder / "notes.txt").read_text() == "b"
+def test_a_full_disk_leaves_the_file_whole(folder, monkeypatch):
+    def write_part(path, data):
+        path.write_text("")
+        raise OSError(errno.ENOSPC, "No space left")
+
+    run_cell(MINE)
+    file_cells.take_stock(folder)
+    monkeypatch.setattr(Path, "write_bytes", write_part)
+    with pytest.raises(file_cells.CannotSave, match="No space left"):
+        run_cell(YOURS)
+    assert on_disk(folder) == MINE
 
 
-def test_files_are_written_normally_without_a_notebook(folder: Path) -> None:
-    (folder / "lock.ipynb").unlink()
-    (folder / "lock.py").write_text(MINE)
-    run_cell(STUB)
-    assert on_disk(folder) == STUB
-
-
-def test_the_magic_is_installed_once(folder: Path) -> None:
-    shell = Shell()
-    file_sync.install_writefile(shell)
-    first = shell.magic
-    file_sync.install_writefile(shell)
-    assert shell.magic is first
+def test_the_latest_versions_are_kept_even_if_they_were_never_saved(folder, monkeypatch):
+    monkeypatch.setattr(cell_record, "_HISTORY_LENGTH", 2)
+    for text in "abcd":
+        run_cell(text)
+    (folder / "lock.py").write_text("e")
+    file_cells.take_stock(folder)
+    assert backups(folder / ".ipynb_checkpoints") == [b"c", b"e"]

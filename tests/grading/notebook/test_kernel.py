@@ -13,9 +13,12 @@ import psutil
 import pytest
 from jupyter_client.manager import start_new_kernel
 from nbclient import NotebookClient
+from nbformat.v4 import new_code_cell, new_notebook
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.testing import suite_of
+from tests.course.nbgrader.courses import contents
+from tests.helpers import write_root
 
 KV = LABS["kv"].files
 # A script that runs nbgrader's validation on each notebook in its arguments.
@@ -54,7 +57,7 @@ def released(*checks: str) -> Any:
 
 def solve(notebook: Any) -> Any:
     text = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text(encoding="utf-8")
-    cell_of(notebook, "file-lock").source = f"%%writefile lock.py\n{text.rstrip()}"
+    cell_of(notebook, "file-lock").source = f"%%labfile lock.py\n{text.rstrip()}"
     return notebook
 
 
@@ -71,7 +74,7 @@ def execute(notebook: Any, folder: Path) -> Any:
 
 
 def displays(cell: Any) -> list[Any]:
-    return [output.data for output in cell.outputs if output.output_type == "display_data"]
+    return [output.data for output in cell.outputs if output.get("data", {}).get("text/plain")]
 
 
 def errors(cell: Any) -> list[Any]:
@@ -93,8 +96,10 @@ def test_a_solution_in_the_cells_passes_its_checks(labs: Path) -> None:
     assert (labs / "lock" / "lock.py").read_bytes() == solution
 
 
-def test_a_stub_fails_with_a_table_diagram_message_and_command(labs: Path) -> None:
-    notebook = execute(released("test_pace"), labs / "lock")
+def test_without_widgets_a_stub_fails_with_a_table_diagram_and_command(labs: Path) -> None:
+    notebook = released("test_pace")
+    notebook.cells.insert(0, new_code_cell("import sys; sys.modules['ipywidgets'] = None"))
+    execute(notebook, labs / "lock")
     cell = cell_of(notebook, "check-test_pace")
     board, *failures = displays(cell)
     assert "lock: 0 of 2 tests passed, 0 of 8 points" in board["text/plain"]
@@ -121,10 +126,29 @@ def test_a_file_edited_outside_the_notebook_is_tested(labs: Path) -> None:
     solution = (REPOSITORY / "solutions" / "lock" / "lock.py").read_bytes()
     (labs / "lock" / "lock.py").write_bytes(solution)
     notebook = execute(released("test_pace"), labs / "lock")
-    (message,) = (output.text for output in cell_of(notebook, "file-lock").outputs)
-    assert "was kept" in message
+    assert cell_of(notebook, "file-lock").outputs == []
     assert (labs / "lock" / "lock.py").read_bytes() == solution
     assert errors(cell_of(notebook, "check-test_pace")) == []
+
+
+def test_an_import_gets_the_current_code_before_and_after_exploring(labs: Path) -> None:
+    show = "from lock.lock import A; import mine; from kv.server import KVServer; print(A, mine.B)"
+    sources = [
+        "%load_ext autograder.notebook",
+        "%%labfile mine.py\nB = 1",
+        "%%writefile lock.py\nfrom lock.mine import B as A",
+        show,
+        "from autograder.notebook import explore; print(explore('kv', faults=0, random=False))",
+        "%reload_ext autograder.notebook",
+        "import pathlib; pathlib.Path('mine.py').write_text('B = 2\\n')",
+        show,
+        "%%file mine.py\nB = 3",
+    ]
+    cells = execute(new_notebook(cells=[*map(new_code_cell, sources)]), labs / "lock").cells
+    assert [error.ename for cell in cells for error in errors(cell)] == ["FileConflict"]
+    printed = ["".join(each.get("text", "") for each in cell.outputs) for cell in cells]
+    assert (printed[3], printed[7]) == ("1 1\n", "2 2\n")
+    assert "FAIL" not in printed[4]
 
 
 def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> None:
@@ -139,7 +163,9 @@ def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> No
         while not error:
             message = client.get_iopub_msg(timeout=60)
             content = message["content"]
-            if message["msg_type"] in ("display_data", "update_display_data"):
+            if message["msg_type"] in ("display_data", "update_display_data") and content["data"][
+                "text/plain"
+            ].count("lock: "):
                 boards.append(content["data"]["text/plain"])
                 if "FAIL" in boards[-1] and not interrupted:
                     interrupted = True
@@ -159,23 +185,27 @@ def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> No
     assert boards[-1].count("FAIL") < tests
 
 
-def test_nbgrader_validate_accepts_a_solution_and_rejects_the_stub(labs: Path) -> None:
-    paths = {}
-    for name, notebook in (
-        ("solved", solve(released("test_pace"))),
-        ("stub", released("test_pace")),
-    ):
-        folder = labs.parent / name
-        (folder / "lock").mkdir(parents=True)
-        (folder / "lock" / "lock.ipynb").write_text(json.dumps(notebook), encoding="utf-8")
-        paths[name] = folder / "lock" / "lock.ipynb"
-    ran = subprocess.run(
-        [sys.executable, "-c", VALIDATE, *map(str, paths.values())],
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    solved, stub = ran.stdout.split("Success! Your notebook passes all the tests.")
-    assert solved.strip() == ""
-    assert "VALIDATION FAILED ON 1 CELL(S)" in stub
-    assert "Lock.__init__ is not implemented" in stub
+def test_validate_tests_the_copy_that_counts_and_changes_no_file(tmp_path: Path) -> None:
+    solution = (REPOSITORY / "solutions/lock/lock.py").read_text("utf-8")
+    stub = (GIVEN / "lock/lock.py").read_text("utf-8")
+    students = {
+        "cell": (solution, stub),
+        "finished-in-the-file": (f"{stub}# begun", solution),
+        "unfinished-file": (solution, f"{stub}# begun"),
+    }
+    for name, (cell, file) in students.items():
+        notebook = released("test_pace", *["test_holders"] * (name == "unfinished-file"))
+        if name != "unfinished-file":  # where an ungraded check fails first
+            notebook.cells = [each for each in notebook.cells if 'part="' not in each.source]
+        notebook.cells.pop()  # `explore`
+        cell_of(notebook, "file-lock").source = f"%%labfile lock.py\n{cell}"
+        write_root(tmp_path / name, {"lock/lock.ipynb": json.dumps(notebook), "lock/lock.py": file})
+    before = contents(tmp_path)
+    command = [sys.executable, "-c", VALIDATE, *(f"{name}/lock/lock.ipynb" for name in students)]
+    ran = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=True)
+    *passed, failed = ran.stdout.split("Success! Your notebook passes all the tests.")
+    assert [text.strip() for text in passed] == ["", ""]
+    assert "VALIDATION FAILED ON 2 CELL(S)" in failed
+    assert "Lock.__init__ is not implemented" in failed
+    assert (failed.count("both edited"), ran.stderr.count("both edited")) == (1, 1)
+    assert contents(tmp_path) == before

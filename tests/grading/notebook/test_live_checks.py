@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import signal
 import subprocess
@@ -13,13 +14,14 @@ import psutil
 import pytest
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY
-from autograder.grading.notebook import live_checks
+from autograder.grading.notebook import check_run, live_checks
+from autograder.grading.notebook.check_run import RunnerCrashed, RunnerProcess
 from autograder.grading.notebook.display import Failure, ResultsTable
 from autograder.grading.notebook.events import Checks, Decided, Event
-from autograder.grading.notebook.live_checks import RunnerCrashed, RunnerProcess
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.notebook import check
 from autograder.verdict import TestVerdict, Verdict
+from tests.helpers import write_root
 
 LAB = LABS["lock"]
 SOLUTIONS = REPOSITORY / "solutions"
@@ -136,6 +138,26 @@ def test_a_sync_warning_is_printed_first(
     assert "lock.py and its cell were both edited" in capsys.readouterr().out.splitlines()[0]
 
 
+def test_seeds_and_the_output_of_a_cell_that_was_never_run(tmp_path, monkeypatch, capsys):
+    """The program fails on a tenth of the seeds."""
+    gamble = "n = uuid4().int % 10; print('drew', n); assert n; self._name = name"
+    code = (SOLUTIONS / "lock/lock.py").read_text().replace("self._name = name", gamble)
+    cell = {"cell_type": "code", "source": f"%%labfile lock.py\n{code}"}
+    monkeypatch.chdir(write_root(tmp_path, {"lock/mine.ipynb": json.dumps({"cells": [cell]})}))
+    check("lock", "acquire_and_release", seed=1, output=True)
+    assert "drew" in capsys.readouterr().out
+    with pytest.raises(live_checks.ChecksFailed, match="AssertionError"):
+        check("lock", "acquire_and_release", seed=1, seeds=30)
+    assert os.listdir("lock") == ["mine.ipynb"]
+
+
+@pytest.mark.parametrize("seeds", [{"seeds": 0}, {"seeds": [1, 2]}, {"seed": "7"}, {"seed": 1.5}])
+def test_invalid_seeds_are_rejected(seeds, monkeypatch):
+    monkeypatch.chdir(SOLUTIONS)
+    with pytest.raises(live_checks.CannotCheck, match=r"^seed"):
+        check("lock", **seeds)
+
+
 # --- the runner process ---------------------------------------------------------------------------
 
 
@@ -166,7 +188,7 @@ def test_an_interrupt_kills_all_processes(
                     raise KeyboardInterrupt
                 yield event
 
-    monkeypatch.setattr(live_checks, "RunnerProcess", Watched)
+    monkeypatch.setattr(check_run, "RunnerProcess", Watched)
     monkeypatch.chdir(SOLUTIONS)
     with pytest.raises(live_checks.ChecksInterrupted):
         check("lock", "holders")

@@ -27,7 +27,7 @@ def test_a_saved_notebook_passes_and_no_file_changes(tmp_path: Path) -> None:
     notebook = json.loads((lab / "lock.ipynb").read_text("utf-8"))
     notebook["cells"] = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"][:3]
     solution = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text("utf-8")
-    notebook["cells"][1]["source"] = f"%%writefile lock.py\n{solution}"
+    notebook["cells"][1]["source"] = f"%%labfile lock.py\n{solution}"
     for cell in notebook["cells"]:
         output = {"output_type": "stream", "name": "stdout", "text": "From an earlier run.\n"}
         cell |= {"execution_count": 1, "outputs": [output]}

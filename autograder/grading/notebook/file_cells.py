@@ -1,0 +1,179 @@
+"""The magics that save a cell as a file. A cell never overwrites work that no cell wrote.
+
+`%%labfile` is ours, so a cell that runs before the extension is loaded fails instead of writing.
+Released notebooks use IPython's `%%writefile`, which follows the same rule once the extension is loaded.
+"""
+
+from __future__ import annotations
+
+import enum
+import functools
+import os
+import re
+from collections.abc import Callable
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from autograder.grading.fingerprints import fingerprint
+from autograder.grading.notebook.cell_record import add_to_history, read_record, write_record
+from autograder.grading.notebook.conflict import Conflict, FileConflict, save_cell
+from autograder.grading.notebook.file_sync import (
+    SavedNotebook,
+    find_lab,
+    read_text,
+    same_text,
+    saved_notebooks,
+)
+from autograder.grading.notebook.kernel import NoTraceback, current_shell, is_validating
+from autograder.grading.notebook.magics import MAGIC, split_header
+
+# A front end may ignore our request to load a file into its cell. This comment proves that it did not.
+_ORIGIN_COMMENT, _ORIGIN_LENGTH = "# loaded from version ", 8
+_ORIGIN = re.compile(rf"{_ORIGIN_COMMENT}(\w+)")
+
+_conflicts: dict[Path, Conflict] = {}  # the latest of each file, for `%keep`
+
+
+class CannotSave(NoTraceback, Exception):
+    """A magic's arguments are invalid, or its file cannot be written."""
+
+
+class WriteAction(enum.Enum):
+    """The effect of running a file's cell."""
+
+    WRITE = enum.auto()
+    KEEP_FILE = enum.auto()  # the cell is the stub, and the student works in an editor
+    CONFLICT = enum.auto()
+    LOAD_FILE = enum.auto()  # into the cell, which has no work of its own
+    KEEP_COPY = CONFLICT  # its released name
+
+
+def choose_action(
+    path: Path, file: str, text: str, saved: SavedNotebook, origin: str = ""
+) -> WriteAction:
+    """Decide what happens when a cell with `text` is run for the lab file `file` at `path`.
+
+    `origin` is the start of the fingerprint of the file that was loaded into this cell, if any.
+    """
+    on_disk = path.read_text("utf-8-sig", "replace") if path.exists() else ""
+    if not saved.is_work(file, on_disk) or same_text(on_disk, text):
+        return WriteAction.WRITE
+    record, old, new = read_record(path), fingerprint(on_disk), fingerprint(text)
+    is_loaded, has_work = old[:_ORIGIN_LENGTH] == origin, saved.is_work(file, text)
+    if new == record.declined and not is_loaded:
+        return WriteAction.LOAD_FILE
+    if is_loaded or record.written[-1:] == [old]:
+        return WriteAction.WRITE if has_work or new in record.written else WriteAction.CONFLICT
+    if new[:_ORIGIN_LENGTH] == origin:
+        return WriteAction.LOAD_FILE
+    return WriteAction.CONFLICT if has_work else WriteAction.KEEP_FILE
+
+
+def labfile(line: str, cell: str) -> None:
+    """Save the cell as the named file, unless that would overwrite edits made in an editor."""
+    header, _ = split_header(f"{MAGIC} {line}")
+    if header is None or not header.name:
+        raise CannotSave(f"name the file, as in `{MAGIC} server.py`.")
+    if is_validating():  # `check` reads the saved cell if it counts
+        return
+    path = _absolute(header.name)
+    if earlier := _conflicts.pop(path, None):
+        earlier.withdraw()
+    try:
+        if header.append:
+            _append(path, cell)
+        else:
+            _run_cell(path, header.name, cell, "".join(_ORIGIN.findall(line)))
+    except OSError as error:
+        raise CannotSave(f"{header.name}: {error.strerror}.") from None
+
+
+def _run_cell(path: Path, name: str, text: str, origin: str) -> None:
+    lab = find_lab(path.parent)
+    notebooks = saved_notebooks(path.parent, lab) if lab else []
+    file = f"{lab.name if lab else ''}/{path.name}"
+    _adopt(path, file, notebooks)
+    saved = next((each for each in notebooks if file in each.stubs), SavedNotebook({}, {}))
+    match choose_action(path, file, text, saved, origin):
+        case WriteAction.WRITE:
+            save_cell(path, text)
+            print(f"Saved {name}.")
+        case WriteAction.LOAD_FILE:
+            on_disk = path.read_text("utf-8-sig", "replace")
+            comment = _ORIGIN_COMMENT + fingerprint(on_disk)[:_ORIGIN_LENGTH]
+            source = f"{MAGIC} {name}  {comment}\n{on_disk.rstrip()}"
+            current_shell().set_next_input(source, replace=True)
+            print(f"Loaded {name} into this cell.")
+        case WriteAction.CONFLICT:
+            _conflicts[path] = Conflict(path, name, text)
+            _conflicts[path].show()
+            raise FileConflict(
+                f"{name} was not overwritten.\nChoose a version with a button, or run "
+                f"`%keep file {name}` or `%keep cell {name}` in a new cell."
+            )
+
+
+def _append(path: Path, text: str) -> None:
+    record, before = read_record(path), fingerprint(read_text(path) or "")
+    with path.open("a", encoding="utf-8") as file:
+        file.write(text)
+    if record.written[-1:] == [before]:
+        record.written.append(fingerprint(read_text(path) or ""))
+        write_record(path, record)
+    print(f"Appended to {path.name}.")
+
+
+def _adopt(path: Path, file: str, notebooks: list[SavedNotebook]) -> None:
+    """Record a file that equals a saved cell as that cell's, as after an upgrade or a `git clone`."""
+    on_disk, record = read_text(path) or "", read_record(path)
+    is_saved = any(same_text(on_disk, each.edited_cells().get(file)) for each in notebooks)
+    if is_saved and record.written[-1:] != [fingerprint(on_disk)]:
+        record.written = [fingerprint(on_disk)]
+        write_record(path, record)
+
+
+def take_stock(folder: Path) -> None:
+    """Record a lab's files now, because `%%writefile` is unprotected at the start of a later kernel."""
+    lab = find_lab(folder)
+    notebooks = saved_notebooks(folder, lab) if lab and not is_validating() else []
+    for file, saved in {file: each for each in notebooks for file in each.texts}.items():
+        path = folder / Path(file).name
+        if saved.is_work(file, read_text(path)):
+            with suppress(OSError):  # checks also run in a read-only directory
+                _adopt(path, file, notebooks)
+                add_to_history(path)
+
+
+def keep(line: str) -> None:
+    """Resolve a conflict with `%keep file NAME` or `%keep cell NAME`, and back up the other version."""
+    version, _, name = line.strip().partition(" ")
+    if version not in ("file", "cell") or not name:
+        raise CannotSave("expected `%keep file NAME` or `%keep cell NAME`.")
+    conflict = _conflicts.get(_absolute(name.strip()))
+    print(conflict.resolve(version) if conflict else f"No conflict is shown for {name}.")
+
+
+def _absolute(name: str) -> Path:
+    return Path(os.path.abspath(os.path.expanduser(name)))
+
+
+def install_magics(shell: Any) -> None:
+    """Add `%%labfile` and `%keep` to IPython, and apply the rule to `%%writefile`."""
+    shell.register_magic_function(labfile, "cell", "labfile")
+    shell.register_magic_function(keep, "line", "keep")
+    install_writefile(shell)
+
+
+def install_writefile(shell: Any) -> None:
+    """Make `%%writefile` act as `%%labfile` on Python files, unless that was already done."""
+    original = shell.find_cell_magic("writefile")
+    if original is not None and getattr(original, "func", None) is not _writefile:
+        magic = functools.partial(_writefile, original=original)
+        magic.__doc__ = original.__doc__
+        shell.register_magic_function(magic, "cell", "writefile")
+
+
+def _writefile(line: str, cell: str, original: Callable[[str, str], None]) -> None:
+    header, _ = split_header(f"{MAGIC} {line}")
+    (labfile if header and header.name.lower().endswith(".py") else original)(line, cell)
