@@ -144,7 +144,7 @@ def grade_command(
         minimize = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
     console = Console()
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
-    with counted_files(root, labs) as files:
+    with counted_files(root) as files:
         display_name = display_name or (None if files == root else relative_path(root.absolute()))
         request = GradingRequest(
             files, labs, seed, seeds, clock, jobs, figures, sandbox, display_name, minimize

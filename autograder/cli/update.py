@@ -80,9 +80,7 @@ def _change_lines(update: Update, verbose: bool) -> Iterator[str]:
 def _describe(change: Change) -> str:
     name = change.path.as_posix()
     if change.copy and change.carried:
-        return (
-            f"{name} (edited; replace it with {change.copy.name}, the new version with your code)"
-        )
+        return f"{name} (edited; continue in {change.copy.name}, the new version with your code)"
     if change.carried:
         return f"{name} (with the code from your notebook)"
     if change.copy:
@@ -93,6 +91,8 @@ def _describe(change: Change) -> str:
 def _summary_lines(update: Update, dry_run: bool) -> Iterator[str]:
     written = {c.path.as_posix() for c in update.changes if c.action is not Action.KEEP or c.copy}
     old, new = update.manifest.version, current_version()
+    if any(change.carried for change in update.changes):
+        yield "Your files' cells and added cells were copied. Other edits are only in the old notebook."
     if update.new_labs:
         yield f"New labs: {', '.join(lab.name for lab in update.new_labs)}."
     if not written:

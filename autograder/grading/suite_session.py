@@ -45,6 +45,7 @@ class SuiteSession:
             tuple(SANDBOX_LEVELS) if option.sandbox == BEST else (option.sandbox,),
             transcripts=run_logs(config).enabled,
             log_level=run_logs(config).level,
+            raises_output_limit=not run_logs(config).attaches_output,
         )
         if problem := self.settings.problem():
             raise pytest.UsageError(problem)

@@ -28,7 +28,7 @@ from autograder.cluster.rules import LOST, PASS, Rule, described
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.cluster.runner.runs import Test
 from autograder.cluster.trace import Message
-from autograder.grading.notebook import live_checks
+from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.notebook.display import Failure, ResultsTable, Screen, create_screen
 from autograder.grading.notebook.events import Checks
 from autograder.report.diagram import Diagram, draw
@@ -278,6 +278,6 @@ def progress(lab: str, root: Path, part: str = "") -> Figure | None:
         order = Checks(
             str(root.resolve()), LABS[lab].name, part, directory, root.name, default_jobs()
         )
-        live_checks.run(order, board, screen, words)
+        check_run.run(order, board, screen, words)
         live_checks.show_failures(board, screen, words, figures_in(Path(directory)))
     return None

@@ -25,6 +25,7 @@ from autograder.course.distribution.manifest import (
 from autograder.grading import fingerprints
 from autograder.version import SERIES
 from tests.course.classes import environment
+from tests.course.test_old_handouts import HANDOUTS, notebook
 from tests.grading.test_plugin import run
 
 STUB, PROVIDED = "labs/kv/server.py", "labs/kv/messages.py"
@@ -97,7 +98,8 @@ def test_edited_files_are_kept_next_to_their_new_versions(
     assert f"kept     {STUB} (edited; the course's new version is in server.py.new)" in update(work)
     after = contents(work)
     assert all(after[name] == before[name] for name in (*KINDS, "labs/kv/mine.py"))
-    assert all(after[f"{name}.new"].endswith(FIX) for name in KINDS)
+    copies = (f"{name}.new".replace(".ipynb.new", ".new.ipynb") for name in KINDS)
+    assert all(after[name].endswith(FIX) for name in copies)
 
 
 def test_edited_copy_is_kept_too(work: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -105,13 +107,27 @@ def test_edited_copy_is_kept_too(work: Path, monkeypatch: pytest.MonkeyPatch) ->
         append(work / name, WORK)
     publish(monkeypatch, HANDOUT, NOTEBOOK)
     update(work)
-    append(work / f"{NOTEBOOK}.new", WORK)
+    append(work / "labs/kv/kv.new.ipynb", WORK)
     publish(monkeypatch, HANDOUT, NOTEBOOK)
     update(work)
     after = contents(work)
-    assert after[f"{NOTEBOOK}.new"].endswith(FIX + WORK)
-    assert after[f"{NOTEBOOK}.new2"].endswith(FIX + FIX)
+    assert after["labs/kv/kv.new.ipynb"].endswith(FIX + WORK)
+    assert after["labs/kv/kv.new2.ipynb"].endswith(FIX + FIX)
     assert after[f"{HANDOUT}.new"].endswith(FIX + FIX)
+
+
+def test_a_released_notebook_is_offered_with_its_code_and_can_be_replaced(work):
+    lab = LABS["kv"]
+    [used] = notebook(lab, HANDOUTS["ca305d57", "kv"], WORK).values()
+    (work / NOTEBOOK).write_bytes(used)
+    (work / MANIFEST_FILE).unlink()
+    assert "continue in kv.new.ipynb" in update(work)
+    offered = (work / "labs/kv/kv.new.ipynb").read_bytes()
+    assert (offered.count(WORK.strip()), (work / NOTEBOOK).read_bytes()) == (2, used)
+    assert "is up to date" in update(work)
+    (work / NOTEBOOK).unlink()
+    update(work)
+    assert (work / NOTEBOOK).read_bytes() == offered
 
 
 def test_new_labs_are_added_around_the_students_files(work: Path) -> None:

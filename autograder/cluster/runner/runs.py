@@ -73,6 +73,7 @@ class Settings:
         events: The maximum number of events in a run in virtual time.
         transcripts: Whether outcomes include transcripts, from which logs are written.
         log_level: The initial level of the nodes' `logging`, or None for Python's default.
+        raises_output_limit: Whether nodes may print more if there are transcripts.
     """
 
     root: Path
@@ -85,6 +86,7 @@ class Settings:
     events: int = EVENT_LIMIT
     transcripts: bool = False
     log_level: int | None = None
+    raises_output_limit: bool = True
 
     def problem(self) -> str | None:
         """Return an error message if the host does not support the clock, and otherwise None."""
@@ -273,6 +275,7 @@ class Runner:
             if self.settings.transcripts:
                 title = "; ".join(variant.labels)
                 cluster.transcript = Transcript(cluster.trace, cluster.history, title)
+                cluster.transcript.raises_limit = self.settings.raises_output_limit
             if states is not None:
                 cluster.states = states
                 cluster.trace.watchers.append(states.watch)

@@ -12,10 +12,10 @@ from autograder.grading.notebook.cells import file_id, resolve_file
 from autograder.grading.notebook.file_sync import (
     SavedNotebook,
     read_text,
-    same_text,
     saved_notebooks,
 )
 from autograder.grading.notebook.magics import MAGIC, split_cell
+from autograder.grading.notebook.versions import same_text
 
 _GENERATED_ID = re.compile(r"figure|(?:code|markdown|file|check|rules|hints)-\w+")
 Cell = dict[str, Any]
@@ -60,7 +60,9 @@ def _added_cells(notebook: Path, lab: Lab) -> list[Cell]:
     def is_added(cell: Cell) -> bool:
         source = "".join(cell["source"])
         header = split_cell(source)[0].header
-        is_file = source.lstrip("\n")[:1].isspace() or (header and resolve_file(header.name, lab))
+        is_file = cell["cell_type"] == "code" and (
+            source.lstrip("\n")[:1].isspace() or (header and resolve_file(header.name, lab))
+        )
         is_generated = _GENERATED_ID.fullmatch(cell["id"]) or "nbgrader" in cell["metadata"]
         return bool(source.strip()) and not is_file and not is_generated
 

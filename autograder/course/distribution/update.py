@@ -177,17 +177,16 @@ def _would_hide_ruff_settings(directory: Path, manifest: Manifest) -> bool:
 def _change(directory: Path, manifest: Manifest, path: Path, data: bytes) -> Change | None:
     """Decide how to deliver a file. Return None if the directory already has it."""
     target = directory / path
-    is_new = manifest.digests(path)[-1:] != [digest(data)]
     # An instructor's paths name no lab. They get no second notebook, which nbgrader would release.
-    lab = LABS.get(path.parent.name) if path.suffix == ".ipynb" and is_new else None
+    lab = LABS.get(path.parent.name) if path.suffix == ".ipynb" else None
     carried = carry_over(target.parent, lab, data) if lab else None
     if not os.path.lexists(target):  # the student may have renamed it
         return Change(path, Action.ADD, carried=carried)
     if _contains(target, data):
         return None
     if _is_unedited(target, path, manifest):
-        return Change(path, Action.REPLACE)
-    if not is_new:
+        return Change(path, Action.REPLACE, carried=carried)
+    if manifest.digests(path)[-1:] == [digest(data)]:  # the course has not changed the file
         return Change(path, Action.KEEP)
     suffixes = itertools.chain([".new"], (f".new{number}" for number in itertools.count(2)))
     names = (f"{path.stem}{end}.ipynb" if lab else path.name + end for end in suffixes)

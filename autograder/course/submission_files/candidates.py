@@ -61,6 +61,7 @@ class Candidate:
     text: bytes
     rank: Rank
     notes: tuple[str, ...] = ()
+    is_loaded: bool = False  # a cell that only shows an earlier version of its file
 
     @property
     def place(self) -> str:

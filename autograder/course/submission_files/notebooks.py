@@ -141,7 +141,8 @@ def read_cells(notebook: cells.Notebook, lab: Lab, ranked: Rank, found: Candidat
                 f"A cell for {written.file} in {place} is too long, so it was not used."
             )
         elif len(texts) < _MAX_FILES_PER_NOTEBOOK or written.file in texts:
-            texts[written.file].append(Candidate(text, ranked, (*written.notes, *notes)))
+            notes = (*written.notes, *notes)
+            texts[written.file].append(Candidate(text, ranked, notes, written.is_loaded))
     for file, sources in texts.items():
         found.cells.setdefault(file, []).extend(reversed(sources))
     for file, text in _unlabeled_cells(notebook, lab):

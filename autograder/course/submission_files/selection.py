@@ -35,6 +35,7 @@ from autograder.grading.file_names import (
     lab_named,
     match_name,
 )
+from autograder.grading.notebook.versions import same_text
 
 MAX_WARNINGS = 40
 _MAX_EXPLAINED_FILES = 3
@@ -116,7 +117,7 @@ def _choose(candidates: Candidates, file: str) -> tuple[Candidate | None, list[s
     on_disk = best_candidate(candidates.files, file, stub)
     cell = best_candidate(candidates.cells, file, stub)
     chosen, warnings = on_disk or cell, []
-    if on_disk and cell and on_disk.text.rstrip() != cell.text.rstrip():
+    if on_disk and cell and not same_text(*(c.text.decode("latin-1") for c in (on_disk, cell))):
         if not is_edited(on_disk, stub):
             chosen = cell
         elif not is_edited(cell, stub):
@@ -127,7 +128,7 @@ def _choose(candidates: Candidates, file: str) -> tuple[Candidate | None, list[s
                 f"{file}: the cell in {cell.place} was used instead of {on_disk.place}, which "
                 "differs and may be an older copy."
             )
-        else:
+        elif not cell.is_loaded:
             warnings.append(
                 f"{file}: the file {on_disk.place} and the cell in {cell.place} were both edited "
                 "and differ. The file was used, because your own checks ran the file."

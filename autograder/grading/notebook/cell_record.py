@@ -13,6 +13,7 @@ from pathlib import Path
 import msgspec
 
 BACKUP_SUFFIX = ".backup-"  # and a number, so that no tool takes the backup for a module
+THIS_KERNEL = os.urandom(8).hex()
 _HISTORY_LENGTH = 30  # versions of each file
 
 
@@ -22,12 +23,16 @@ class CellRecord(msgspec.Struct):
     Attributes:
         written: The text that a cell last wrote, followed by the file after each appending cell.
         declined: The cell's text that the student gave up in a conflict.
-        older_notebooks: The saved notebooks at that time. They hold no newer text until they change.
+        older_notebooks: The saved notebooks at the last write. They hold no newer text until they change.
+        earlier: The cell's texts in those notebooks.
+        kernel: The kernel of the last write.
     """
 
     written: list[str] = []
     declined: str = ""
     older_notebooks: list[str] = []
+    earlier: list[str] = []
+    kernel: str = ""
 
 
 def read_record(file: Path) -> CellRecord:

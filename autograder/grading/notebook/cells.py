@@ -20,6 +20,7 @@ from autograder.catalog import LABS, Lab
 from autograder.grading.notebook.magics import Header as Header
 from autograder.grading.notebook.magics import Piece, split_cell
 from autograder.grading.notebook.magics import split_header as split_header
+from autograder.grading.notebook.versions import origin_of, version_of
 
 MAX_NOTEBOOK_BYTES = 32 << 20  # including images
 MAX_NOTEBOOKS = 3  # that are searched for one lab
@@ -258,11 +259,17 @@ class WrittenFile:
     parts: list[str]
     notes: list[str]
     is_run: bool = True  # whether running the notebook would write it
+    origin: str = ""  # the version of the file that was loaded into the cell, if any
 
     @property
     def text(self) -> str:
         """The joined parts, each starting on a new line."""
         return "\n".join(part.removesuffix("\n") for part in self.parts) + "\n"
+
+    @property
+    def is_loaded(self) -> bool:
+        """Whether the text was loaded from the file, and has not been edited since."""
+        return bool(self.origin) and self.origin == version_of(self.text)
 
 
 def written_files(notebook: Notebook, lab: Lab) -> list[WrittenFile]:
@@ -276,6 +283,7 @@ def written_files(notebook: Notebook, lab: Lab) -> list[WrittenFile]:
     latest: dict[str, WrittenFile] = {}
     last: WrittenFile | None = None  # the file that the previous code cell wrote
     for cell in notebook.cells:
+        origin = origin_of(cell.source)
         for piece in split_cell(cell.source if cell.is_code else _strip_fence(cell.source)):
             header, text = piece.header, piece.text
             file = (resolve_file(header.name, lab) if header else None) or ids.get(cell.id)
@@ -290,9 +298,8 @@ def written_files(notebook: Notebook, lab: Lab) -> list[WrittenFile]:
                 latest[file].parts.append(text)
             else:
                 notes = _describe_irregularities(piece, cell, lab, file)
-                last = latest[file] = WrittenFile(
-                    file, cell.id, [text], notes, cell.is_code and not piece.is_off
-                )
+                is_run = cell.is_code and not piece.is_off
+                last = latest[file] = WrittenFile(file, cell.id, [text], notes, is_run, origin)
                 files.append(last)
     return sorted(files, key=lambda written: written.is_run)
 

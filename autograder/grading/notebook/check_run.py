@@ -40,8 +40,8 @@ class CheckRun:
 
     def __init__(self, request: Checks) -> None:
         self.request = request
-        self._root, self._lab = Path(request.root), LABS[request.lab]
-        warnings = sync_warnings(self._root / request.lab, self._lab, cells_count=True)
+        folder = Path(request.root, request.lab)
+        warnings = sync_warnings(folder, LABS[request.lab], cells_count=True)
         self.table = ResultsTable(request.lab, list(warnings))
         self.messages: dict[str, str] = {}
         self.figures: Mapping[tuple[str, str], str] = {}
@@ -51,7 +51,7 @@ class CheckRun:
     def execute(self, screen: Screen) -> None:
         """Run the tests, and update the screen as their results arrive."""
         with (
-            counted_files(self._root, [self._lab]) as files,
+            counted_files(Path(self.request.root)) as files,
             tempfile.TemporaryDirectory(prefix="figures-") as figures,
         ):
             figures = self.request.figures or figures

@@ -6,9 +6,9 @@ import difflib
 from pathlib import Path
 from typing import Any
 
-from autograder.grading.fingerprints import fingerprint
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.cell_record import (
+    THIS_KERNEL,
     CellRecord,
     add_to_history,
     back_up,
@@ -16,7 +16,8 @@ from autograder.grading.notebook.cell_record import (
     write_record,
     write_whole,
 )
-from autograder.grading.notebook.file_sync import find_lab, read_text, same_text, saved_notebooks
+from autograder.grading.notebook.file_sync import find_lab, read_text, saved_notebooks
+from autograder.grading.notebook.versions import same_text, version_of
 from autograder.sanitize import escaped
 
 _MAX_LINES = 400  # of the difference
@@ -34,9 +35,12 @@ def save_cell(path: Path, text: str) -> None:
     if not same_text(text, read_text(path)):  # or an editor would report a change
         add_to_history(path)
         write_whole(path, text.encode("utf-8", "replace"))
-    lab = find_lab(path.parent)
-    older = [each.digest for each in saved_notebooks(path.parent, lab)] if lab else []
-    write_record(path, CellRecord([fingerprint(text)], older_notebooks=older))
+    record = CellRecord([version_of(text)], kernel=THIS_KERNEL)
+    if lab := find_lab(path.parent):
+        for saved in saved_notebooks(path.parent, lab):
+            record.older_notebooks.append(saved.digest)
+            record.earlier.append(version_of(saved.texts.get(f"{lab.name}/{path.name}", "")))
+    write_record(path, record)
 
 
 class Conflict:
@@ -79,7 +83,7 @@ class Conflict:
     def _keep_file(self) -> str:
         backup = back_up(self._path, self._cell.encode("utf-8", "replace"))
         record = read_record(self._path)
-        record.declined = fingerprint(self._cell)
+        record.declined = version_of(self._cell)
         write_record(self._path, record)
         return (
             f"Kept the file. The cell's version is in {backup.name}. "

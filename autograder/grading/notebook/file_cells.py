@@ -9,28 +9,28 @@ from __future__ import annotations
 import enum
 import functools
 import os
-import re
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from autograder.grading.fingerprints import fingerprint
-from autograder.grading.notebook.cell_record import add_to_history, read_record, write_record
+from autograder.grading.notebook.cell_record import (
+    THIS_KERNEL,
+    add_to_history,
+    back_up,
+    read_record,
+    write_record,
+)
 from autograder.grading.notebook.conflict import Conflict, FileConflict, save_cell
 from autograder.grading.notebook.file_sync import (
     SavedNotebook,
     find_lab,
     read_text,
-    same_text,
     saved_notebooks,
 )
 from autograder.grading.notebook.kernel import NoTraceback, current_shell, is_validating
 from autograder.grading.notebook.magics import MAGIC, split_header
-
-# A front end may ignore our request to load a file into its cell. This comment proves that it did not.
-_ORIGIN_COMMENT, _ORIGIN_LENGTH = "# loaded from version ", 8
-_ORIGIN = re.compile(rf"{_ORIGIN_COMMENT}(\w+)")
+from autograder.grading.notebook.versions import origin_comment, origin_of, same_text, version_of
 
 _conflicts: dict[Path, Conflict] = {}  # the latest of each file, for `%keep`
 
@@ -54,18 +54,18 @@ def choose_action(
 ) -> WriteAction:
     """Decide what happens when a cell with `text` is run for the lab file `file` at `path`.
 
-    `origin` is the start of the fingerprint of the file that was loaded into this cell, if any.
+    `origin` is the version of the file that was loaded into this cell, if any.
     """
     on_disk = path.read_text("utf-8-sig", "replace") if path.exists() else ""
     if not saved.is_work(file, on_disk) or same_text(on_disk, text):
         return WriteAction.WRITE
-    record, old, new = read_record(path), fingerprint(on_disk), fingerprint(text)
-    is_loaded, has_work = old[:_ORIGIN_LENGTH] == origin, saved.is_work(file, text)
+    record, old, new = read_record(path), version_of(on_disk), version_of(text)
+    is_loaded, has_work = old == origin, saved.is_work(file, text)
     if new == record.declined and not is_loaded:
         return WriteAction.LOAD_FILE
     if is_loaded or record.written[-1:] == [old]:
         return WriteAction.WRITE if has_work or new in record.written else WriteAction.CONFLICT
-    if new[:_ORIGIN_LENGTH] == origin:
+    if new == origin:
         return WriteAction.LOAD_FILE
     return WriteAction.CONFLICT if has_work else WriteAction.KEEP_FILE
 
@@ -84,7 +84,7 @@ def labfile(line: str, cell: str) -> None:
         if header.append:
             _append(path, cell)
         else:
-            _run_cell(path, header.name, cell, "".join(_ORIGIN.findall(line)))
+            _run_cell(path, header.name, cell, origin_of(line))
     except OSError as error:
         raise CannotSave(f"{header.name}: {error.strerror}.") from None
 
@@ -97,12 +97,14 @@ def _run_cell(path: Path, name: str, text: str, origin: str) -> None:
     saved = next((each for each in notebooks if file in each.stubs), SavedNotebook({}, {}))
     match choose_action(path, file, text, saved, origin):
         case WriteAction.WRITE:
+            note = ""
+            if _reverts_unsaved_work(path, file, text, notebooks):
+                note = f" A later version is in {back_up(path, path.read_bytes()).name}."
             save_cell(path, text)
-            print(f"Saved {name}.")
+            print(f"Saved {name}.{note}")
         case WriteAction.LOAD_FILE:
             on_disk = path.read_text("utf-8-sig", "replace")
-            comment = _ORIGIN_COMMENT + fingerprint(on_disk)[:_ORIGIN_LENGTH]
-            source = f"{MAGIC} {name}  {comment}\n{on_disk.rstrip()}"
+            source = f"{MAGIC} {name}  {origin_comment(on_disk)}\n{on_disk.rstrip()}"
             current_shell().set_next_input(source, replace=True)
             print(f"Loaded {name} into this cell.")
         case WriteAction.CONFLICT:
@@ -114,13 +116,26 @@ def _run_cell(path: Path, name: str, text: str, origin: str) -> None:
             )
 
 
+def _reverts_unsaved_work(path: Path, file: str, text: str, notebooks: list[SavedNotebook]) -> bool:
+    """Return whether an old cell replaces later text from another kernel, which no notebook holds."""
+    on_disk, record = read_text(path) or "", read_record(path)
+    copies = (text, *(each.texts.get(file) for each in notebooks))
+    return (
+        record.kernel != THIS_KERNEL
+        and record.written[-1:] == [version_of(on_disk)]
+        and version_of(text) in record.earlier
+        and not any(same_text(on_disk, copy) for copy in copies)
+    )
+
+
 def _append(path: Path, text: str) -> None:
-    record, before = read_record(path), fingerprint(read_text(path) or "")
+    record, before = read_record(path), version_of(read_text(path) or "")
+    if path.exists() and record.written[-1:] != [before]:
+        raise CannotSave(f"no cell wrote the current {path.name}, so nothing was appended to it.")
     with path.open("a", encoding="utf-8") as file:
         file.write(text)
-    if record.written[-1:] == [before]:
-        record.written.append(fingerprint(read_text(path) or ""))
-        write_record(path, record)
+    record.written.append(version_of(read_text(path) or ""))
+    write_record(path, record)
     print(f"Appended to {path.name}.")
 
 
@@ -128,8 +143,8 @@ def _adopt(path: Path, file: str, notebooks: list[SavedNotebook]) -> None:
     """Record a file that equals a saved cell as that cell's, as after an upgrade or a `git clone`."""
     on_disk, record = read_text(path) or "", read_record(path)
     is_saved = any(same_text(on_disk, each.edited_cells().get(file)) for each in notebooks)
-    if is_saved and record.written[-1:] != [fingerprint(on_disk)]:
-        record.written = [fingerprint(on_disk)]
+    if is_saved and record.written[-1:] != [version_of(on_disk)]:
+        record.written = [version_of(on_disk)]
         write_record(path, record)
 
 

@@ -8,9 +8,10 @@ a stub from the student's work. A comparison with `labs/` would not, because stu
 from __future__ import annotations
 
 import hashlib
+import os
 import shutil
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -20,6 +21,7 @@ from autograder.grading.file_names import lab_named, match_name
 from autograder.grading.fingerprints import fingerprint, is_handout_version
 from autograder.grading.notebook import cells
 from autograder.grading.notebook.cell_record import read_record
+from autograder.grading.notebook.versions import same_text, version_of
 from autograder.grading.validation import file_problem
 
 
@@ -31,6 +33,7 @@ class SavedNotebook:
     stubs: Mapping[str, str]
     name: str = ""
     digest: str = ""
+    loaded: Collection[str] = ()  # the texts that were loaded from their files and not edited
 
     def is_stub(self, file: str, text: str) -> bool:
         """Return whether `text` is the notebook's stub for a file, or another version of that stub."""
@@ -53,8 +56,10 @@ def read_saved_notebook(folder: Path, lab: Lab, name: str = "") -> SavedNotebook
     except (OSError, cells.InvalidNotebook):
         return SavedNotebook({}, {})
     texts: dict[str, str] = {}
-    saved = SavedNotebook(texts, notebook.stubs, path.name, hashlib.sha256(data).hexdigest())
-    for written in cells.written_files(notebook, lab):
+    files, digest = cells.written_files(notebook, lab), hashlib.sha256(data).hexdigest()
+    loaded = {written.text for written in files if written.is_loaded}
+    saved = SavedNotebook(texts, notebook.stubs, path.name, digest, loaded)
+    for written in files:
         if written.file not in texts or saved.is_work(written.file, written.text):
             texts[written.file] = written.text
     return saved
@@ -84,13 +89,17 @@ def counted_cells(folder: Path, lab: Lab) -> dict[str, str]:
         file: text
         for saved in reversed(saved_notebooks(folder, lab))
         for file, text in saved.edited_cells().items()
-        if not saved.is_work(file, _file_text(folder, lab, file))
+        if (on_disk := _file_text(folder, lab, file)) is not None
+        and not saved.is_work(file, on_disk)
     }
 
 
 @contextmanager
-def counted_files(root: Path, labs: Iterable[Lab]) -> Iterator[Path]:
+def counted_files(root: Path) -> Iterator[Path]:
     """Yield a solution directory with the code that counts: `root`, or a copy if a cell counts."""
+    labs = [
+        lab for lab in LABS.values() if os.path.isdir(root / lab.name)
+    ]  # labs import each other
     texts = dict(item for lab in labs for item in counted_cells(root / lab.name, lab).items())
     if not texts:
         yield root
@@ -113,23 +122,26 @@ def sync_warnings(folder: Path, lab: Lab, *, cells_count: bool = False) -> Itera
     `cells_count` means that the tests run on `counted_files`, and not on the files as they are.
     """
     warnings: dict[str, str] = {}
-    for saved in saved_notebooks(folder, lab):
-        for file, cell in saved.edited_cells().items():
+    notebooks = [saved for saved in saved_notebooks(folder, lab) if saved.edited_cells()]
+    for saved in notebooks:
+        for file, text in saved.edited_cells().items():
             on_disk, name = _file_text(folder, lab, file), Path(file).name
-            record = read_record(_path(folder, lab, file))
+            record, cell = read_record(_path(folder, lab, file)), version_of(text)
+            is_old_copy = len(notebooks) > 1 and cell in record.earlier
             not_run = f"The cell of {name} in {saved.name} was edited but not run"
+            if on_disk is None or same_text(text, on_disk):
+                continue
             if not saved.is_work(file, on_disk):
                 if not cells_count:
                     warnings.setdefault(file, f"{not_run}, so these tests use the stub. Run it.")
-            elif same_text(cell, on_disk) or fingerprint(cell) == record.declined:
-                continue
-            elif record.written[-1:] != [fingerprint(on_disk or "")]:
-                warnings.setdefault(
-                    file,
-                    f"{name} and its cell were both edited and differ. Tests and grading use the "
-                    f"file. Run the cell in {saved.name} to compare them and keep one.",
-                )
-            elif saved.digest not in record.older_notebooks:
+            elif record.written[-1:] != [version_of(on_disk)]:
+                if cell != record.declined and text not in saved.loaded:
+                    warnings.setdefault(
+                        file,
+                        f"{name} and its cell were both edited and differ. Tests and grading use the "
+                        f"file. Run the cell in {saved.name} to compare them and keep one.",
+                    )
+            elif saved.digest not in record.older_notebooks and not is_old_copy:
                 warnings.setdefault(
                     file, f"{not_run}. Tests and grading use the older file until you run the cell."
                 )
@@ -142,10 +154,11 @@ def _path(folder: Path, lab: Lab, file: str) -> Path:
 
 
 def _file_text(folder: Path, lab: Lab, file: str) -> str | None:
+    """Return a file's text, "" if it is missing, or None if the tests will reject it."""
     path = _path(folder, lab, file)
-    return (
-        None if file_problem(folder.parent, f"{path.parent.name}/{path.name}") else read_text(path)
-    )
+    if file_problem(folder.parent, f"{path.parent.name}/{path.name}"):
+        return None if os.path.lexists(path) else ""
+    return read_text(path)
 
 
 def find_lab(folder: Path) -> Lab | None:
@@ -160,8 +173,3 @@ def read_text(path: Path) -> str | None:
         return path.read_text(encoding="utf-8-sig", errors="replace")
     except OSError:
         return None
-
-
-def same_text(one: str, other: str | None) -> bool:
-    """Return whether two texts are equal, ignoring whitespace at the end."""
-    return other is not None and one.rstrip() == other.rstrip()

@@ -6,6 +6,8 @@ the student's home, which may also contain their installed packages.
 
 from __future__ import annotations
 
+import functools
+import importlib
 import sys
 from importlib.machinery import FileFinder
 from pathlib import Path
@@ -40,7 +42,17 @@ class LabImports:
             path = str(self._directories[lab])
             # Bytecode would hide an edit that keeps the file's size and falls in the same second.
             sys.path_importer_cache[path] = FileFinder(path, (load.SourceOnlyLoader, [".py"]))
-            load.package(lab).__path__.append(path)
+            package = load.package(lab)
+            package.__path__.append(path)
+            if f"{lab}/{lab}.py" in own_files():
+                vars(package)["__getattr__"] = functools.partial(_from_main_module, lab)
+
+
+def _from_main_module(lab: str, name: str) -> object:
+    """Support `from lock import Lock`, although the package `lock` hides the file `lock.py`."""
+    if not name[:1].isupper():  # such as a module that is about to be imported
+        raise AttributeError(f"module {lab!r} has no attribute {name!r}")
+    return getattr(importlib.import_module(f"{lab}.{lab}"), name)
 
 
 def install_imports(shell: Any, folder: Path) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from autograder.grading.notebook import kernel
-from autograder.grading.notebook.check_run import CannotCheck, CheckRun
+from autograder.grading.notebook.check_run import CheckRun
 from autograder.grading.notebook.display import CellScreen, ResultsTable, folded
 from autograder.grading.notebook.events import Checks
 from autograder.report.summary import group_failures
@@ -17,7 +17,11 @@ from autograder.sanitize import escaped
 from autograder.verdict import TestVerdict
 
 _MORE_SEEDS = 9  # three for each network profile
-_NOTHING = {"text/plain": ""}
+# A reloaded page reconnects its widgets, but no longer updates other outputs. This notice is visible
+# only if the output with the class MARK has not arrived.
+_RELOADED = """<style>.jp-OutputArea:not(:has(.MARK)) .no-MARK { display: inline !important }</style>
+<strong class="no-MARK" style="display: none">The table and diagram are from before this page was
+reloaded. Run the cell again.</strong>"""
 
 
 class Panel(CellScreen):
@@ -28,18 +32,20 @@ class Panel(CellScreen):
         widgets = kernel.widgets()
         self._run, self._request = run, run.request
         self._failed = run.request  # the request that repeats the latest failures
+        self._has_raised = False  # whether the cell ends with an error
         self._progress = widgets.IntProgress(layout={"width": "8em"})
-        self._status = widgets.HTML()
+        self._status, self._reloaded = widgets.HTML(), widgets.HTML()
         self._tests = widgets.Dropdown(description="Show", style={"description_width": "initial"})
         self._tests.observe(self._show_selected, "value")
         self._rerun = kernel.button("Rerun failed tests", self._rerun_failed)
         self._more = kernel.button("Try more seeds", self._try_more_seeds)
         self._stop = kernel.button("Stop", self._stop_run)
-        self._controls = [self._rerun, self._more, self._stop, self._tests]
-        self._enable()
-        row = widgets.HBox([*self._controls, self._progress], layout={"flex_flow": "row wrap"})
-        kernel.display_controls(widgets.VBox([row, self._status]))
-        self._details = kernel.display(_NOTHING, raw=True, display_id=True)
+        self._set_running(True)
+        _show(self._stop, False)  # while the cell runs, the kernel's own stop button does that
+        controls = [self._rerun, self._more, self._tests, self._progress, self._stop]
+        row = widgets.HBox(controls, layout={"flex_flow": "row wrap", "grid_gap": "0 0.5em"})
+        kernel.display_controls(widgets.VBox([row, self._status, self._reloaded]))
+        self._details = kernel.display({"text/plain": ""}, raw=True, display_id=True)
 
     def update(self, board: ResultsTable, verdict: TestVerdict | None = None) -> None:
         super().update(board, verdict)
@@ -49,38 +55,43 @@ class Panel(CellScreen):
         """Show the first failure of the run that has ended, and enable the controls."""
         table = self._run.table
         failed = [test.name for test in table.failed if test.is_attempted]
-        if table.state == "done" or not self._failed.tests:
+        is_first = self._run.request is self._request
+        if is_first:
+            self._has_raised = table.state != "done" or any(test.counts for test in table.failed)
+        if is_first or table.state == "done" or not self._failed.tests:
             self._failed = replace(self._run.request, part="", tests=tuple(failed))
         printed = [name for name in table.outputs if name not in failed]
-        self._tests.options = [
-            (f"{table.verdicts[name].status} {name}", name) for name in (*failed, *printed)
-        ]
-        self._tests.index = 0 if failed else None
+        options = [(f"{table.verdicts[name].status} {name}", name) for name in (*failed, *printed)]
+        prompt = [("the printed output of…", "")] if printed and not failed else []
+        self._tests.options = prompt + options
+        self._tests.index = 0 if options else None
         self._show_selected()
-        self._enable(self._more)
-        self._rerun.disabled = not self._failed.tests
-        self._tests.disabled = not self._tests.options
+        self._set_running(False)
 
-    def _enable(self, *enabled: Any) -> None:
-        for control in self._controls:
-            control.disabled = control not in enabled
+    def _set_running(self, is_running: bool) -> None:
+        self._rerun.disabled = is_running or not self._failed.tests
+        _show(self._tests, not is_running and bool(self._tests.options))
+        _show(self._progress, is_running)
+        _show(self._stop, is_running)
+        self._more.disabled = is_running
 
     def _show_selected(self, _change: object = None) -> None:
-        """Display the selected test, and the text of other failures for a notebook that is reopened."""
+        """Display the selected test, and the failures' text for a notebook that is reopened."""
         run, name = self._run, self._tests.value
-        if name not in run.table.verdicts:
-            self._details.update(_NOTHING, raw=True)
-            return
-        selected, firsts = (
-            run.details(name),
-            [group[0] for group in group_failures(run.table.failed)],
-        )
-        others = "\n\n".join(repr(run.details(each.name)) for each in firsts if each.name != name)
-        html = selected._repr_html_() + folded("Other failures", others)
-        self._details.update({"text/html": html, "text/plain": repr(selected)}, raw=True)
+        html = text = ""
+        if name in run.table.verdicts:
+            html, text = run.details(name)._repr_html_(), repr(run.details(name))
+        firsts = (repr(run.details(group[0].name)) for group in group_failures(run.table.failed))
+        html += folded("Each different failure as text", "\n\n".join(firsts))
+        if self._has_raised and run.request is not self._request:
+            html += "<p>The error below is older. Run the cell again to replace it.</p>"
+        mark, self._reloaded.value = f"shown-{secrets.token_hex(4)}", ""
+        html = f'<div class="{mark}">{html}</div>'
+        self._details.update({"text/html": html, "text/plain": text}, raw=True)
+        self._reloaded.value = _RELOADED.replace("MARK", mark)
 
     def _rerun_failed(self) -> None:
-        self._start(self._failed, "Failed tests, on the same seeds")
+        self._start(self._failed, "Rerun with the same seeds")
 
     def _try_more_seeds(self) -> None:
         seed, seeds = secrets.randbelow(10**6), max(_MORE_SEEDS, self._request.seeds or 0)
@@ -95,19 +106,20 @@ class Panel(CellScreen):
             return
         earlier, self._run = self._run.table, CheckRun(request)
         self._run.table.continue_from(earlier)
-        self._enable(self._stop)
+        self._set_running(True)
         self._status.value = f"{title}: running"
         self.update(self._run.table)
         threading.Thread(target=self._execute, args=[title], daemon=True).start()
 
     def _execute(self, title: str) -> None:
-        table = self._run.table
         try:
             self._run.execute(self)
-            text = f"{title}: {table.summary().partition(': ')[2]}."
-            if table.state == "done" and not table.failed and self._run.request is self._failed:
-                text += " Run the cell again to check all of its tests."
-        except (CannotCheck, OSError) as error:
+            text = f"{title}: {self._run.table.summary().partition(': ')[2]}."
+        except Exception as error:  # a thread has no cell that could show it
             text = f"The tests could not run: {error}"
-        self.finish()
         self._status.value = f'<strong role="status">{escaped(text)}</strong>'
+        self.finish()
+
+
+def _show(widget: Any, is_shown: bool) -> None:
+    widget.layout.display = None if is_shown else "none"

@@ -255,7 +255,7 @@ def test_a_submission_is_staged_in_the_instructors_notebook(tmp_path: Path) -> N
         for new, old in zip(made, given, strict=True)
         if new["source"] != old["source"]
     ]
-    assert differ == ["%%writefile lock.py\nprint(1)"]
+    assert differ == ["%%labfile lock.py\nprint(1)"]
 
 
 @pytest.mark.parametrize(

@@ -189,7 +189,11 @@ def test_hidden_tests_and_the_secret_are_not_released_with_the_source(tmp_path):
         ["write", "course.toml", 'secret_file = "source/lock/secret"'],
         ["refused", "generate_assignment", "lock"],
         ["refused", "autograde", "lock"],
+        ["write", "course.toml", ""],
+        ["write", "source/lock/lock.py.backup-1", SOLVED],
+        ["refused", "generate_assignment", "lock"],
     )
+    assert "Students would receive the backup" in log
     assert f"There is no submission in {tmp_path}/submitted/*/lock." in log
     assert log.count("students would receive") == 3
     assert not (tmp_path / "release").exists()

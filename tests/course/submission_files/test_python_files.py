@@ -26,15 +26,11 @@ from tests.course.submission_files.helpers import (
 )
 from tests.course.submission_files.helpers import write as put
 
-FILES_ALONE = [
-    "Only .py files were submitted, without notebook cells for them. The files were used."
-]
-
 
 @pytest.mark.parametrize("folder", ["kv/", ""])
 def test_files_are_found_in_the_expected_places(tmp_path: Path, folder: str) -> None:
     put(tmp_path, {f"{folder}{Path(file).name}": text for file, text in SOLVED.items()})
-    assert collect_checked(tmp_path) == Submission(SOLVED, FILES_ALONE)
+    assert collect_checked(tmp_path) == Submission(SOLVED, [])
 
 
 def test_files_are_found_in_a_subdirectory(tmp_path: Path) -> None:
@@ -148,7 +144,7 @@ def test_helper_modules_are_collected_but_provided_files_are_not(tmp_path: Path)
 def test_an_unedited_provided_file_causes_no_warning(tmp_path: Path) -> None:
     put(tmp_path, SOLVED)
     put(tmp_path, {"kv/messages.py": (GIVEN / "kv" / "messages.py").read_bytes()})
-    assert collect_checked(tmp_path) == Submission(SOLVED, FILES_ALONE)
+    assert collect_checked(tmp_path) == Submission(SOLVED, [])
 
 
 def test_other_labs_files_are_collected_from_their_directories(tmp_path: Path) -> None:

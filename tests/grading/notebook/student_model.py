@@ -104,7 +104,7 @@ class Student(RuleBasedStateMachine):
             text = re.sub(r"\n# edit \d+;", "", text)
         self.count += 1
         self.edits.add(line := f"# edit {self.count};")
-        return f"{text.rstrip()}\n{line}\n"
+        return f"{text.rstrip()}\n    \n{line}\n"  # automatic indentation leaves such a line
 
     @precondition(lambda self: "cell" in self.places)
     @rule(replace=st.booleans(), run=st.booleans())
@@ -152,6 +152,8 @@ class Student(RuleBasedStateMachine):
         notebook = json.loads(Path(self.name).read_bytes())
         file_cell(notebook)["source"] = self.cell
         Path(self.name).write_text(json.dumps(notebook))
+        if FILE.read_text().split() == self.cell.partition("\n")[2].split():
+            assert f"in {self.name}" not in "".join(file_sync.sync_warnings(Path.cwd(), LAB))
 
     @rule(name=NAMES, copy=st.booleans())
     def rename_or_copy(self, name, copy):
@@ -198,7 +200,7 @@ class Student(RuleBasedStateMachine):
 
     @invariant()
     def checks_and_collection_agree(self):
-        with file_sync.counted_files(self.home / "labs", [LAB]) as root:
+        with file_sync.counted_files(self.home / "labs") as root:
             assert edits_in((root / "lock/lock.py").read_text()) == self.collected()
         assert len([*file_sync.sync_warnings(Path.cwd(), LAB, cells_count=True)]) <= (
             self.places != "file"

@@ -15,6 +15,7 @@ from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.course.submission_files import collect
 from autograder.grading.notebook import cell_record, file_cells, file_sync
 from autograder.grading.notebook.conflict import FileConflict
+from autograder.grading.notebook.versions import origin_comment
 from tests.course.nbgrader.courses import QUICK, TEST
 
 LAB = LABS["lock"]
@@ -33,11 +34,11 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return place
 
 
-def save_cell(folder: Path, text: str) -> None:
+def save_cell(folder: Path, text: str, comment: str = "") -> None:
     """Save the notebook with this text in the file's cell, as Jupyter would."""
     notebook = json.loads((folder / "lock.ipynb").read_bytes())
     (cell,) = (each for each in notebook["cells"] if each["id"] == "file-lock")
-    cell["source"] = f"%%labfile lock.py\n{text}".removesuffix("\n")
+    cell["source"] = f"%%labfile lock.py {comment}\n{text}".removesuffix("\n")
     (folder / "lock.ipynb").write_text(json.dumps(notebook), encoding="utf-8")
 
 
@@ -99,16 +100,40 @@ def test_a_fix_that_was_saved_but_not_run_is_reported_once(folder):
     assert "in lock.ipynb was edited but not run" in warning
 
 
-@pytest.mark.parametrize(("file", "cell"), [(MINE, STUB), (STUB, MINE), (MINE, MINE), ("", MINE)])
+@pytest.mark.parametrize(
+    ("file", "cell"),
+    [
+        (MINE, STUB),
+        (STUB, MINE),
+        (MINE, MINE),
+        ("", MINE),
+        (f"{MINE}\nB = 1\n", f"{MINE}    \nB = 1\n"),
+    ],
+)
 def test_work_in_one_place_counts_everywhere_without_a_note(folder, file, cell):
     (folder / "lock.py").write_text(file)
     save_cell(folder, cell)
-    with file_sync.counted_files(folder.parent, [LAB]) as root:
-        assert on_disk(root / "lock") == MINE
+    work = file if "MINE" in file else cell
+    with file_sync.counted_files(folder.parent) as root:
+        assert on_disk(root / "lock") == work
     submission = collect(folder, LAB)
-    assert (submission.files["lock/lock.py"].decode(), submission.warnings) == (MINE, [])
+    assert (submission.files["lock/lock.py"].decode(), submission.warnings) == (work, [])
     assert [*file_sync.sync_warnings(folder, LAB, cells_count=True)] == []
     assert on_disk(folder) == file
+
+
+def test_an_old_copy_that_was_saved_again_is_not_reported(folder):
+    save_cell(folder, MINE)
+    (folder / "copy.ipynb").write_bytes(old := (folder / "lock.ipynb").read_bytes())
+    run_cell(YOURS)
+    (folder / "copy.ipynb").write_bytes(old + b"\n")
+    assert [*file_sync.sync_warnings(folder, LAB)] == []
+
+
+def test_a_cell_that_only_shows_the_file_is_not_reported(folder):
+    save_cell(folder, MINE, origin_comment(MINE))
+    (folder / "lock.py").write_text(YOURS)
+    assert [*file_sync.sync_warnings(folder, LAB), *collect(folder, LAB).warnings] == []
 
 
 def test_links_and_pipes_are_not_copied_or_read(folder, tmp_path_factory):
@@ -117,7 +142,7 @@ def test_links_and_pipes_are_not_copied_or_read(folder, tmp_path_factory):
     (folder / "helper.py").symlink_to(outside)
     os.mkfifo(folder / "pipe.ipynb")
     save_cell(folder, MINE)
-    with file_sync.counted_files(folder.parent, [LAB]) as root:
+    with file_sync.counted_files(folder.parent) as root:
         assert os.listdir(root / "lock") == ["lock.py"]
 
 
@@ -214,6 +239,19 @@ def test_cells_that_append_can_run_again(folder):
         run_cell(STUB)
         run_cell("MINE = 1\n", "-a lock.py")
     assert on_disk(folder) == MINE
+    (folder / "lock.py").write_text(YOURS)
+    with pytest.raises(file_cells.CannotSave, match="nothing was appended"):
+        run_cell("MINE = 1\n", "-a lock.py")
+
+
+def test_a_notebook_that_was_closed_unsaved_backs_up_its_later_text(folder, monkeypatch):
+    save_cell(folder, MINE)
+    for text in (YOURS, MINE, YOURS):  # in one kernel, the student undoes an edit
+        run_cell(text)
+    assert backups(folder) == []
+    monkeypatch.setattr(file_cells, "THIS_KERNEL", "another")
+    run_cell(MINE)
+    assert (on_disk(folder), backups(folder)) == (MINE, [YOURS.encode()])
 
 
 def test_a_full_disk_leaves_the_file_whole(folder, monkeypatch):

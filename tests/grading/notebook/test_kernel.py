@@ -132,7 +132,7 @@ def test_a_file_edited_outside_the_notebook_is_tested(labs: Path) -> None:
 
 
 def test_an_import_gets_the_current_code_before_and_after_exploring(labs: Path) -> None:
-    show = "from lock.lock import A; import mine; from kv.server import KVServer; print(A, mine.B)"
+    show = "from lock import A; import mine; from kv.server import KVServer; print(A, mine.B)"
     sources = [
         "%load_ext autograder.notebook",
         "%%labfile mine.py\nB = 1",
