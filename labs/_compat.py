@@ -221,8 +221,12 @@ class Aliases:
             _alias_parameters(module, routine, parse(pairs))
         if is_package:
             self._watch(module)
-        elif any(old.startswith(f"{name}.") for old in self.modules):
+        elif name in self._former_packages:
             module.__path__ = []  # it used to be a package
+
+    @functools.cached_property
+    def _former_packages(self) -> set[str]:
+        return {old.rsplit(".", up + 1)[0] for old in self.modules for up in range(old.count("."))}
 
     def _watch(self, package: ModuleType) -> None:
         """Patch each submodule of a package as soon as it has been imported.
@@ -239,9 +243,10 @@ class Aliases:
                     patch(value)
 
         package.__class__ = Package
-        for name, module in list(sys.modules.items()):
-            running = getattr(getattr(module, "__spec__", None), "_initializing", False)
-            if name.rpartition(".")[0] == package.__name__ and not running:
+        prefix = f"{package.__name__}."
+        for name, module in [*sys.modules.items()]:
+            is_child = prefix in name and name.rpartition(".")[0] == package.__name__
+            if is_child and not getattr(getattr(module, "__spec__", None), "_initializing", False):
                 patch(module)
 
 

@@ -14,8 +14,8 @@ from autograder.catalog import LABS, REPOSITORY, Lab, diagram_modules
 
 _SUITES = Path("autograder", "suites")
 _IMPORT = re.compile(r"from autograder\.suites\.([\w.]+) import (\([^)]*\)|.*)")
-_APP = re.compile(r"(\w+/apps/\w+\.py)")  # a program of any suite, named by its path
-_FILE_NAME = re.compile(r"\w+\.py")  # may be a program of the suite that names it
+_APP = re.compile(r"\b(\w++/apps/\w+\.py)")  # a program of any suite, named by its path
+_FILE_NAME = re.compile(r"\b\w++\.py")  # may be a program of the suite that names it
 
 
 def without_other_suites(files: Sequence[Path], labs: Collection[Lab]) -> list[Path]:
@@ -43,7 +43,7 @@ def _needs(path: Path) -> Iterator[Path]:
         yield place.with_suffix(".py")
         yield place.with_name("__init__.py")
         yield from (place / f"{name}.py" for name in re.findall(r"\w+", names))
-    yield from (_SUITES / app for app in _APP.findall(text))
+    yield from (_SUITES / app for app in (_APP.findall(text) if "/apps/" in text else ()))
     if path == _SUITES / "diagrams.py":
         for module in diagram_modules().values():
             place = Path(*module.split("."))
