@@ -41,6 +41,12 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    """In CI, print a failure at once, because a run that is stopped never prints its summary."""
+    if report.failed and os.environ.get("CI") and hasattr(report, "node"):  # set by pytest-xdist
+        print(f"\nFAILED {report.nodeid}\n{report.longreprtext[-3000:]}", flush=True)
+
+
 @pytest.fixture
 def no_dns(monkeypatch: pytest.MonkeyPatch) -> None:
     """Make host names that end in `.invalid` fail to resolve, without sending a DNS query."""

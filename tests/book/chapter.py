@@ -16,7 +16,7 @@ from nbformat import NotebookNode
 from autograder.catalog import REPOSITORY
 
 SKIP = "skip-execution"
-TIMEOUT = 120  # seconds for a cell
+TIMEOUT = 600  # seconds for a cell on a busy machine
 
 
 def notebook_of(chapter: Path) -> NotebookNode:

@@ -5,7 +5,15 @@ from __future__ import annotations
 import re
 
 from autograder.catalog import LABS
-from tests.book.workspace import CLERK, ECHO, SERVER, SOLUTION, UNIQUE_IDS, open_workspace
+from tests.book.workspace import (
+    CLERK,
+    ECHO,
+    SERVER,
+    SOLUTION,
+    UNIQUE_IDS,
+    Workspace,
+    open_workspace,
+)
 from tests.mutants.mutants import HERE as MUTANTS
 from tests.mutants.mutants import SOLUTIONS, apply, read
 
@@ -180,26 +188,26 @@ def _reload_restores_results(tab):
     assert "Repeat the seed to see the diagram again." in tab.text("#details")
 
 
-def test_a_store_on_the_readers_own_raft(browser, address, tmp_path):
+def test_a_store_on_the_readers_own_raft(session, tmp_path):
     mutant = read(MUTANTS / "replicated" / "own_raft_commits_alone.toml")
     faulty = apply(mutant, SOLUTIONS, tmp_path / "faulty")
-    with open_workspace(browser, address) as tab:
+    tab = Workspace(session.page, session.address, session.errors)
 
-        def load(root, lab):
-            files = {f"course/{name}": (root / name).read_text("utf-8") for name in LABS[lab].files}
-            tab.page.evaluate("(files) => Object.assign(localStorage, files) && null", files)
-            tab.page.reload()
-            tab.editor.wait_for()
+    def load(root, lab):
+        files = {f"course/{name}": (root / name).read_text("utf-8") for name in LABS[lab].files}
+        tab.page.evaluate("(files) => Object.assign(localStorage, files) && null", files)
+        tab.page.reload()
+        tab.editor.wait_for()
 
-        tab.enter("replicated.html")
-        load(SOLUTIONS, "replicated")
-        tab.go_to("run on your own Raft")
-        tab.run("Run only this test")
-        assert "not attempted: Raft.__init__ is still a stub" in tab.text("#details")
-        load(faulty, "raft")
-        tab.run("Run only this test")
-        assert "Your Raft is at fault" in tab.text("#details")
-        assert tab.page.locator("#details iframe").count() == 1
-        load(SOLUTIONS, "raft")
-        assert tab.run("Run only this test") == "Finished. 1 of 1 test passed."
-        assert tab.text("#progress") == "0 of 33 tests passed"
+    tab.enter("replicated.html")
+    load(SOLUTIONS, "replicated")
+    tab.go_to("run on your own Raft")
+    tab.run("Run only this test")
+    assert "not attempted: Raft.__init__ is still a stub" in tab.text("#details")
+    load(faulty, "raft")
+    tab.run("Run only this test")
+    assert "Your Raft is at fault" in tab.text("#details")
+    assert tab.page.locator("#details iframe").count() == 1
+    load(SOLUTIONS, "raft")
+    assert tab.run("Run only this test") == "Finished. 1 of 1 test passed."
+    assert tab.text("#progress") == "0 of 33 tests passed"

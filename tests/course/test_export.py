@@ -181,7 +181,8 @@ def run_in(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("lab", LABS)
-def test_suite_of_each_lab_runs_without_the_others(lab: str, tmp_path: Path) -> None:
+def test_suite_of_each_lab_runs_without_the_others(lab, tmp_path, monkeypatch):
+    monkeypatch.setattr(export, "check", lambda *_: [])  # `make stubs` has checked them
     write_handout(tmp_path, [LABS[lab]])
     for file in LABS[lab].files:
         shutil.copyfile(REPOSITORY / "solutions" / file, tmp_path / "labs" / file)

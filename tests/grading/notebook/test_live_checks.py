@@ -122,7 +122,7 @@ def test_student_files_do_not_shadow_standard_modules(
     (tmp_path / "lock" / "lock.py").write_bytes((SOLUTIONS / "lock" / "lock.py").read_bytes())
     (tmp_path / "lock" / "random.py").write_text("raise SystemExit('not this one')")
     monkeypatch.chdir(tmp_path / "lock")
-    check("lock", "test_pace")
+    check("lock", "acquire_and_release")
 
 
 def test_a_sync_warning_is_printed_first(
@@ -134,10 +134,11 @@ def test_a_sync_warning_is_printed_first(
     (tmp_path / "lock" / "lock.ipynb").write_text(changed, encoding="utf-8")
     (tmp_path / "lock" / "lock.py").write_bytes((SOLUTIONS / "lock" / "lock.py").read_bytes())
     monkeypatch.chdir(tmp_path / "lock")
-    check("lock", "test_pace")
+    check("lock", "acquire_and_release")
     assert "lock.py and its cell were both edited" in capsys.readouterr().out.splitlines()[0]
 
 
+@pytest.mark.slow
 def test_seeds_and_the_output_of_a_cell_that_was_never_run(tmp_path, monkeypatch, capsys):
     """The program fails on a tenth of the seeds."""
     gamble = "n = uuid4().int % 10; print('drew', n); assert n; self._name = name"
