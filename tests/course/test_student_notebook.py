@@ -95,10 +95,10 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, tmp_path):
             for key in ("Control+End", "ArrowLeft", "Shift+Home", *"continue"):
                 page.keyboard.press(key)
         fixed = (lab / "lock.py").read_text()
+        expect(press(output, "Try more seeds")).to_contain_text("2 of 2 tests passed")
         expect(press(output, "Rerun failed tests")).to_contain_text("1 of 1 tests passed")
         expect(output).to_contain_text("The error below is older")
         expect(output.locator("iframe")).to_have_count(0)
-        expect(press(output, "Try more seeds")).to_contain_text("2 of 2 tests passed")
 
         notebook.menu("Kernel", "Restart Kernel and Run All Cells…")
         page.locator(".jp-Dialog .jp-mod-accept").click()
@@ -109,7 +109,8 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, tmp_path):
         assert "unsure" in (lab / "lock.py.backup-1").read_text()
         notebook.run(CELL)
         expect(notebook.cell(CELL).locator(".cm-content")).to_contain_text("continue")
-        expect(notebook.run(CHECK).get_by_role("button", name="Try more seeds")).to_be_enabled()
+        expect(notebook.run(CHECK)).to_contain_text("lock: 2 of 2 tests passed")
+        expect(output.get_by_role("button", name="Try more seeds")).to_be_enabled()
         expect(output).not_to_contain_text("differ")
 
         notebook.save()

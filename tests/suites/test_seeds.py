@@ -1,4 +1,4 @@
-"""Long tests run on a third of the seeds. `tests/reference.py` checks that they are entitled to."""
+"""Long tests run on a third of the seeds. `tests/reference.py` checks their use of the network."""
 
 from __future__ import annotations
 

@@ -111,7 +111,7 @@ def _run_cell(path: Path, name: str, text: str, origin: str) -> None:
             _conflicts[path] = Conflict(path, name, text)
             _conflicts[path].show()
             raise FileConflict(
-                f"{name} was not overwritten.\nChoose a version with a button, or run "
+                f"{name} was not overwritten.\nTo choose without buttons, run "
                 f"`%keep file {name}` or `%keep cell {name}` in a new cell."
             )
 
@@ -191,4 +191,8 @@ def install_writefile(shell: Any) -> None:
 
 def _writefile(line: str, cell: str, original: Callable[[str, str], None]) -> None:
     header, _ = split_header(f"{MAGIC} {line}")
-    (labfile if header and header.name.lower().endswith(".py") else original)(line, cell)
+    name = header.name if header else ""
+    if name.lower().endswith(".py"):
+        labfile(line, cell)
+    elif not (is_validating() and _absolute(name).is_file()):
+        original(line, cell)

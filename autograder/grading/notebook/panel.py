@@ -58,7 +58,9 @@ class Panel(CellScreen):
         is_first = self._run.request is self._request
         if is_first:
             self._has_raised = table.state != "done" or any(test.counts for test in table.failed)
-        if is_first or table.state == "done" or not self._failed.tests:
+        # Only a finished rerun clears a failure, because a pass on other seeds may be luck.
+        is_rerun = self._run.request is self._failed
+        if is_first or (table.state == "done" if is_rerun else failed):
             self._failed = replace(self._run.request, part="", tests=tuple(failed))
         printed = [name for name in table.outputs if name not in failed]
         options = [(f"{table.verdicts[name].status} {name}", name) for name in (*failed, *printed)]

@@ -199,6 +199,8 @@ def test_validate_tests_the_copy_that_counts_and_changes_no_file(tmp_path: Path)
             notebook.cells = [each for each in notebook.cells if 'part="' not in each.source]
         notebook.cells.pop()  # `explore`
         cell_of(notebook, "file-lock").source = f"%%labfile lock.py\n{cell}"
+        notebook.cells.append(new_code_cell("%%writefile notes.txt\nolder"))
+        write_root(tmp_path / name, {"lock/notes.txt": "newer"})
         write_root(tmp_path / name, {"lock/lock.ipynb": json.dumps(notebook), "lock/lock.py": file})
     before = contents(tmp_path)
     command = [sys.executable, "-c", VALIDATE, *(f"{name}/lock/lock.ipynb" for name in students)]
