@@ -79,7 +79,10 @@ def dependencies(code: str, project: Path) -> set[Path]:
     )
     needed |= _command_modules(code)
     needed |= {name for name in modules if name.startswith("book.") and name.split(".")[-1] in labs}
+    # pytest reads a lab's notebook, to warn about cells that were not run.
+    notebooks = (project / "labs" / lab / f"{lab}.ipynb" for lab in labs)
     return {
+        *(path for path in notebooks if "autograder.plugin" in needed and path.exists()),
         *(path for name in ALWAYS if (path := project / name).exists()),
         *_figure_assets(project),
         *programs,

@@ -96,7 +96,7 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, tmp_path):
                 page.keyboard.press(key)
         fixed = (lab / "lock.py").read_text()
         expect(press(output, "Try more seeds")).to_contain_text("2 of 2 tests passed")
-        expect(press(output, "Rerun failed tests")).to_contain_text("1 of 1 tests passed")
+        expect(press(output, "Rerun failed tests")).to_contain_text("same seeds: 2 of 2 tests")
         expect(output).to_contain_text("The error below is older")
         expect(output.locator("iframe")).to_have_count(0)
 
