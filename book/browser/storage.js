@@ -59,10 +59,17 @@ function write(key, text) {
   return persisted;
 }
 
+const namesUnder = (prefix) => [...new Set([...storedKeys(), ...fallback.keys()])]
+  .filter((key) => key.startsWith(prefix) && (!fallback.has(key) || fallback.get(key) !== undefined))
+  .map((key) => key.slice(prefix.length)).sort();
+
 export const hasUnsavedFiles = () => [...fallback.keys()].some((key) => key.startsWith(FILES));
 
 // Return the reader's version of a file such as "raft/raft.py", or undefined if it is still the stub.
 export const loadFile = (name) => read(FILES + name);
+
+// Return the sorted names of the files that the reader has changed or added.
+export const savedFiles = () => namesUnder(FILES);
 
 // Save a file, or remove it if `text` is undefined. Return whether the change will outlive the page.
 export const saveFile = (name, text) => write(FILES + name, text);
@@ -80,9 +87,7 @@ export function loadRecord(name) {
 export const saveRecord = (name, value) => write(RECORDS + name, JSON.stringify(value));
 
 // Return the sorted names of the records that start with `prefix`.
-export const recordNames = (prefix) => [...new Set([...storedKeys(), ...fallback.keys()])]
-  .filter((key) => key.startsWith(RECORDS + prefix) && (!fallback.has(key) || fallback.get(key) !== undefined))
-  .map((key) => key.slice(RECORDS.length)).sort();
+export const recordNames = (prefix) => namesUnder(RECORDS + prefix).map((name) => prefix + name);
 
 // Call `listener` when saved data may have changed: on this page, in another tab, or before the Back button.
 // It gets an event only in the last two cases.
