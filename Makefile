@@ -33,7 +33,7 @@ install = @sh .ci/environment '$(PYTHON)' $(1)
 labs    = $(addprefix --lab=,$(LAB))
 
 .PHONY: help environment grade test test-all test-fast test-slow test-lab quick lint layers format types stubs
-.PHONY: snapshots unit reference book serve bench soak address release clean
+.PHONY: scripts snapshots unit reference book serve bench soak address release clean
 .NOTPARALLEL:
 
 help: ## List these targets
@@ -92,6 +92,11 @@ types: environment ## Check types
 	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs $(MYPY) --cache-dir .mypy_cache/programs $(PROGRAMS))
 	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) --cache-dir .mypy_cache/solutions $(LAB_SOLUTIONS))
 	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) --cache-dir .mypy_cache/labs $(LAB_STUBS))
+
+# No other target depends on this one, because they must work without Node.js.
+scripts: ## Lint the JavaScript and check its types; needs Node.js and npm
+	@echo '== scripts'
+	@bash .ci/scripts/check
 
 stubs: ## Check that labs/ is up to date with solutions/
 	$(call install,course)

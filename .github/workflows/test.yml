@@ -31,6 +31,9 @@ jobs:
             3.13
             3.12
             3.11
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "22"
       - name: Allow the user namespaces that two sandbox levels need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo apt-get update && sudo apt-get install -y etcd-server redis-server

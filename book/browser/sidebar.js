@@ -7,8 +7,9 @@ export function setUpSidebar() {
   // The theme restores the previous page's scroll position, which may hide this page's link.
   addEventListener("load", () => {
     const current = document.querySelector(".bd-docs-nav a.active");
-    if (!current) return;
+    const sidebar = current?.closest(".bd-sidebar");
+    if (!current || !sidebar) return;
     const { top, bottom } = current.getBoundingClientRect();
-    if (top < 0 || bottom > innerHeight) current.closest(".bd-sidebar").scrollTop += top - innerHeight / 2;
+    if (top < 0 || bottom > innerHeight) sidebar.scrollTop += top - innerHeight / 2;
   });
 }

@@ -2,6 +2,9 @@
 (() => {
   "use strict";
 
+  /** @typedef {{event: string, dead: string | null, moves: Record<string, number>, parts: number[]}} Frame */
+
+  /** @param {string} name @param {Record<string, string>} attributes @param {...(Node | string)} children */
   function make(name, attributes = {}, ...children) {
     const element = document.createElement(name);
     for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
@@ -9,6 +12,7 @@
     return element;
   }
 
+  /** @param {SVGElement} part */
   function slideIn(part) {
     const frames = [{ translate: part.dataset.from, opacity: 0.6, easing: "ease-in-out" }, { translate: "0 0", opacity: 1, offset: 0.75 }];
     const animation = part.animate(frames, 1100);
@@ -18,41 +22,48 @@
     }
   }
 
+  /** @param {Element} figure */
   function activate(figure) {
-    const { designs, workers, frames, parts } = JSON.parse(figure.querySelector("script").textContent);
-    const drawing = figure.querySelector("svg"), status = make("p", { role: "status" });
-    const description = drawing.getAttribute("aria-label");
+    const data = /** @type {HTMLScriptElement} */ (figure.querySelector("script"));
+    /** @type {{designs: Record<string, number[]>, workers: string[], frames: Frame[], parts: string[]}} */
+    const { designs, workers, frames, parts } = JSON.parse(data.textContent);
+    const drawing = /** @type {SVGSVGElement} */ (figure.querySelector("svg")), status = make("p", { role: "status" });
+    const description = drawing.getAttribute("aria-label") ?? "";
     let [design] = Object.keys(designs), path = designs[design]; // the frames from the job's start until now
-    const current = () => frames[path.at(-1)];
+    const current = () => frames[path[path.length - 1]];
 
     // A button that had `disabled` would lose the keyboard's focus.
+    /** @param {string} label @param {() => void} action */
     function button(label, action) {
       const element = make("button", { type: "button" }, label);
       element.addEventListener("click", () => element.getAttribute("aria-disabled") === "true" || action());
       return element;
     }
 
+    /** @param {number[]} newPath */
     function show(newPath) {
       path = newPath;
       const { event, dead, moves } = current(), isOpening = path.at(-1) === designs[design].at(-1);
       drawing.innerHTML = current().parts.map((number) => parts[number]).join("");
       drawing.setAttribute("aria-label", isOpening ? description : event);
       status.textContent = isOpening ? `${event} Kill a worker now, or start over and step through the job.` : event;
-      for (const each of choices) each.setAttribute("aria-pressed", each.textContent === design);
-      for (const each of [restart, back]) each.setAttribute("aria-disabled", path.length === 1);
-      step.setAttribute("aria-disabled", !("step" in moves));
+      for (const each of choices) each.setAttribute("aria-pressed", String(each.textContent === design));
+      for (const each of [restart, back]) each.setAttribute("aria-disabled", String(path.length === 1));
+      step.setAttribute("aria-disabled", String(!("step" in moves)));
       workers.forEach((worker, i) => {
-        kills[i].setAttribute("aria-disabled", !(worker in moves));
+        kills[i].setAttribute("aria-disabled", String(!(worker in moves)));
         kills[i].textContent = worker === dead ? `${worker} is dead` : `Kill ${worker}`;
         kills[i].classList.toggle("shuffle-dead", worker === dead);
       });
     }
 
+    /** @param {string} name */
     function move(name) {
       const before = current();
       show([...path, before.moves[name]]);
       if (matchMedia("(prefers-reduced-motion: reduce)").matches) return;
-      [...drawing.children].filter((part, i) => part.dataset.from && !before.parts.includes(current().parts[i])).forEach(slideIn);
+      const drawn = /** @type {SVGElement[]} */ ([...drawing.children]);
+      drawn.filter((part, i) => part.dataset.from && !before.parts.includes(current().parts[i])).forEach(slideIn);
     }
 
     const choices = Object.keys(designs).map((name) => button(name, () => {
