@@ -1,14 +1,13 @@
 // Code editors. CodeMirror, the zip library and the stubs are downloaded when the first editor is needed.
-import { completionSources } from "./completion.js";
 import { element, note } from "./dom.js";
 import { gunzip } from "./gunzip.js";
 import { setStatus, statusBar } from "./python.js";
-import { loadFile } from "./storage.js";
+import { loadFile, savedFiles } from "./storage.js";
 
 const ESCAPE_MS = 2_000; // how long after Escape the Tab key leaves an editor
 const MAX_HANGING_INDENT = 22; // characters; more would leave no room on a phone
 
-let loading, bundle, stubs, languageSupport, acceptCompletion;
+let loading, bundle, stubs;
 
 async function download(name, type) {
   const response = await fetch(new URL(name, import.meta.url));
@@ -16,25 +15,10 @@ async function download(name, type) {
   return gunzip(await response.blob(), type);
 }
 
-// Disable basicSetup's first binding of Enter, which accepts a completion and would turn `break` into
-// `breakpoint`. Return its command, which the bundle does not export.
-function unbindCompletionFromEnter({ EditorState, basicSetup, keymap }) {
-  const binding = EditorState.create({ extensions: basicSetup }).facet(keymap).flat().find(({ key }) => key === "Enter");
-  const { run } = binding;
-  binding.run = () => false;
-  return run;
-}
-
 async function downloadEditor() {
   const [script, data] = await Promise.all([download("editor.js.gz", "text/javascript"), download("labs.json.gz")]);
   bundle = await import(URL.createObjectURL(script));
-  acceptCompletion = unbindCompletionFromEnter(bundle);
-  const parsed = JSON.parse(await data.text()), python = bundle.python();
-  const defaults = new bundle.EditorView({ extensions: python });
-  const sources = completionSources(parsed.api, defaults.state.languageDataAt("autocomplete", 0));
-  defaults.destroy();
-  stubs = parsed.stubs;
-  languageSupport = [python.language, sources.map((autocomplete) => python.language.data.of({ autocomplete }))];
+  stubs = JSON.parse(await data.text()).stubs;
 }
 
 // Resolve to whether the editor could be loaded. The other functions of this module require it.
@@ -51,7 +35,7 @@ export async function loadEditor() {
 
 export const stubOf = (file) => (Object.hasOwn(stubs, file) ? stubs[file] : undefined);
 export const textOf = (file) => loadFile(file) ?? stubs[file];
-export const allFiles = () => Object.fromEntries(Object.keys(stubs).map((file) => [file, textOf(file)]));
+export const allFiles = () => Object.fromEntries([...Object.keys(stubs), ...savedFiles()].map((file) => [file, textOf(file)]));
 
 // Indent the wrapped part of a line more than its start, or it would look like a statement of an outer block.
 function hangingIndents({ doc }) {
@@ -71,7 +55,7 @@ function deletedBy(changes) {
 // Create an editor. Return its CodeMirror view, and the element `box` to put into the page. `onEdit` gets the
 // new text and the number of deleted characters; an editor without it is read-only.
 export function createEditor({ text, label, onEdit, onRun }) {
-  const { EditorState, EditorView, basicSetup, colours, indentUnit, indentWithTab, keymap } = bundle;
+  const { EditorState, EditorView, indentLess, indentMore, keymap, pythonSetup } = bundle;
   const view = new EditorView({
     doc: text,
     extensions: [
@@ -80,11 +64,8 @@ export function createEditor({ text, label, onEdit, onRun }) {
         keydown: (event, editor) => event.key === "Escape" && editor.setTabFocusMode(ESCAPE_MS),
       }),
       EditorView.scrollMargins.of(() => ({ bottom: statusBar.offsetHeight })), // or the bar hides the cursor
-      keymap.of([{ key: "Tab", run: acceptCompletion }, indentWithTab, { key: "Mod-Enter", run: () => (onRun(), true) }]),
-      basicSetup,
-      colours,
-      languageSupport,
-      indentUnit.of("    "),
+      keymap.of([{ key: "Tab", run: indentMore, shift: indentLess }, { key: "Mod-Enter", run: () => (onRun(), true) }]),
+      pythonSetup,
       EditorView.lineWrapping,
       EditorView.decorations.compute(["doc"], hangingIndents),
       EditorState.readOnly.of(!onEdit),

@@ -3,6 +3,11 @@
 The browser's Python is Pyodide. Its files are stored compressed, so that they are small on every
 host, and the page decompresses them. Building the book does not need this script.
 
+`requirements.txt` pins the Python packages, and `npm/package-lock.json` pins the npm packages. To
+change one of the latter, run this in `npm/`:
+
+    npm install --save-exact --package-lock-only --omit-lockfile-registry-resolved NAME@VERSION
+
 After changing the version of Pyodide or msgspec, update `NOTICES.txt`. It has the licenses of the
 code that is compiled into them, which their packages do not include.
 """
@@ -22,11 +27,9 @@ from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from autograder.catalog import REPOSITORY
-from book.browser.pack import RUNTIME, ZIP_TIMESTAMP
+from book.browser.pack import RUNTIME, ZIP_TIMESTAMP, solid_archive
 
-PYODIDE = "pyodide@314.0.8"
-EDITOR = ("codemirror@6.0.2", "@codemirror/lang-python@6.2.1", "esbuild@0.28.2")
-ZIP = "fflate@0.8.4"
+NPM = Path(__file__).with_name("npm")
 # Packages that npm installs but that are not part of the runtime.
 NOT_SHIPPED = {"@esbuild", "@types", "esbuild", "ws"}
 MODIFIED = "This is Pyodide's copy of Python's standard library, with these files removed:\n\n"
@@ -44,27 +47,12 @@ CODE_PAGES = re.compile(
 )
 # pytest depends on Pygments but uses only two of its five hundred lexers.
 LEXERS = ("__init__.py", "_mapping.py", "diff.py", "python.py")
-SCRIPT = """
-export { basicSetup, EditorView } from "codemirror";
-export { python } from "@codemirror/lang-python";
-export { indentWithTab } from "@codemirror/commands";
-export { Decoration, keymap } from "@codemirror/view";
-export { EditorState } from "@codemirror/state";
-export { unzipSync, zipSync } from "fflate";
-import { HighlightStyle, syntaxHighlighting } from "@codemirror/language";
-import { tags } from "@lezer/highlight";
-export { indentUnit } from "@codemirror/language";
-const kinds = {
-  keyword: [tags.keyword, tags.modifier],
-  string: [tags.string, tags.special(tags.string)],
-  number: [tags.number, tags.bool, tags.null],
-  comment: [tags.comment],
-  name: [tags.definition(tags.variableName), tags.definition(tags.className)],
-};
-export const colours = syntaxHighlighting(HighlightStyle.define(
-  Object.entries(kinds).map(([name, tag]) => ({ tag, color: `var(--code-${name})` })),
-));
-"""
+# Jedi's type stubs for standard modules that no lab needs, or that the browser's Python lacks.
+REMOVED_STUBS = (
+    *REMOVED_MODULES, "_curses", "_tkinter", "_winapi", "ctypes", "curses", "dbm", "distutils",
+    "email", "encodings", "http", "lib2to3", "msilib", "multiprocessing", "optparse", "sqlite3",
+    "tarfile", "tkinter", "unittest", "urllib", "xml",
+)  # fmt: skip
 
 
 def main() -> None:
@@ -73,17 +61,8 @@ def main() -> None:
     RUNTIME.mkdir()
     with tempfile.TemporaryDirectory() as name:
         directory = Path(name)
-        run(
-            "npm",
-            "install",
-            "--ignore-scripts",
-            "--no-audit",
-            "--no-fund",
-            PYODIDE,
-            *EDITOR,
-            ZIP,
-            cwd=directory,
-        )
+        shutil.copytree(NPM, directory, dirs_exist_ok=True)
+        run("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", cwd=directory)
         python = directory / "node_modules" / "pyodide"
         for each in COMPRESSED:
             compress(python / each)
@@ -95,6 +74,7 @@ def main() -> None:
         bundle_library(python / LIBRARY)
         bundle_editor(directory)
         bundle_packages(directory / "packages")
+        bundle_jedi(directory / "jedi", directory / "packages")
         (RUNTIME / "LICENSES.txt").write_text(collect_licenses(directory), encoding="utf-8")
     sums = [
         f"{hashlib.sha256(file.read_bytes()).hexdigest()}  {file.name}\n"
@@ -139,30 +119,42 @@ def bundle_library(original: Path) -> None:
 
 def bundle_editor(directory: Path) -> None:
     """Bundle the editor, the zip library and their dependencies into one script."""
-    (directory / "editor.mjs").write_text(SCRIPT, encoding="utf-8")
-    build = directory / "node_modules" / "esbuild" / "install.js"
-    run("node", str(build), cwd=build.parent)
-    options = ["--bundle", "--minify", "--format=esm", "--outfile=editor.js"]
-    run("npx", "esbuild", "editor.mjs", *options, "--legal-comments=none", cwd=directory)
-    compress(directory / "editor.js")
+    options = ["--bundle", "--minify", "--format=esm", "--legal-comments=none", "--outdir=bundle"]
+    run("npx", "esbuild", "editor.js", *options, cwd=directory)
+    compress(directory / "bundle" / "editor.js")
+
+
+def install(packages: Iterable[str], directory: Path) -> None:
+    """Install the pinned versions of Python packages for Pyodide into `directory`."""
+    options = ["--only-binary", ":all:", "--implementation", "cp", "--python-version", "314"]
+    options += ["--abi", "cp314", "--platform", PLATFORM, "--target", str(directory)]
+    options += ["--constraint", str(REPOSITORY / "requirements.txt"), "--no-compile", "--quiet"]
+    run(sys.executable, "-m", "pip", "install", *options, *packages, cwd=REPOSITORY)
+
+
+def bundle_jedi(directory: Path, packages: Path) -> None:
+    """Archive Jedi and its parser, with type stubs for the standard library and for msgspec."""
+    install(["jedi"], directory)
+    third_party = directory / "jedi" / "third_party"
+    shutil.rmtree(third_party / "django-stubs")
+    shutil.rmtree(third_party / "typeshed" / "stubs")
+    stubs = third_party / "typeshed" / "stdlib"
+    for name in REMOVED_STUBS:
+        shutil.rmtree(stubs / name, ignore_errors=True)
+        (stubs / f"{name}.pyi").unlink(missing_ok=True)
+    patterns = {directory: ("**/*.py", "**/*.pyi", "**/grammar*.txt"), packages: ("msgspec/*.pyi",)}
+    members = sorted(
+        (path.relative_to(root).as_posix(), path.read_bytes())
+        for root in patterns
+        for pattern in patterns[root]
+        for path in root.glob(pattern)
+    )
+    (RUNTIME / "jedi.zip.gz").write_bytes(solid_archive(members))
 
 
 def bundle_packages(directory: Path) -> None:
     """Archive the packages that the suites import. networkx is separate, because few suites need it."""
-    options = ["--only-binary", ":all:", "--implementation", "cp", "--python-version", "314"]
-    options += ["--abi", "cp314", "--platform", PLATFORM, "--target", str(directory)]
-    pinned = ["--constraint", str(REPOSITORY / "requirements.txt")]
-    run(
-        sys.executable,
-        "-m",
-        "pip",
-        "install",
-        "--quiet",
-        *options,
-        *pinned,
-        *PACKAGES,
-        cwd=REPOSITORY,
-    )
+    install(PACKAGES, directory)
     networkx = directory / "networkx"
     archive("networkx.zip", directory, networkx.rglob("*"))
     archive(
@@ -191,12 +183,8 @@ def is_needed(path: Path) -> bool:
 
 def collect_licenses(directory: Path) -> str:
     """Concatenate the licenses of all bundled packages."""
-    found = [
-        *(directory / "node_modules").rglob("LICENSE*"),
-        *(directory / "packages").rglob("LICENSE*"),
-    ]
     owners: dict[str, list[str]] = {}  # by license text
-    for path in sorted(found):
+    for path in sorted(directory.rglob("LICENSE*")):
         package = path.relative_to(directory).parent.parts[1:]
         if package[0] not in NOT_SHIPPED:
             text = path.read_text(encoding="utf-8", errors="replace").strip()

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import gzip
-import inspect
 import io
 import json
 import shutil
@@ -11,7 +10,6 @@ from collections.abc import Iterable, Iterator
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
 
-import labs.node
 from autograder.catalog import own_files
 from autograder.course.distribution.export import sources
 from autograder.version import STAMP_FILE, version_stamp
@@ -43,7 +41,7 @@ UNUSED_FILES = (
     "maelstrom/options.py", "maelstrom/overload.py", "maelstrom/results.py", "maelstrom/standalone.py",
     # These start processes, or run in a node's own process.
     "grading/parallel.py", "storage/sigkill.py", "hosts/standalone_processes.py", "hosts/pickling.py",
-    "hosts/child_main.py", "hosts/landlock_compat.py", "hosts/real_time_process.py", "hosts/torn_writes.py",
+    "hosts/child_main.py", "hosts/landlock_compat.py", "hosts/real_time_process.py",
 )  # fmt: skip
 ZIP_TIMESTAMP = (2000, 1, 1, 0, 0, 0)  # fixed, so that archives are reproducible
 
@@ -61,7 +59,7 @@ def pack(project: Path, html: Path) -> None:
     (directory / LICENSES).write_text(licenses(project), encoding="utf-8-sig")
     (directory / COURSE).write_bytes(_course_archive(project))
     stubs = {name: (project / "labs" / name).read_text(encoding="utf-8") for name in own_files()}
-    data = json.dumps({"stubs": stubs, "api": node_api()})
+    data = json.dumps({"stubs": stubs})
     (directory / LAB_DATA).write_bytes(gzip.compress(data.encode(), mtime=0))
     sizes = {name: (directory / name).stat().st_size for name in STARTUP_FILES}
     manifest = {"files": sizes, "lazy": LAZY_PACKAGES}
@@ -69,7 +67,7 @@ def pack(project: Path, html: Path) -> None:
 
 
 def _course_archive(project: Path) -> bytes:
-    return _solid_archive(
+    return solid_archive(
         (
             path.relative_to(project).as_posix(),
             version_stamp() if path == project / STAMP_FILE else path.read_bytes(),
@@ -80,37 +78,16 @@ def _course_archive(project: Path) -> bytes:
 
 def _recompress(original: Path) -> bytes:
     with ZipFile(original) as archive:
-        return _solid_archive((name, archive.read(name)) for name in archive.namelist())
+        return solid_archive((name, archive.read(name)) for name in archive.namelist())
 
 
-def _solid_archive(members: Iterable[tuple[str, str | bytes]]) -> bytes:
+def solid_archive(members: Iterable[tuple[str, str | bytes]]) -> bytes:
     """Zip files and compress the archive as a whole, which is smaller than file by file."""
     buffer = io.BytesIO()
     with ZipFile(buffer, "w") as archive:
         for name, data in members:
             archive.writestr(ZipInfo(name, ZIP_TIMESTAMP), data)
     return gzip.compress(buffer.getvalue(), mtime=0)
-
-
-def node_api() -> dict[str, list[dict[str, str]]]:
-    """List the names of `labs.node` and the members of its main classes as editor completions."""
-    api = {"exports": [_completion(name, getattr(labs.node, name)) for name in labs.node.__all__]}
-    for cls in (labs.node.Node, labs.node.Part, labs.node.Disk):
-        members = dict.fromkeys(inspect.get_annotations(cls)) | vars(cls)
-        api[cls.__name__] = [
-            _completion(name, value) for name, value in members.items() if not name.startswith("_")
-        ]
-    return api
-
-
-def _completion(name: str, value: object) -> dict[str, str]:
-    if not callable(value):
-        return {"label": name, "type": "property"}
-    summary = (inspect.getdoc(value) or "").partition("\n")[0]
-    if isinstance(value, type):
-        return {"label": name, "type": "class", "info": summary}
-    parameters = ", ".join(each for each in inspect.signature(value).parameters if each != "self")
-    return {"label": name, "type": "function", "detail": f"({parameters})", "info": summary}
 
 
 def licenses(project: Path) -> str:
@@ -128,7 +105,7 @@ def files(project: Path) -> Iterator[Path]:
         yield project / name
     for name in ("__init__.py", "import_graph.py"):
         yield project / "book/tooling" / name
-    for name in ("__init__.py", "runner.py", "testing.py"):
+    for name in ("__init__.py", "analysis.py", "runner.py", "testing.py"):
         yield project / "book/browser" / name
     yield from sorted((project / "book/recordings").glob("*.jsonl"))
     for part in PARTS:

@@ -2,6 +2,8 @@
 import { gunzip } from "./gunzip.js";
 import { loadPyodide } from "./pyodide.js";
 
+// The editor has a second worker, which runs analysis.py in place of runner.py.
+const isAnalysis = self.name === "analysis";
 const base = new URL("./", import.meta.url);
 // There is no top-level await, because a message that arrived during it would be lost.
 const manifest = fetch(new URL("files.json", base)).then((response) => response.json());
@@ -44,6 +46,11 @@ async function start() {
   });
   const unzip = (buffer) => python.unpackArchive(buffer, "zip", { extractDir: "/course" });
   for (const archive of await archives) unzip(await archive.arrayBuffer());
+  if (isAnalysis) {
+    unzip(await (await downloadGzip("jedi.zip.gz")).arrayBuffer());
+    python.runPython('import sys; sys.path[:0] = ["/course"]');
+    return python;
+  }
   python.globals.set("lazy_packages", python.toPy((await manifest).lazy));
   python.globals.set("fetch_package", (name) => {
     const request = new XMLHttpRequest(); // synchronous, because an import statement cannot await
@@ -67,8 +74,8 @@ ready.then(() => send("ready"), (error) => send("crashed", String(error)));
 
 self.onmessage = async ({ data: { name, args } }) => {
   const python = await ready;
-  const runner = python.pyimport("book.browser.runner");
   try {
+    const runner = python.pyimport(isAnalysis ? "book.browser.analysis" : "book.browser.runner");
     const result = runner[name](...args.map((arg) => python.toPy(arg)), send);
     postMessage({ kind: "ended", ok: result !== false });
   } catch (error) {

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gzip
+import io
 import json
 import re
 from zipfile import ZipFile
@@ -10,12 +11,13 @@ from zipfile import ZipFile
 import pytest
 
 from autograder.catalog import REPOSITORY
-from book.browser.fetch import PYODIDE
+from book.browser.fetch import NOT_SHIPPED, NPM
 from book.browser.pack import LICENSES, RUNTIME, SITE_DIRECTORY, licenses
 from tests.book.site import Site
 
 TEXT = licenses(REPOSITORY)
 HEADINGS = "\n".join(re.findall(r"^(.+)\n={78}$", TEXT, re.MULTILINE)).lower()
+LOCKED = json.loads((NPM / "package-lock.json").read_bytes())["packages"]
 # Each library in Pyodide's binary and loader, with a string that proves its presence.
 COMPILED_IN = {
     "Pyodide": b"PyInit__pyodide_core",
@@ -48,16 +50,32 @@ def test_libraries_in_the_binary_have_licenses() -> None:
 def test_notices_are_for_the_versions_in_the_runtime() -> None:
     """An upgrade fails here until someone has checked NOTICES.txt against the new binary."""
     info = json.loads((RUNTIME / "lock.json").read_bytes())["info"]
-    assert f"Pyodide {PYODIDE.partition('@')[2]}" in TEXT
+    assert f"Pyodide {LOCKED['node_modules/pyodide']['version']}" in TEXT
     assert f"contain Python {info['python']}" in TEXT
 
 
-@pytest.mark.parametrize("name", ["packages.zip", "networkx.zip"])
+@pytest.mark.parametrize("name", ["packages.zip", "networkx.zip", "jedi.zip.gz"])
 def test_python_packages_have_licenses(name: str) -> None:
-    with ZipFile(RUNTIME / name) as archive:
+    data = (RUNTIME / name).read_bytes()
+    with ZipFile(io.BytesIO(gzip.decompress(data) if name.endswith(".gz") else data)) as archive:
         packages = {file.split("/")[0].lstrip("_") for file in archive.namelist() if "/" in file}
     assert packages
     assert [package for package in packages if f"{package}-" not in HEADINGS] == []
+
+
+def test_every_shipped_npm_package_is_pinned() -> None:
+    locked = {path.removeprefix("node_modules/"): entry for path, entry in LOCKED.items() if path}
+    wanted = json.loads((NPM / "package.json").read_bytes())["dependencies"]
+    assert {name: locked[name]["version"] for name in wanted} == wanted
+    for name, entry in locked.items():
+        assert entry["integrity"].startswith("sha512-"), name
+        assert "resolved" not in entry, f"{name} is tied to one registry"
+
+    headings = re.findall(r"^(.+)\n={78}$", (RUNTIME / LICENSES).read_text("utf-8"), re.MULTILINE)
+    from_pypi = re.compile(r"-\d|^jedi/")
+    shipped = {name for name in ", ".join(headings).split(", ") if not from_pypi.search(name)}
+    pinned = {name for name in locked if name.partition("/")[0] not in NOT_SHIPPED}
+    assert shipped | {"pyodide"} == pinned
 
 
 def test_the_standard_library_is_marked_as_modified() -> None:

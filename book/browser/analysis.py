@@ -1,0 +1,1 @@
+"""Completions, signatures and syntax errors for the editor."""
