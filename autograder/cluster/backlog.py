@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 
 from labs.node.disk import DiskOperation
-from labs.node.hosts.control import FileOperation, Report
+from labs.node.hosts.control import Report
 
 
 class Backlog:
@@ -33,9 +33,3 @@ class Backlog:
         self.current = report = self.reports.popleft()
         self.disk_operations -= isinstance(report.waits, DiskOperation)
         return report
-
-    @property
-    def changes_files(self) -> bool:
-        """Whether the node has run ahead of an operation on a real file, which cannot be undone."""
-        ahead = [self.current, *self.reports][:-1]  # the node has not run past the last one
-        return any(report and isinstance(report.waits, FileOperation) for report in ahead)

@@ -357,9 +357,7 @@ class Cluster(Simulation):
         """Install a rule that decides, before each file operation, whether the node crashes.
 
         The rule receives a `FileAccess` for each operation in the shared directory or on a node's
-        disk, and returns `GO`, `DIE` or `tear(size)`. The inline host can crash a node at its
-        own disk, but raises `Unsupported` for a crash before a change to a shared file. The thread
-        and command hosts never call the rule.
+        disk, and returns `GO`, `DIE` or `tear(size)`. The thread and command hosts never call the rule.
         """
         self.scheduler.file_rules.append(rule)
 

@@ -14,7 +14,6 @@ from autograder.cluster import seeds
 from autograder.cluster.client import Client
 from autograder.cluster.context import Endpoint
 from autograder.cluster.engine import Engine
-from autograder.cluster.errors import Unsupported
 from autograder.cluster.hosts.base import ExitStatus, Host
 from autograder.cluster.member import Member, State
 from autograder.cluster.network import Network
@@ -29,7 +28,6 @@ from labs.node.hosts.limits import OUTPUT
 
 ResultT = TypeVar("ResultT")
 FIRST_PID = 100
-_CRASH_NEEDS_PROCESSES = "a crash before a change to a shared file needs --host process"
 START_LIMIT = 30.0  # real seconds that a node may take to start
 
 
@@ -205,5 +203,3 @@ class Simulation:
             if self.transcript is not None:
                 self.transcript.record(member.id, member.notes[-1:], self.engine.now)
         self.notify()
-        if kind == "crash" and self.shares_folder and member.backlog.changes_files:
-            self.engine.fail(Unsupported(_CRASH_NEEDS_PROCESSES))

@@ -76,7 +76,7 @@ class InlineHost:
         self._abandoned: list[tuple[InlineProcess, set[asyncio.Task[Any]]]] = []
         state, outer_folder = random.getstate(), os.getcwd()
         random.seed(seed)  # for the test's own code
-        os.chdir(folder)
+        os.chdir(os.path.realpath(folder))
         self._patches = patches = InterpreterPatches(self._current_node, folder)
         for module, name, replacement in posix_files.replacements() if WINDOWS else ():
             patches.replace_in_nodes(module, name, replacement)
@@ -88,7 +88,7 @@ class InlineHost:
         patches.on_undo(clear_class_caches)
         patches.on_undo(lambda: load.restore_lab_modules(modules))
 
-    def spawn(self, start: Start, absorb: ReportHandler, perform: Perform) -> InlineHandle:
+    def spawn(self, start: Start, absorb: ReportHandler, perform: Perform) -> NodeHandle:
         """Create a node; see `Host.spawn`."""
         return InlineHandle(self, InlineProcess(start, perform), start, absorb)
 
@@ -108,6 +108,10 @@ class InlineHost:
 
     def close(self) -> None:
         """Finalize the abandoned tasks without any effect, and undo every change to the process."""
+        self._finalize_abandoned()
+        self._patches.undo()
+
+    def _finalize_abandoned(self) -> None:
         while self._abandoned:
             process, tasks = self._abandoned.pop()
             for task in tasks:
@@ -115,7 +119,6 @@ class InlineHost:
                     self.run_as(process, partial(self._finalize, task))
         if self.loop_guard is not None:
             self.loop_guard.reset()
-        self._patches.undo()
 
     def _finalize(self, task: asyncio.Task[Any]) -> None:
         if self.loop_guard is not None:
@@ -179,7 +182,7 @@ class InlineProcess(Stepped):
         super().__init__(start)
         self._perform_now = perform
         self._shares = start.shares
-        self._waits = 0  # in the current step
+        self._waits = self._inspected = 0  # in the current step
         self.endless: Report | None = None  # the reports of a step that exceeded `MAX_RUN_AHEAD`
         self.globals: list[node_logging.Patch] = [  # the settings that a process has to itself
             (sys, "stdout", self.streams[0]),
@@ -204,12 +207,16 @@ class InlineProcess(Stepped):
         """Ignore all further disk operations."""
         self._perform_now = lambda operation: DiskAnswer()
 
+    def unapplied_reports(self) -> list[Report]:
+        """Return the current step's reports that the next one will not include in `earlier`."""
+        return []
+
     def _show_warning(self, shown: warnings.WarningMessage) -> None:
         place = shown.category, shown.filename, shown.lineno, shown.line
         self.streams[1].write(warnings.formatwarning(shown.message, *place))
 
     def schedule_input(self, node: Node, resume: Resume) -> None:
-        self._waits = 0
+        self._waits = self._inspected = 0
         super().schedule_input(node, resume)
 
     def sleep(self, seconds: float) -> None:
@@ -229,7 +236,8 @@ class InlineProcess(Stepped):
         self._waits += 1 + self._reads // _READS_PER_WAIT
         answer = self._perform_now(waits) if isinstance(waits, DiskOperation) else None
         is_last = self._waits > MAX_RUN_AHEAD
-        if isinstance(waits, Sleep) and (is_last or len(self._earlier) < _MAX_INSPECTED):
+        if isinstance(waits, Sleep) and (is_last or self._inspected < _MAX_INSPECTED):
+            self._inspected += 1
             waits = RanAhead(waits.until, self.tasks())
         if is_last:
             self.endless = self.take_report(waits)
@@ -306,7 +314,8 @@ class InlineHandle(NodeHandle):
         if not (guard.message or self._loop.is_stuck):
             return
         report = endless or self._process.take_report(None)
-        notes = [note for part in (*report.earlier, report) for note in part.notes]
+        reports = [*self._process.unapplied_reports(), report]
+        notes = [note for each in reports for part in (*each.earlier, each) for note in part.notes]
         self._absorb(Report(report.now, None, [], [note for note in notes if note.kind in _OUTPUT]))
         located = [note for note in notes if note.kind == "fault" and note.traceback]
         if located and not guard.message:  # the loop does await, so the event loop has reported it

@@ -20,8 +20,8 @@ from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import Engine, VirtualEngine, WallEngine
 from autograder.cluster.hosts.base import Host
 from autograder.cluster.hosts.command import CommandHost
-from autograder.cluster.hosts.inline import InlineHost
 from autograder.cluster.hosts.process import CodeCaches, ProcessHost
+from autograder.cluster.hosts.speculation import SpeculativeHost
 from autograder.cluster.hosts.thread import ThreadHost
 from autograder.cluster.hosts.zygote import Zygotes
 from autograder.cluster.network_profile import seed_for_run
@@ -329,7 +329,7 @@ class Runner:
     def _host(self, engine: Engine, seed: int, folder: Path) -> Host:
         name = self.settings.host
         if name == "inline":
-            return InlineHost(seed, str(folder))
+            return SpeculativeHost(seed, str(folder))
         if isinstance(engine, WallEngine) and name in _WALL_HOSTS:
             return _WALL_HOSTS[name](engine)
         wall = engine if isinstance(engine, WallEngine) else None

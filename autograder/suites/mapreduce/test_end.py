@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import END_LIMIT, Job
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, enforces, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
@@ -53,7 +53,7 @@ async def test_everybody_ends(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(7)
-@needs_processes
+@needs_crash_points
 async def test_everybody_ends_when_some_were_absent(cluster: Cluster) -> None:
     """Crashed, paused or busy workers do not block shutdown, and the survivors exit once they resume."""
     job = Job(cluster, texts(cluster, 3))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.suites.mapreduce.inputs import WORDS, texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, enforces, points
 
 
@@ -64,7 +64,7 @@ async def test_files_have_their_names(cluster: Cluster) -> None:
 @points(3)
 @enforces(2)
 @enforces(section="What must always hold")
-@needs_processes
+@needs_crash_points
 async def test_workers_share_nothing(cluster: Cluster) -> None:
     """A new worker can reduce the intermediate files of workers that have crashed."""
     job = Job(cluster, texts(cluster, 4))

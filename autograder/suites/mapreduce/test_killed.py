@@ -7,13 +7,13 @@ import asyncio
 from autograder.suites.mapreduce.faults import RENAMING, WRITING, tear_outputs
 from autograder.suites.mapreduce.inputs import texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, enforces, points, tear
 
 
 @points(2)
 @enforces(5)
-@needs_processes
+@needs_crash_points
 async def test_killed_before_writing(cluster: Cluster) -> None:
     """A task completes even if its worker is killed before receiving it, while reading or computing."""
     job = Job(cluster, texts(cluster, 3))
@@ -32,7 +32,7 @@ async def test_killed_before_writing(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(3)
-@needs_processes
+@needs_crash_points
 async def test_killed_while_writing(cluster: Cluster) -> None:
     """A file that a killed worker wrote only partially is never treated as complete."""
     job = Job(cluster, texts(cluster, 2), n_reduce=2, folder="shared")
@@ -54,7 +54,7 @@ async def test_killed_while_writing(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(3)
-@needs_processes
+@needs_crash_points
 async def test_killed_while_writing_late(cluster: Cluster) -> None:
     """A worker that is killed while rewriting a completed task's files does not corrupt them."""
     job = Job(cluster, texts(cluster, 3))
@@ -72,7 +72,7 @@ async def test_killed_while_writing_late(cluster: Cluster) -> None:
 @points(2)
 @enforces(5)
 @enforces(section="What must always hold")
-@needs_processes
+@needs_crash_points
 async def test_killed_before_renaming(cluster: Cluster) -> None:
     """A task is re-executed if its worker is killed before all of its files are in place."""
     job = Job(cluster, texts(cluster, 2), n_reduce=2)
@@ -87,7 +87,7 @@ async def test_killed_before_renaming(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(3, 5)
-@needs_processes
+@needs_crash_points
 async def test_killed_before_reporting(cluster: Cluster) -> None:
     """A task is re-executed if its worker is killed after writing the files but before reporting."""
     job = Job(cluster, texts(cluster, 2), n_reduce=2)
@@ -102,7 +102,7 @@ async def test_killed_before_reporting(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(5)
-@needs_processes
+@needs_crash_points
 async def test_killed_while_idle(cluster: Cluster) -> None:
     """The job completes even if an idle worker is killed."""
     job = Job(cluster, texts(cluster, 1))

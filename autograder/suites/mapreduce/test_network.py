@@ -8,7 +8,7 @@ from random import Random
 
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, First, Message, enforces, is_request, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
@@ -69,7 +69,7 @@ async def test_long_silence(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(6)
-@needs_processes
+@needs_crash_points
 async def test_duplicated_messages(cluster: Cluster) -> None:
     """The job completes although every message is duplicated, during the map phase or later."""
     twice = cluster.network.rule(

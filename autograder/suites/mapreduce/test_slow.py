@@ -10,7 +10,7 @@ from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, First, enforces, points
 
 SLOW_MAP = 127.0  # seconds
@@ -20,7 +20,7 @@ REASSIGN_LIMIT = 15.0  # seconds: the timeout, plus time for an idle worker to r
 
 @points(1)
 @enforces(5, 7)
-@needs_processes
+@needs_crash_points
 async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     """A map task that takes minutes on every worker completes when the first worker reports it."""
     job = Job(cluster, texts(cluster, 1), n_reduce=1)
@@ -47,7 +47,7 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(5)
-@needs_processes
+@needs_crash_points
 async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
     """An idle worker takes over the task of a crashed worker within fifteen seconds, every time."""
     job = Job(cluster, texts(cluster, 2))
@@ -115,7 +115,7 @@ async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
 @points(3)
 @enforces(5)
 @enforces(section="What must always hold")
-@needs_processes
+@needs_crash_points
 async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
     """The output is correct even if a worker finishes a map task long after it was reassigned."""
     job = Job(cluster, texts(cluster, 3))
@@ -127,7 +127,7 @@ async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(5, 7)
-@needs_processes
+@needs_crash_points
 async def test_paused_worker(cluster: Cluster) -> None:
     """A worker that was paused for twenty seconds resumes and completes the job."""
     job = Job(cluster, texts(cluster, 2))
@@ -144,7 +144,7 @@ async def test_paused_worker(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(3)
-@needs_processes
+@needs_crash_points
 async def test_output_is_never_torn(cluster: Cluster) -> None:
     """A file is complete from the moment it exists, even if two workers write it."""
     job = Job(cluster, texts(cluster, 2), n_reduce=2)

@@ -7,7 +7,7 @@ import asyncio
 from autograder.suites.mapreduce.faults import RandomCrashes
 from autograder.suites.mapreduce.inputs import few_words
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, enforces, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
@@ -15,7 +15,7 @@ MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
 
 @points(4)
 @enforces(5, 7)
-@needs_processes
+@needs_crash_points
 async def test_workers_crash(cluster: Cluster) -> None:
     """The job completes although workers are killed at random and many tasks are slow."""
     job = Job(cluster, few_words(cluster))
@@ -27,7 +27,7 @@ async def test_workers_crash(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(3, 5, 6)
-@needs_processes
+@needs_crash_points
 async def test_everything_at_once(cluster: Cluster) -> None:
     """The job completes although messages are lost and duplicated while workers are killed and paused."""
     crashes = RandomCrashes(cluster.random, 0.1, certain=1)

@@ -39,8 +39,8 @@ class Workers:
 
     async def add_worker(self, wild: float = 0.0, **naps: float) -> Member:
         """Start one more worker."""
-        # Mounting replaces functions of `os` and `shutil`, which other hosts share with the caller.
-        can_mount = self.cluster.host.name == "process"
+        # Mounting replaces functions of `os` and `shutil`, which other hosts would not restore.
+        can_mount = self.cluster.host.name in ("process", "inline")
         mounted = str(self.folder) if self.is_mounted and can_mount else ""
         app = self.app or make_app(
             "witness.py:Witness", nonce=self.nonce, naps=naps, wild=wild, mounted=mounted

@@ -7,8 +7,13 @@ import pytest
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.verdict import NEEDS_PROCESSES
 
-# Other hosts cannot stop a node before it changes a real file, such as one in a shared directory.
-# They also cannot measure the memory of a single node.
+# Other hosts cannot stop a node in a blocking call, or before it changes a shared file.
+needs_crash_points = pytest.mark.skipif(
+    "lab_options.host not in ('process', 'inline')",
+    reason="this test stops a node in the middle of a step: use --host process",
+)
+
+# Other hosts cannot measure the memory of a single node.
 needs_processes = pytest.mark.skipif(
     "lab_options.host != 'process'",
     reason="this test needs a separate process for each node: use --host process"

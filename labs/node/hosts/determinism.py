@@ -181,32 +181,35 @@ def patch_randomness(process: NodeProcess, patch: Patch = setattr) -> None:
             patch(module, name, value)
 
 
+class Listing:
+    """A result of `os.scandir` with the given entries."""
+
+    def __init__(self, entries: Iterator[Any]) -> None:
+        self._entries = entries
+
+    def __iter__(self) -> Iterator[Any]:
+        return self
+
+    def __next__(self) -> Any:
+        return next(self._entries)
+
+    def __enter__(self) -> Listing:
+        return self
+
+    def __exit__(self, *error: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self._entries = iter(())
+
+
 def sort_listings(patch: Patch = setattr) -> None:
     """Make directory listings sorted."""
     listdir, scandir = os.listdir, os.scandir
 
-    class Sorted:
-        def __init__(self, *path: Any) -> None:
-            with scandir(*path) as entries:
-                self._entries = iter(sorted(entries, key=lambda entry: entry.name))
-
-        def __iter__(self) -> Iterator[Any]:
-            return self
-
-        def __next__(self) -> Any:
-            return next(self._entries)
-
-        def __enter__(self) -> Sorted:
-            return self
-
-        def __exit__(self, *error: object) -> None:
-            self.close()
-
-        def close(self) -> None:
-            self._entries = iter(())
-
-    def sorted_scandir(*args: Any, **options: Any) -> Sorted:
-        return Sorted(*args, *options.values())
+    def sorted_scandir(*args: Any, **options: Any) -> Listing:
+        with scandir(*args, **options) as entries:
+            return Listing(iter(sorted(entries, key=lambda entry: entry.name)))
 
     patch(os, "listdir", lambda *args, **options: sorted(listdir(*args, **options)))
     patch(os, "scandir", sorted_scandir)

@@ -24,7 +24,10 @@ from labs.node.hosts import determinism
 AuditHook = Callable[[str, tuple[Any, ...]], None]
 # A debugger runs on the node's stack, and needs real input, threads, sockets and sleep.
 _DEBUGGERS = ("bdb", "pdb", "pydevd", "_pydev", "debugpy", "IPython.core.debugger")
-_WATCHED_EVENTS = frozenset({"open", *determinism.FILE_EVENTS, *determinism.FORBIDDEN_EVENTS})
+NATIVE_FILE_EVENTS = ("mmap.__new__", "sqlite3.connect", "fcntl.flock", "fcntl.lockf")
+_WATCHED_EVENTS = frozenset(
+    {"open", *NATIVE_FILE_EVENTS, *determinism.FILE_EVENTS, *determinism.FORBIDDEN_EVENTS}
+)
 
 
 class DebuggerQuit(SystemExit):
@@ -42,7 +45,7 @@ class InterpreterPatches:
     def __init__(self, current: Callable[[], Any], folder: str) -> None:
         self._current = current
         self._undo: list[Callable[[], None]] = []
-        self._collecting = False
+        self.is_collecting = False
         node = determinism.proxy(current)
         warn = vars(warnings)["_warn_unawaited_coroutine"]
         determinism.install(node, self.replace_in_nodes)
@@ -50,7 +53,7 @@ class InterpreterPatches:
         self.replace_in_nodes(builtins, "id", lambda thing: current().id_of(thing))
         determinism.forbid_threads(self._forbid)
         determinism.forbid_interactive_calls(self._forbid)
-        determinism.install_audit_hook(node, folder, True, self._add_audit_hook)
+        determinism.install_audit_hook(node, folder, True, self.add_audit_hook)
         self._release_terminal_to_debugger()
         self._end_run_when_debugger_quits()
         self._blame_no_node_for_garbage(warn)
@@ -92,7 +95,9 @@ class InterpreterPatches:
 
         self.replace_in_nodes(module, name, refuse_program)
 
-    def _add_audit_hook(self, hook: AuditHook) -> None:
+    def add_audit_hook(self, hook: AuditHook) -> None:
+        """Call a hook for the events of nodes that concern files, processes and sockets."""
+
         def in_nodes(event: str, args: tuple[Any, ...]) -> None:
             if self._current() is not None and not in_debugger():
                 hook(event, args)
@@ -127,10 +132,10 @@ class InterpreterPatches:
         report = vars(warnings)["_warn_unawaited_coroutine"]
 
         def track(phase: str, info: object) -> None:
-            self._collecting = phase == "start"
+            self.is_collecting = phase == "start"
 
         def report_unless_garbage(coroutine: object) -> None:
-            (warn if self._collecting else report)(coroutine)
+            (warn if self.is_collecting else report)(coroutine)
 
         gc.callbacks.append(track)
         self.on_undo(lambda: gc.callbacks.remove(track))

@@ -9,6 +9,8 @@ import sys
 import time
 from collections import Counter
 from collections.abc import Iterator
+from contextvars import ContextVar
+from traceback import walk_stack
 from typing import Any
 
 
@@ -16,18 +18,26 @@ def mount(folder: str) -> None:
     """Make `shutil.move` copy a file into `folder`, as it does if that is a file system of its own.
 
     A direct rename still works. It would fail between two file systems, but never leave half a file.
+    Only the calling node is affected, even if it shares the interpreter.
     """
     rename, inside = os.rename, os.path.realpath(folder) + os.sep
+    is_mounted = ContextVar("is_mounted", default=False)
+    is_mounted.set(True)
 
     def rename_within(source: Any, target: Any, **options: Any) -> None:
-        is_move = sys._getframe(1).f_code is shutil.move.__code__
+        is_move = is_mounted.get() and any(
+            frame.f_code is shutil.move.__code__ for frame, _ in walk_stack(sys._getframe())
+        )
         if is_move and not os.path.realpath(os.fsdecode(source)).startswith(inside):
             raise OSError(errno.EXDEV, os.strerror(errno.EXDEV))
         rename(source, target, **options)
 
+    def unless_mounted(function: Any) -> Any:
+        return lambda *paths, **options: None if is_mounted.get() else function(*paths, **options)
+
     os.rename = rename_within  # type: ignore[assignment]
     # The sandbox forbids changing a file's times, and the copy must not fail for that.
-    shutil.copystat = shutil.copymode = lambda *paths, **options: None
+    shutil.copystat, shutil.copymode = map(unless_mounted, (shutil.copystat, shutil.copymode))
 
 
 class Witness:
@@ -38,7 +48,7 @@ class Witness:
         naps: Seconds to sleep: `{"map": 1}` in every map, `{"map book-1.txt": 1}` for one input, or
             `{"map #3": 1}` in this worker's third map. The same forms work for reduce and its keys.
         wild: The maximum extra sleep, which is added to a third of the calls at random.
-        mounted: A directory to `mount`, or "". It requires a process for each node.
+        mounted: A directory to `mount`, or "".
     """
 
     def __init__(
