@@ -69,7 +69,7 @@ def leaks(texts: Mapping[str, str]) -> list[tuple[str, str]]:
         (name, found)
         for name, text in texts.items()
         for found in (
-            inside(revealing_runs(), _strip_whitespace(text))
+            _runs_inside(_strip_whitespace(text))
             if name.startswith("autograder/")
             else inside(revealing_lines(), f"{text}\n{_unescape_json(text)}")
         )
@@ -79,6 +79,12 @@ def leaks(texts: Mapping[str, str]) -> list[tuple[str, str]]:
 def inside(fragments: Collection[str], text: str) -> list[str]:
     """Return the strings from `fragments` that occur in `text`."""
     return sorted(each for each in fragments if each in text)
+
+
+def _runs_inside(text: str) -> list[str]:
+    """Return the revealing runs in `text`. Searching is slow, so first look up each run's middle line."""
+    lines = set(text.split("\n"))
+    return inside([run for run in revealing_runs() if run.split("\n")[1] in lines], text)
 
 
 def _unescape_json(text: str) -> str:
