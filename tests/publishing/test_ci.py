@@ -69,6 +69,22 @@ def test_run_names_missing_pythons_and_node(tmp_path):
     assert done.stderr.endswith(" node\n")
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize("can_install", [True, False])
+def test_run_installs_node_and_stops_unless_the_scripts_pass(tmp_path, can_install):
+    (tmp_path / ".ci").mkdir()
+    shutil.copy(REPOSITORY / ".ci" / "run", tmp_path / ".ci")
+    for name in ("node", "npm", "chromium", "firefox"):
+        fake(tmp_path / name, "exit 1")
+    for name in ("apt-get", "sudo"):
+        fake(tmp_path / name, "true" if can_install else "false")
+    fake(tmp_path / "make", 'echo "make $*"; exit 2')
+    done = run(tmp_path, ".ci/run", sys.executable)
+    assert done.stdout.startswith("Installing nodejs npm\n")
+    assert done.stdout.endswith("make scripts\n") == can_install
+    assert done.returncode == (2 if can_install else 1)
+
+
 @pytest.mark.parametrize(
     ("gh", "code", "output"),
     [
