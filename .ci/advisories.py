@@ -22,7 +22,7 @@ ACCEPTED: dict[str, str] = {}
 
 
 class Package(NamedTuple):
-    """A package to look up. Without a version, an advisory for any of its versions counts."""
+    """A package to look up."""
 
     ecosystem: str
     name: str
@@ -37,22 +37,26 @@ def pinned_packages() -> Iterator[Package]:
             yield Package("PyPI", name, version)
 
 
+def npm_packages() -> Iterator[Package]:
+    """Yield the locked packages of the browser runtime and of the JavaScript checks."""
+    for directory in ("book/browser/npm", ".ci/scripts"):
+        for path, entry in json.loads(_read(f"{directory}/package-lock.json"))["packages"].items():
+            if path:  # the empty path is our own package
+                yield Package("npm", path.rpartition("node_modules/")[2], entry["version"])
+
+
 def browser_packages() -> Iterator[Package]:
-    """Yield the packages in the runtime. The versions of CodeMirror's dependencies are not recorded."""
-    pins = dict(re.findall(r'"(@?[\w/-]+)@([\d.]+)"', _read("book/browser/fetch.py")))
-    yield Package("npm", "pyodide", pins["pyodide"])
+    """Yield the Python packages in the runtime."""
     headings = re.findall(r"(?m)^(.+)\n={78}$", _read("book/browser/runtime/LICENSES.txt"))
     for name in ", ".join(headings).split(", "):
         if wheel := re.fullmatch(r"(\w+)-(\d.*)", name):
             yield Package("PyPI", wheel[1], wheel[2])
-        else:
-            yield Package("npm", name, pins.get(name, ""))
 
 
 def find_advisories(url: str, packages: list[Package]) -> Iterator[tuple[Package, str]]:
     """Yield each affected package with the ID of its advisory."""
     queries = [
-        {"package": {"ecosystem": ecosystem, "name": name}, **({"version": pin} if pin else {})}
+        {"package": {"ecosystem": ecosystem, "name": name}, "version": pin}
         for ecosystem, name, pin in packages
     ]
     body = json.dumps({"queries": queries}).encode()
@@ -74,7 +78,7 @@ def main(arguments: list[str]) -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("url", help="the address of OSV's querybatch endpoint")
     url = parser.parse_args(arguments).url
-    packages = sorted({*pinned_packages(), *browser_packages()})
+    packages = sorted({*pinned_packages(), *npm_packages(), *browser_packages()})
     try:
         found = list(find_advisories(url, packages))
     except (OSError, ValueError, KeyError) as error:
@@ -82,7 +86,7 @@ def main(arguments: list[str]) -> int:
         return 2
     for (ecosystem, name, version), advisory in found:
         note = f" (accepted: {ACCEPTED[advisory]})" if advisory in ACCEPTED else ""
-        print(f"{ecosystem} {name} {version or '(any version)'}: {advisory}{note}")
+        print(f"{ecosystem} {name} {version}: {advisory}{note}")
     unresolved = sum(advisory not in ACCEPTED for _, advisory in found)
     print(f"Checked {len(packages)} packages. Unresolved advisories: {unresolved}.")
     return 1 if unresolved else 0

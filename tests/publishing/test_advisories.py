@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import runpy
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -46,16 +47,16 @@ def test_pins_and_the_browser_runtime_are_looked_up():
     versions = {"{ecosystem} {name}".format(**q["package"]): q.get("version") for q in queries}
     assert code == 0
     assert versions["PyPI click"] == metadata.version("click")
-    for name in ("PyPI colorama", "npm pyodide", "npm fflate", "npm @codemirror/lang-python"):
+    for name in ("PyPI colorama", "npm pyodide", "npm fflate", "npm @lezer/lr", "npm eslint"):
         assert versions[name].replace(".", "").isdecimal()
-    assert versions["npm @codemirror/view"] is None
+    assert all(versions.values())
     assert ("PyPI", "msgspec") in {package[:2] for package in SCRIPT["browser_packages"]()}
 
 
 def test_advisory_fails_until_it_is_accepted(monkeypatch, capsys):
     results = {"crelt": {"vulns": [{"id": "TEST-1"}]}}
     assert check(results)[0] == 1
-    assert "npm crelt (any version): TEST-1" in capsys.readouterr().out
+    assert re.search(r"npm crelt [\d.]+: TEST-1", capsys.readouterr().out)
     monkeypatch.setitem(SCRIPT["ACCEPTED"], "TEST-1", "unused code")
     assert check(results)[0] == 0
 
