@@ -1,10 +1,15 @@
 // Code editors. CodeMirror, the zip library and the stubs are downloaded when the first editor is needed.
+import { enableAnalysis } from "./analysis.js";
+import { completions, signatures } from "./completion.js";
 import { element, note } from "./dom.js";
 import { gunzip } from "./gunzip.js";
+import { indentation } from "./indentation.js";
 import { setStatus, statusBar } from "./python.js";
 import { loadFile, savedFiles } from "./storage.js";
+import { syntaxErrors } from "./syntax.js";
 
 const ESCAPE_MS = 2_000; // how long after Escape the Tab key leaves an editor
+const EDITING_KEY = /^(.|Enter|Backspace|Delete|Unidentified)$/; // a phone may not identify its keys
 const MAX_HANGING_INDENT = 22; // characters; more would leave no room on a phone
 
 let loading, bundle, stubs;
@@ -52,10 +57,19 @@ function deletedBy(changes) {
   return deleted;
 }
 
+// Return the extensions that help with typing in `file`.
+function assistance(file) {
+  const cursorOf = ({ doc, selection: { main } }) =>
+    ({ file, files: allFiles(), before: doc.sliceString(0, main.head), after: doc.sliceString(main.head) });
+  const keydown = ({ key, ctrlKey, metaKey }) => !ctrlKey && !metaKey && EDITING_KEY.test(key) && enableAnalysis();
+  return [bundle.EditorView.domEventObservers({ keydown, paste: enableAnalysis }), completions(bundle, cursorOf), signatures(bundle, cursorOf)];
+}
+
 // Create an editor. Return its CodeMirror view, and the element `box` to put into the page. `onEdit` gets the
-// new text and the number of deleted characters; an editor without it is read-only.
+// new text and the number of deleted characters; an editor without it is read-only. A file's `label` is its name.
 export function createEditor({ text, label, onEdit, onRun }) {
-  const { EditorState, EditorView, indentLess, indentMore, keymap, pythonSetup } = bundle;
+  const { EditorState, EditorView, closeCompletion, keymap, pythonSetup } = bundle;
+  const syntax = syntaxErrors(bundle);
   const view = new EditorView({
     doc: text,
     extensions: [
@@ -64,7 +78,9 @@ export function createEditor({ text, label, onEdit, onRun }) {
         keydown: (event, editor) => event.key === "Escape" && editor.setTabFocusMode(ESCAPE_MS),
       }),
       EditorView.scrollMargins.of(() => ({ bottom: statusBar.offsetHeight })), // or the bar hides the cursor
-      keymap.of([{ key: "Tab", run: indentMore, shift: indentLess }, { key: "Mod-Enter", run: () => (onRun(), true) }]),
+      keymap.of([{ key: "Mod-Enter", run: (editor) => (closeCompletion(editor), onRun(), true) }]),
+      onEdit ? [assistance(label.endsWith(".py") ? label : "cell.py"), syntax.extension] : [],
+      indentation(bundle),
       pythonSetup,
       EditorView.lineWrapping,
       EditorView.decorations.compute(["doc"], hangingIndents),
@@ -74,7 +90,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
     ],
   });
   const keys = note(`${onEdit ? "Ctrl+Enter (⌘Enter on a Mac) runs. Tab completes." : "This file is provided, and read-only."} Escape, then Tab leaves the editor.`);
-  return { view, box: element("div", "live-editor", view.dom, keys) };
+  return { view, box: element("div", "live-editor", view.dom, syntax.message, keys) };
 }
 
 // Select a range of an editor's text, and scroll it to the middle.

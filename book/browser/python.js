@@ -20,10 +20,20 @@ export function setStatus(text) {
 
 let worker, ready, request, silenceTimer, busy;
 let idleStatus = "Ready.";
-const restartListeners = [];
+const restartListeners = [], idleWaiters = [];
 
 // Call `listener` when Python is restarted and so loses its variables.
 export const onRestart = (listener) => restartListeners.push(listener);
+
+function notifyIfIdle() {
+  if (ready && !busy) for (const resolve of idleWaiters.splice(0)) resolve();
+}
+
+// Resolve when Python has loaded and is not running anything.
+export const pythonIdle = () => new Promise((resolve) => {
+  idleWaiters.push(resolve);
+  notifyIfIdle();
+});
 
 // Start to download Python, unless that has already happened.
 export function startPython(text = "Loading Python…") {
@@ -38,6 +48,7 @@ export function startPython(text = "Loading Python…") {
       loadingBar.hidden = ready = true;
       if (request) resetSilenceTimer();
       else setStatus(idleStatus);
+      notifyIfIdle();
     } else if (data.kind === "crashed") crashed(data.text);
     else if (data.kind === "ended") finish(data.ok);
     else if (request) {
@@ -108,6 +119,7 @@ export async function exclusively(action) {
   } finally {
     busy = false;
     document.body.classList.remove("live-busy");
+    notifyIfIdle();
   }
 }
 

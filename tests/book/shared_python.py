@@ -1,6 +1,7 @@
 """One in-browser Python for many pages, because starting it costs more than most pages' buttons.
 
 A background tab owns the site's real `worker.js`. In the other tabs, `Worker` forwards messages to it.
+The editor's analysis worker is shared in the same way, and starts with its first request.
 """
 
 from __future__ import annotations
@@ -14,6 +15,16 @@ if TYPE_CHECKING:
 
 _OWNER = """(script) => {
   const channel = new BroadcastChannel("python"), worker = new Worker(script, { type: "module" });
+  const analysis = new BroadcastChannel("analysis"), clients = [];
+  let analyzer;
+  analysis.onmessage = ({ data: { client, message } }) => {
+    analyzer ??= new Worker(script, { type: "module", name: "analysis" });
+    analyzer.onmessage = ({ data }) => {
+      if (["answer", "crashed"].includes(data.kind)) analysis.postMessage({ to: clients.shift(), data });
+    };
+    clients.push(client);
+    analyzer.postMessage(message);
+  };
   return new Promise((started, failed) => {
     worker.onerror = failed;
     worker.onmessage = ({ data }) => {
@@ -33,9 +44,21 @@ sys.path[:] = vars(sys).setdefault("initial_path", sys.path[:])
 globals().clear()
 __name__ = "__main__"
 `;
+class AnalysisWorker {
+  channel = new BroadcastChannel("analysis");
+  client = Math.random();
+  postMessage(message) {
+    this.channel.onmessage = ({ data }) => data.to === this.client && this.onmessage(data);
+    this.channel.postMessage({ client: this.client, message });
+  }
+  terminate() {
+    throw new Error("the analysis worker crashed");
+  }
+}
 window.Worker = class {
   channel = new BroadcastChannel("python");
-  constructor() {
+  constructor(script, { name }) {
+    if (name === "analysis") return new AnalysisWorker();
     this.channel.onmessage = ({ data }) => {
       if (data.kind !== "ended") return;
       this.channel.onmessage = (event) => this.onmessage(event);

@@ -10,7 +10,9 @@ import {
 } from "@codemirror/view";
 import { tags } from "@lezer/highlight";
 
-export { acceptCompletion, autocompletion, closeCompletion, completionKeymap } from "@codemirror/autocomplete";
+export {
+  acceptCompletion, autocompletion, closeCompletion, completionKeymap, completionStatus, selectedCompletion, startCompletion,
+} from "@codemirror/autocomplete";
 export { indentLess, indentMore } from "@codemirror/commands";
 export { indentService, syntaxTree } from "@codemirror/language";
 export { EditorState, StateEffect, StateField } from "@codemirror/state";
