@@ -13,10 +13,11 @@ main.js        entry point; adds the buttons of cells and questions
 records.js     reads the records from the page
 labs.js        links a lab's pages to its workspace
 diagram.js     shows the diagram of a run in a sandboxed frame
-progress.js    shows which tests of each lab have passed
+progress.js    shows which tests of each lab have passed; terminal.js names those that cannot run
+passes.js      saves the passed tests; stamps.js ties each to the code that passed it
 cells.js       runs a chapter's cells
 editors.js     CodeMirror editors; completion.js completes the node API
-storage.js     saves code, results and progress in localStorage
+storage.js     saves code, results and progress; edition.js keeps the sites of one origin apart
 python.js      controls the worker and the status bar
 dom.js         creates elements
 gunzip.js      decompresses downloads, unless the host already has

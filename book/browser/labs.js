@@ -1,7 +1,9 @@
 // The links from a lab's pages to its workspace: below the title, each stub and each check.
 import { element, link, note } from "./dom.js";
-import { isStarted, keepRendered, meter, passedTests } from "./progress.js";
+import { progressOf } from "./passes.js";
+import { isStarted, keepRendered, meter } from "./progress.js";
 import { checks, editors, stubBlocks, workspaces } from "./records.js";
+import { terminalNote } from "./terminal.js";
 
 const buttonLink = (text, address, className = "live-button") => Object.assign(link(text, address), { className });
 
@@ -21,19 +23,17 @@ export function setUpLabs() {
 
 const stepAddress = (workspace, cell) => `${workspace.address}#${cell.closest("section").id}`;
 
-function setUpCheck(cell, { lab, runnable, skipped }, workspace) {
+function setUpCheck(cell, { runnable, terminal }, workspace) {
   const bar = element("div", "live-bar");
   cell.after(bar);
   if (runnable.length) {
     const passed = element("span", "live-passed");
     keepRendered(passed, () => {
-      const names = passedTests(lab);
-      return runnable.every((name) => names.has(name)) ? ["✓ Passed"] : [];
+      const { passed: current, old } = progressOf(workspace);
+      if (runnable.every((name) => current.has(name))) return [terminal.length ? `${runnable.length} of ${runnable.length + terminal.length} passed` : "✓ Passed"];
+      return runnable.every((name) => current.has(name) || old.has(name)) ? [note("Passed with older code")] : [];
     });
     bar.append(buttonLink("Run it in the workspace", stepAddress(workspace, cell)), passed);
   }
-  if (!skipped) return;
-  const total = runnable.length + skipped;
-  const subject = runnable.length ? `${skipped} of these ${total} tests need${skipped > 1 ? "" : "s"}` : "These tests need";
-  bar.append(note(`${subject} real processes, which a browser cannot start. To run the whole ${lab} suite, install the course on your computer.`));
+  if (terminal.length) bar.append(terminalNote(terminal));
 }

@@ -72,16 +72,18 @@ def _mark_check(cell: nodes.Element, lab: str, part: str, names: list[str]) -> N
     from autograder.grading.notebook.runner import SelectionError
 
     try:
-        runnable, skipped = _partition_tests(lab, part, names)
+        runnable, terminal = _partition_tests(lab, part, names)
     except SelectionError as error:
         _LOGGER.warning("Invalid check: %s", error, location=cell)
         return
-    record = {"lab": lab, "part": part, "names": names, "runnable": runnable, "skipped": skipped}
+    record = {"lab": lab, "part": part, "names": names, "runnable": runnable, "terminal": terminal}
     _mark(cell, "lab-check", record)
 
 
-def _partition_tests(lab: str, part: str = "", names: Sequence[str] = ()) -> tuple[list[str], int]:
-    """Return the selected tests that a browser can run, and how many others need processes."""
+def _partition_tests(
+    lab: str, part: str = "", names: Sequence[str] = ()
+) -> tuple[list[str], list[str]]:
+    """Return the selected tests that a browser can run, and those that need processes."""
     # These import pytest, which a book without labs should not pay for.
     from autograder.grading.notebook.runner import select_tests
     from autograder.suites.support.marks import needs_processes
@@ -92,7 +94,7 @@ def _partition_tests(lab: str, part: str = "", names: Sequence[str] = ()) -> tup
         for test in tests
         if needs_processes.mark not in getattr(test.function, "pytestmark", ())
     ]
-    return runnable, len(tests) - len(runnable)
+    return runnable, [test.name for test in tests if test.name not in runnable]
 
 
 def _mark(cell: nodes.Element, kind: str, record: Mapping[str, object]) -> None:

@@ -1,30 +1,24 @@
-// The reader's progress: for each lab, the tests that passed when they last ran.
+// Shows the reader's progress on the book's pages.
 import { element, link, note } from "./dom.js";
-import { loadFile, loadRecord, onChange, saveRecord } from "./storage.js";
+import { describeProgress, progressOf } from "./passes.js";
+import { loadFile, onChange } from "./storage.js";
 
-export function passedTests(lab) {
-  const names = loadRecord(`progress/${lab}`);
-  return new Set(Array.isArray(names) ? names : []);
+// Count the passes of the current and of older code. The first lab shares its progress with the rest of the gossip lab.
+function passedIn(workspace) {
+  const { only, except, total } = workspace, { passed, old } = progressOf(workspace);
+  const number = (names) => [...names].filter((name) => (only ? only.includes(name) : !except.includes(name))).length;
+  const current = Math.min(number(passed), total);
+  return [current, Math.min(number(old), total - current)];
 }
 
-export function recordVerdict(lab, test, passed) {
-  const names = passedTests(lab);
-  if (passed) names.add(test);
-  else names.delete(test);
-  saveRecord(`progress/${lab}`, [...names]);
-}
-
-// The first lab shares its progress with the rest of the gossip lab.
-const passedIn = ({ lab, only, except }) => [...passedTests(lab)].filter((name) => (only ? only.includes(name) : !except.includes(name))).length;
-
-export const isStarted = (workspace) => passedIn(workspace) > 0 || workspace.files.some((file) => loadFile(file) !== undefined);
+export const isStarted = (workspace) => workspace.files.some((file) => loadFile(file) !== undefined) || passedIn(workspace).some(Boolean);
 
 // Return a progress bar for a workspace, followed by the same information as text.
 export function meter(workspace) {
-  const { total } = workspace, passed = Math.min(passedIn(workspace), total);
+  const { total } = workspace, [passed, old] = passedIn(workspace);
   const bar = Object.assign(element("progress"), { max: total, value: passed });
   bar.setAttribute("aria-hidden", "true");
-  const text = isStarted(workspace) ? `${passed} of ${total} tests passed${passed === total ? " ✓" : ""}` : "not started";
+  const text = isStarted(workspace) ? `${describeProgress(passed, old, total)}${passed === total ? " ✓" : ""}` : "not started";
   return [bar, element("span", "", text)];
 }
 
@@ -46,7 +40,7 @@ export function showCourseProgress(container, workspaces) {
     return [
       element("p", "", element("strong", "", "Your progress")),
       element("ul", "live-labs", ...rows),
-      note("This counts the tests that can run in a browser. It is saved only in this browser."),
+      note("This counts the tests that your current code has passed in this browser."),
     ];
   });
 }
@@ -57,9 +51,9 @@ export function showPageProgress(container, workspaces) {
   if (!workspace) return;
   const only = workspace.parts[page] ?? workspace.only, total = only?.length ?? workspace.total;
   keepRendered(container, () => {
-    const passed = Math.min(passedIn({ ...workspace, only }), total), title = `${passed} of ${total} tests passed`;
-    const count = element("span", "", passed === total ? "✓" : `${passed}/${total}`);
-    return passed ? [Object.assign(count, { title, role: "img", ariaLabel: title })] : [];
+    const [passed, old] = passedIn({ ...workspace, only, total }), title = describeProgress(passed, old, total);
+    const count = element("span", "", passed === total ? "✓" : `${passed + old}/${total}${old ? " ↻" : ""}`);
+    return passed + old ? [Object.assign(count, { title, role: "img", ariaLabel: title })] : [];
   });
 }
 
@@ -69,7 +63,7 @@ export function offerToContinue(container, workspaces) {
   keepRendered(container, () => {
     const last = workspaces.findLast((each) => each.isMain && isStarted(each));
     if (!last) return original.cloneNode(true).childNodes;
-    const { title, address } = (passedIn(last) >= last.total && last.next) || last;
+    const { title, address } = (passedIn(last)[0] >= last.runnable && last.next) || last;
     return [link("Continue", address), element("span", "", title)];
   });
 }

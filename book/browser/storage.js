@@ -1,4 +1,6 @@
 // The reader's code, its earlier versions, test results and progress, saved in localStorage.
+import { getItem, keysUnder, placesUnder, setItem } from "./edition.js";
+
 const FILES = "course/"; // readers have code under this prefix, so it must never change
 const RECORDS = "course-records/";
 export const RESULTS = "results/", VERSIONS = "versions/"; // prefixes of the records that a full storage drops
@@ -8,7 +10,7 @@ const listeners = [];
 function read(key) {
   if (fallback.has(key)) return fallback.get(key);
   try {
-    return localStorage.getItem(key) ?? undefined;
+    return getItem(key);
   } catch {
     return undefined;
   }
@@ -16,26 +18,25 @@ function read(key) {
 
 function persist(key, text) {
   try {
-    if (text === undefined) localStorage.removeItem(key);
-    else localStorage.setItem(key, text);
+    setItem(key, text);
     return true;
   } catch {
     return false;
   }
 }
 
-function storedKeys() {
+function storedKeys(prefix, list = keysUnder) {
   try {
-    return Object.keys(localStorage);
+    return list(prefix);
   } catch {
     return [];
   }
 }
 
 // Return the keys that may be dropped to make room for `key`: results, which can be recomputed, and then,
-// unless `key` is a result itself, earlier versions from the oldest on.
+// unless `key` is a result itself, earlier versions from the oldest on. All editions share the room.
 function expendableKeys(key) {
-  const startingWith = (prefix) => storedKeys().filter((each) => each.startsWith(RECORDS + prefix)).sort();
+  const startingWith = (prefix) => storedKeys(RECORDS + prefix, placesUnder);
   return [...startingWith(RESULTS), ...(key.startsWith(RECORDS + RESULTS) ? [] : startingWith(VERSIONS))];
 }
 
@@ -44,10 +45,10 @@ function persistWithEviction(key, text) {
   const dropped = new Map();
   for (const other of expendableKeys(key)) {
     dropped.set(other, localStorage.getItem(other));
-    persist(other, undefined);
+    localStorage.removeItem(other);
     if (persist(key, text)) return true;
   }
-  for (const [other, old] of dropped) persist(other, old);
+  for (const [other, old] of dropped) localStorage.setItem(other, old);
   return false;
 }
 
@@ -59,7 +60,7 @@ function write(key, text) {
   return persisted;
 }
 
-const namesUnder = (prefix) => [...new Set([...storedKeys(), ...fallback.keys()])]
+const namesUnder = (prefix) => [...new Set([...storedKeys(prefix), ...fallback.keys()])]
   .filter((key) => key.startsWith(prefix) && (!fallback.has(key) || fallback.get(key) !== undefined))
   .map((key) => key.slice(prefix.length)).sort();
 

@@ -2,33 +2,46 @@
 
 from __future__ import annotations
 
-import math
+import builtins
+import re
+import shlex
 import tempfile
 from collections.abc import Callable
+from contextlib import closing
+from itertools import pairwise
 from pathlib import Path
 from typing import Any
 
 import msgspec
 import pytest
 
-from autograder.cluster.cluster import Cluster
+from autograder.catalog import GIVEN
+from autograder.cluster.errors import Unsupported
+from autograder.cluster.replay import FaultReplay
+from autograder.cluster.replay_plan import parse_plan
+from autograder.cluster.runner.discovery import suite_of
+from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.recording import DIFFERS, TOO_SLOW
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
-from autograder.grading.node_states import NOT_RECORDED, node_states
+from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.report.diagram_files import figures_in
 from autograder.report.render.html import document
 from autograder.sanitize import MAX_EVIDENCE, block
-from autograder.verdict import TestVerdict
-from labs.node.hosts.output import TAG
+from autograder.verdict import NEEDS_PROCESSES, TestVerdict
+from labs.node.hosts.virtual_loop import forbidden
 
 Send = Callable[[str, str], None]
-OUTPUT_LINES = 100  # only the last lines that the nodes printed are shown
-LINE_LENGTH = 200
+_TERMINAL_ADVICE = re.compile(r"; pytest -s shows them| \(pytest -s usually raises [^)]*\)")
+_LOGGED_PROBLEM = re.compile(r" *[\d.]+ s +\S+ +(?:error|warning):(.*)")  # a line of output
 # The page shows the failure's text itself, without the command that needs a terminal.
 _DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</style>"
+_NO_DEBUGGER = (
+    "breakpoint() cannot pause in a browser. Use print() instead, or `assert False`: "
+    "a failure's diagram shows each node's attributes at every step"
+)
 _RUN_ALONE = "To see the nodes' state in the diagram, run only this test."
 _STATE_NOTICES = {NOT_RECORDED: _RUN_ALONE, TOO_SLOW: _RUN_ALONE, DIFFERS: DIFFERS}
 
@@ -40,6 +53,8 @@ class Request(msgspec.Struct):
     part: str = ""
     names: tuple[str, ...] = ()
     seed: str | None = None  # a string, because JavaScript would round a large integer
+    log: bool = False  # whether to send the log of one test and seed, instead of results
+    plan: str = ""  # for the log of a minimized run
 
 
 def run_tests(request_json: str, solutions: Path, send: Send) -> None:
@@ -49,12 +64,47 @@ def run_tests(request_json: str, solutions: Path, send: Send) -> None:
     """
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
+    builtins.breakpoint = forbidden(_NO_DEBUGGER)  # pytest and replays replace `sys.breakpointhook`
+    if request.log and seed is not None:
+        _send_log(request, seed, solutions, send)
+        return
     with tempfile.TemporaryDirectory() as figures:
         checks = Checks(
-            str(solutions), request.lab, request.part, figures, "labs", 1, request.names, seed
-        )
+            str(solutions), request.lab, request.part, figures, "labs", 1, request.names, seed,
+            output=True,
+        )  # fmt: skip
         reporter = _Reporter(request, Path(figures), send)
         runner.run(checks, reporter, plugins=[reporter])
+
+
+def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:
+    from autograder.report.logs import page, text  # slow to import
+
+    [name] = request.names
+    test = suite_of(request.lab, optional=True)[name]
+    with closing(Runner(Settings(solutions, GIVEN, "inline", transcripts=True))) as repeater:
+        try:
+            if request.plan:
+                outcome = repeater.run_again(
+                    test, seed, FaultReplay(seed, parse_plan(request.plan))
+                )
+            else:
+                outcome = repeater.run_once(test, seed)
+        except Unsupported:
+            send("text", f"With your current code, {NEEDS_PROCESSES}.")
+            return
+    log = text.build_log(f"{name}, seed {seed}{', minimized' if request.plan else ''}", "", outcome)
+    send("log", page.log_page(log, "A log on your own computer"))
+
+
+def _printed(output: str, observed: str) -> str:
+    """Return a run's output without the errors and warnings that its failure already shows."""
+    lines = _TERMINAL_ADVICE.sub("", output).splitlines()
+    return "\n".join(
+        line.lstrip()
+        for line in lines
+        if not ((problem := _LOGGED_PROBLEM.match(line)) and problem[1].strip() in observed)
+    )
 
 
 class _Reporter:
@@ -64,7 +114,6 @@ class _Reporter:
         self._lab, self._names = request.lab, request.names
         self._figures = figures
         self._send = send
-        self._outputs: dict[int, str] = {}  # of the current test, by seed
         self._remaining = 0  # planned tests without a result
         self._has_stopped = False
 
@@ -73,19 +122,18 @@ class _Reporter:
         if self._names:
             items.sort(key=lambda item: self._names.index(item.name))
 
+    @pytest.hookimpl(trylast=True)  # after the output was requested, which affects the settings
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         from autograder.plugin import suite_session  # pytest must be the first to import its plugin
 
         judge = suite_session(session.config)
         session.config.add_cleanup(judge.runner.close)  # which the minimizer keeps using
-        if len(session.items) == 1:  # the reader has no `--pictures` with which to ask for state
-            node_states(session.config).seconds_left = math.inf
 
         def stop() -> None:
             judge.shrinker = Shrinker(judge.runner, tests=0)
             session.shouldfail = "infinite loop"
 
-        judge.runner = _RecordingRunner(judge.settings, self._outputs, stop)
+        judge.runner = _StoppingRunner(judge.settings, stop)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
@@ -98,9 +146,8 @@ class _Reporter:
             case Planned(tests):
                 self._remaining = len(tests)
                 self._send("planned", str(len(tests)))
-            case Decided(verdict) if not self._has_stopped:
-                self._send("result", msgspec.json.encode(self._describe(verdict)).decode())
-                self._outputs.clear()
+            case Decided(verdict, _, output) if not self._has_stopped:
+                self._send("result", msgspec.json.encode(self._describe(verdict, output)).decode())
                 self._remaining -= 1
                 self._has_stopped = bool(verdict.infinite_loop)
                 if self._has_stopped and self._remaining:
@@ -110,8 +157,9 @@ class _Reporter:
     def flush(self) -> None:
         pass
 
-    def _describe(self, verdict: TestVerdict) -> dict[str, object]:
+    def _describe(self, verdict: TestVerdict, output: str) -> dict[str, object]:
         figure = figures_in(self._figures).get((self._lab, verdict.name))
+        observed = block(verdict.evidence.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE)
         return {
             "name": verdict.name,
             "verdict": verdict.verdict.value,
@@ -119,38 +167,26 @@ class _Reporter:
             "points": verdict.points,
             "max_points": verdict.max_points,
             "guarantee": verdict.promise,
-            "observed": block(verdict.evidence, MAX_EVIDENCE),
+            "observed": observed,
             "rule": verdict.rule,
             "state": block(verdict.state, MAX_EVIDENCE),
             "notice": _STATE_NOTICES.get(verdict.state, ""),
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
-            "output": self._outputs.get(verdict.seed, ""),
+            "plan": dict(pairwise(shlex.split(verdict.command))).get("--plan", ""),
+            "output": _printed(output, observed),
             "drawn": figure is not None,
             "diagram": figure and document(verdict.name, _DIAGRAM_ONLY + figure),
         }
 
 
-class _RecordingRunner(Runner):
-    """A runner that stores the nodes' printed output in `outputs`, by seed.
+class _StoppingRunner(Runner):
+    """A runner that calls `stop` after an infinite loop, and then runs no other seed or fallback."""
 
-    After an infinite loop it calls `stop`, and runs neither another seed nor the test's fallback.
-    """
-
-    def __init__(
-        self, settings: Settings, outputs: dict[int, str], stop: Callable[[], None]
-    ) -> None:
+    def __init__(self, settings: Settings, stop: Callable[[], None]) -> None:
         super().__init__(settings)
         self._stop = stop
         self._looped: Outcome | None = None
-        self._outputs = outputs
-        self._lines: list[str] = []
-        self._latest: Cluster | None = None
-
-    def cluster(self, *args: Any, **options: Any) -> Cluster:
-        self._collect()  # a test with several variants creates a cluster for each
-        self._latest = super().cluster(*args, **options)
-        return self._latest
 
     def run(self, test: Test, run_seeds: list[int]) -> list[Outcome]:
         outcomes = super().run(test, run_seeds)
@@ -164,27 +200,3 @@ class _RecordingRunner(Runner):
         if outcome.infinite_loop:
             self._looped = outcome
         return outcome
-
-    def run_once(self, test: Test, seed: int, root: Path | None = None) -> Outcome:
-        if self._looped is not None:
-            return self._looped
-        outcome = super().run_once(test, seed, root)
-        self._collect()
-        lines, self._lines = self._lines, []
-        omitted = len(lines) - OUTPUT_LINES
-        heading = [f"… {omitted:,} earlier lines are not shown."] if omitted > 0 else []
-        self._outputs[seed] = "\n".join([*heading, *lines[-OUTPUT_LINES:]])
-        return outcome
-
-    def _collect(self) -> None:
-        cluster, self._latest = self._latest, None
-        if cluster is None:
-            return
-        printed = [
-            (note.now, member.id, note.text[:LINE_LENGTH])
-            for member in cluster.members.values()
-            for note in member.log
-            if note.kind in ("out", "err") and not TAG.match(note.text)  # not the test's own lines
-        ]
-        printed.sort(key=lambda entry: entry[0])
-        self._lines += [f"{now / 1e6:.3f} s  {node}: {text}" for now, node, text in printed]

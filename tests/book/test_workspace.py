@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from autograder.catalog import LABS
+from tests.book.test_workspace_pages import IS_IN_VIEW
 from tests.book.workspace import (
     CLERK,
     ECHO,
@@ -26,7 +27,7 @@ RECORD_ANNOUNCEMENTS = """(element) => {
 RECORD_REQUESTS = """() => {
   const post = Worker.prototype.postMessage;
   Worker.prototype.postMessage = function (message) {
-    window.requested = JSON.parse(message.args[0]).names;
+    if (message.name === "run_tests") window.requested = JSON.parse(message.args[0]).names;
     post.call(this, message);
   };
 }"""
@@ -52,10 +53,10 @@ def test_from_the_front_page_through_the_first_lab(browser, address, tmp_path):
         page.keyboard.type(UNIQUE_IDS[0])
         page.reload()  # keeps the step and the code, and goes to the next stub
         tab.editor.wait_for()
-        assert tab.text("#progress") == "2 of 5 tests passed"
+        assert tab.text("#progress") == "0 of 5 tests passed, 2 to rerun"
         assert "UniqueIds.generate" in tab.selection()
         page.keyboard.type(UNIQUE_IDS[1])
-        assert tab.run() == "Finished. 3 of 3 tests passed."
+        assert tab.run() == "Finished. 5 of 5 tests passed."
         assert "You finished the lab: 5 of 5 tests passed." in tab.text("#finished")
         assert page.locator("#finished a").count() == 1
         exported = tab.export(tmp_path / "work.zip")
@@ -74,6 +75,7 @@ def test_from_the_front_page_through_the_first_lab(browser, address, tmp_path):
         other_browser.enter("first.html")
         other_browser.upload({"work.zip": (tmp_path / "work.zip").read_bytes()})
         other_browser.click("Import selected files")
+        assert other_browser.text("#progress") == "5 of 5 tests passed"
         assert ECHO in other_browser.editor.inner_text()
         assert other_browser.export(tmp_path / "again.zip") == exported
 
@@ -81,14 +83,14 @@ def test_from_the_front_page_through_the_first_lab(browser, address, tmp_path):
 def test_lab_from_stub_to_all_tests(browser, address):
     with open_workspace(browser, address) as tab:
         workers = []
-        tab.page.on("worker", lambda worker: workers.append(worker.url))
+        tab.page.on("worker", lambda worker: workers.append(worker))
         tab.enter("kv.html")
         _stub_fails_with_links(tab)
         _forgotten_await_is_located(tab)
         _infinite_loop_is_located(tab)
         _solution_passes_and_prints(tab)
         _failure_is_drawn_and_repeated(tab)
-        assert len(workers) == 1, "Python must stay loaded"
+        assert workers[0] in tab.page.workers, "Python must stay loaded"
         _run_is_stopped(tab)
         _reload_restores_results(tab)
         assert tab.accessibility_violations() == []
@@ -142,8 +144,8 @@ def _solution_passes_and_prints(tab):
         page.keyboard.press(key)
     assert page.evaluate("!document.activeElement.closest('#editors')")
     assert re.fullmatch(r"Finished\. (\d\d) of \1 tests passed\.", tab.run("Run all steps"))
-    assert page.locator("#checklist .passed").count() == page.locator("#checklist a").count()
-    assert "other tests need a terminal" in tab.text("#finished")
+    assert page.locator("#checklist .passed").count() == page.locator("#checklist a").count() - 1
+    assert "37 of 38 tests passed. To run test_memory_of_many_clients," in tab.text("#finished")
     tab.click("test_put_and_get")
     assert MARKUP in tab.text("#details")
     assert page.locator("main img").count() == 0
@@ -164,7 +166,7 @@ def _failure_is_drawn_and_repeated(tab):
     frame.content_frame.locator(".run-live svg").first.wait_for()
     assert "pytest" not in tab.text("#details") + frame.content_frame.locator("body").inner_text()
     tab.click("server.py")
-    tab.click("Fill the window")
+    tab.click("Diagram")
     assert frame.bounding_box()["width"] == page.viewport_size["width"]
     frame.content_frame.locator(".run-ran button").click()
     page.get_by_role("textbox", name=CLERK).wait_for()
@@ -187,6 +189,20 @@ def _reload_restores_results(tab):
     assert "before your last edit" in tab.text("#summary")
     assert "expected Maybe" in tab.text("#details .observed")
     assert "Repeat the seed to see the diagram again." in tab.text("#details")
+
+
+def test_debugging_without_a_terminal(session):
+    tab = Workspace(session.page, session.address, session.errors)
+    tab.enter("first.html")
+    tab.page.keyboard.insert_text("[print(f'<{n}>') for n in range(300)]; breakpoint()")
+    tab.run("Run only this test")
+    shown = tab.text("#details")
+    assert shown.count("<299>") == shown.count("cannot pause in a browser") == 1
+    assert not re.search(r"<0>|pytest| --\w", shown)
+    tab.page.locator("#details").evaluate("(pane) => pane.scrollTo(0, pane.scrollHeight)")
+    assert all(each.evaluate(IS_IN_VIEW) for each in tab.page.locator("#actions button").all())
+    tab.run("Whole log")
+    tab.page.locator("dialog iframe").content_frame.get_by_text("<0>").wait_for()
 
 
 def test_a_store_on_the_readers_own_raft(session, tmp_path):

@@ -13,8 +13,16 @@ import pytest
 
 from autograder.catalog import LABS, REPOSITORY
 from autograder.course.submission_files import collect
-from tests.book.site import environment
-from tests.book.workspace import CLERK, SERVER, SOLUTION, STUB, Workspace, open_workspace
+from tests.book.site import environment, served
+from tests.book.workspace import (
+    CLERK,
+    PROGRESS_FILE,
+    SERVER,
+    SOLUTION,
+    STUB,
+    Workspace,
+    open_workspace,
+)
 from tests.course.lms.imports import run_import
 
 TEXT = "# Grüße\nx = 1\n"
@@ -112,8 +120,13 @@ def test_files_are_imported_as_people_save_them(tab, name, data):
         ("a.zip", zipped({"notes.txt": ""}), "contains no lab files"),
         ("a.zip", zipped({"kv/server.py": TEXT})[:-9], "could not be read"),
         ("a.zip", zipped({"a/kv/server.py": "1", "b/kv/server.py": "2"}), "different versions"),
+        ("a.zip", zipped({"labs/kv/lib/util.py": TEXT}), "Not imported: labs/kv/lib/util.py"),
+        ("a.zip", zipped({"labs/kv/my util.py": TEXT}), "Not imported: labs/kv/my util.py"),
+        ("messages.py", TEXT.encode(), "Skipped because the course provides them: 1 file"),
+        (PROGRESS_FILE, b'{"format": 2}', "is from a later version"),
+        (PROGRESS_FILE, b'{"format": 1, "passes": {"kv": {"test_a": {}}}}', "is damaged"),
     ],
-    ids=range(7),
+    ids=range(12),
 )
 def test_unusable_files_get_a_reason(tab, name, data, message):
     assert message in tab.upload({name: data})
@@ -200,3 +213,53 @@ def test_full_storage_drops_results_and_then_warns(browser, address, tmp_path):
         tab.page.evaluate("localStorage.removeItem('other0')")
         tab.editor.press("x")
         assert not tab.page.locator("#unsaved").is_visible()
+
+
+def test_an_own_module_is_imported_exported_and_removed(tab, tmp_path):
+    files = {"labs/kv/Util.py": TEXT, "labs/lock/util.py": "", f"labs/{SERVER}": "import kv.Util"}
+    course = dict.fromkeys(("labs/node/node.py", "labs/mapreduce/apps/word_count.py"), "")
+    assert "Not imported" not in tab.upload({"a.zip": zipped(files | course)})
+    tab.click("Import selected files")
+    assert tab.export(tmp_path / "work.zip") == files
+    tab.click("Util.py")
+    for expected in (None, TEXT):  # remove it, and undo that
+        tab.click("Versions")
+        tab.click("Restore this version")
+        assert tab.saved("kv/Util.py") == expected
+
+
+def test_unexported_work_asks_for_persistence_and_then_for_an_export(tab, tmp_path):
+    page, reminder = tab.page, tab.page.locator("#reminder")
+    assert "may erase your work" in tab.text("#backup")
+    page.evaluate("() => { navigator.storage.persist = async () => (window.asked = true); }")
+    tab.edit(SERVER, "# mine")
+    page.wait_for_function("window.asked")
+    assert reminder.inner_text() == ""
+    tab.edit(SERVER, "\n".join(f"x = {number}" for number in range(50)))
+    reminder.get_by_text("50 new lines are not exported").wait_for()
+    tab.export(tmp_path / "work.zip")
+    reminder.wait_for(state="hidden")
+
+
+def test_editions_share_released_work_but_no_later_edit(browser, site, tmp_path):
+    for each in site.html.iterdir():
+        (tmp_path / each.name).symlink_to(each)
+    for name in ("spring", "fall"):
+        (tmp_path / name).symlink_to(site.html)
+    with served(tmp_path) as origin, open_workspace(browser, origin, python=False) as tab:
+
+        def visit(path):
+            tab.address = origin + path
+            tab.enter("kv.html")
+            return [text for _, text in sorted(tab.export(tmp_path / "work.zip").items())]
+
+        tab.enter("kv.html")
+        tab.page.evaluate(f"localStorage['course/{SERVER}'] = '# released'")
+        servers = {"spring/": STUB[SERVER], "": "# root", "fall/": "# fall"}
+        for path, server in servers.items():
+            assert visit(path) == ["# released"]
+            tab.edit(SERVER, server)
+            tab.edit(CLERK, f"# in /{path}")
+        assert [visit(path) for path in servers] == [
+            ["# in /spring/"], ["# in /", "# root"], ["# in /fall/", "# fall"],
+        ]  # fmt: skip

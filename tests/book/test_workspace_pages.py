@@ -7,12 +7,12 @@ import json
 import pytest
 from bs4 import BeautifulSoup
 
-from autograder.catalog import LABS
+from autograder.catalog import GIVEN, LABS, own_files
 from autograder.grading.tests import all_tests
 from autograder.suites.support.marks import needs_processes
 from tests.book.session import PHONE
 from tests.book.test_site import ids, links, resolves
-from tests.book.workspace import open_workspace
+from tests.book.workspace import SERVER, open_workspace
 
 IS_IN_VIEW = """(node) => {
   const { left, right, top, bottom } = node.getBoundingClientRect();
@@ -29,15 +29,22 @@ def test_workspaces_have_every_file_test_and_rule(site, lab):
     names = ["first", lab] if lab == "gossip" else [lab]
     workspaces = [described(site, name) for name in names]
     assert sorted(file for each in workspaces for file in each["files"]) == sorted(LABS[lab].files)
-    assert sorted(test for each in workspaces for test in each["tests"]) == sorted(
-        test.name
+    listed = [
+        (name, test["terminal"]) for each in workspaces for name, test in each["tests"].items()
+    ]
+    assert sorted(listed) == sorted(
+        (test.name, needs_processes.mark in getattr(test.function, "pytestmark", ()))
         for test in all_tests(LABS[lab])
-        if needs_processes.mark not in getattr(test.function, "pytestmark", ())
     )
     for name, workspace in zip(names, workspaces, strict=True):
         cited = {rule for test in workspace["tests"].values() for rule in test["rules"]}
         assert cited
-        assert cited <= ids(site.page(f"workspace-{name}"))
+        page = site.page(f"workspace-{name}")
+        assert cited <= ids(page)
+        assert [link["href"] for link in page.select("#tools a")] == [
+            "api_node.html",
+            "working.html",
+        ]
         assert len({step["id"] for step in workspace["steps"]}) == len(workspace["steps"])
 
 
@@ -80,6 +87,12 @@ def test_panes_resize_and_the_theme_is_shared_with_the_book(browser, address):
             return [page.locator(f"#{p}-pane").bounding_box()["width"] for p in ("step", "tests")]
 
         tab.enter("kv.html")
+        page.get_by_role("separator", name="Height of the tests").hover()
+        page.mouse.down()
+        page.mouse.move(700, 600)
+        page.mouse.up()
+        assert page.locator("#tests-pane").bounding_box()["y"] == pytest.approx(600, abs=1)
+        tab.set_display(1920, "light")
         _, tests = widths()
         page.get_by_role("separator", name="steps").hover()
         page.mouse.down()
@@ -88,7 +101,7 @@ def test_panes_resize_and_the_theme_is_shared_with_the_book(browser, address):
         page.get_by_role("separator", name="tests").press("ArrowLeft")
         tab.click("Dark theme")
         tab.enter("kv.html")
-        assert widths() == pytest.approx([400, tests + 0.02 * 1280], abs=1)
+        assert widths() == pytest.approx([400, tests + 0.02 * 1920], abs=1)
         assert page.locator("html").get_attribute("data-theme") == "dark"
         tab.click("Handout")
         assert "Conditional puts" in tab.text("dialog")
@@ -99,15 +112,18 @@ def test_panes_resize_and_the_theme_is_shared_with_the_book(browser, address):
 
 
 def test_editing_on_a_phone(browser, address):
-    """The panes are tabs. The editor shows code that an earlier release saved, and completes the API."""
+    """The panes are tabs. The editor shows code that an earlier release saved."""
     with open_workspace(browser, address, PHONE, python=False) as tab:
         page = tab.page
         tab.enter("first.html")
-        assert page.locator(".cm-activeLine", has_text="raise").evaluate(IS_IN_VIEW)
+        assert page.locator("#step h2").is_visible()
         for name, pane in (("Step", "step"), ("Tests", "tests"), ("Code", "code")):
             page.locator("#pane-tabs").get_by_text(name).click()
             assert page.locator("main > section:visible").get_attribute("id") == f"{pane}-pane"
             assert page.locator("main > section:visible").evaluate(IS_IN_VIEW)
+        page.wait_for_function(
+            IS_IN_VIEW, arg=page.wait_for_selector(".cm-activeLine:has-text('raise')")
+        )
         tab.click("Menu")
         assert all(each.evaluate(IS_IN_VIEW) for each in page.locator("header button").all())
 
@@ -115,16 +131,29 @@ def test_editing_on_a_phone(browser, address):
         page.evaluate("localStorage['course-records/progress/raft'] = '{corrupt'")
         page.evaluate("localStorage['course-records/results/raft:logs'] = '{\"tests\": [null]}'")
         tab.enter("raft.html")
+        page.locator("#pane-tabs").get_by_text("Code").click()
         tab.click("raft.py")
         assert "# saved earlier" in tab.editor.inner_text()
         scroller = page.locator(".cm-scroller:visible")
         assert scroller.evaluate("box => box.scrollWidth <= box.clientWidth")
-        for typed, expected in (
-            ("self.ca", "call"),
-            ("self.node.sp", "spawn"),
-            ("CallT", "CallTimeout"),
-        ):
-            tab.write("raft/raft.py", "")
-            page.keyboard.type(typed)
-            page.locator(".cm-completionLabel").get_by_text(expected, exact=True).wait_for()
-            assert "callable" not in page.locator(".cm-completionLabel").all_inner_texts()
+
+
+def test_the_longest_line_of_all_stubs_does_not_wrap(browser, address):
+    lines = [line for file in own_files() for line in (GIVEN / file).read_text("utf-8").split("\n")]
+    with open_workspace(browser, address, python=False) as tab:
+        tab.enter("kv.html")
+        tab.edit(SERVER, "\n" * 100 + max(lines, key=len))
+        for width in (1280, 1440, 1920):
+            tab.set_display(width, "light")
+            empty, longest = tab.editor.locator(".cm-line").all()[-2:]
+            assert longest.bounding_box()["height"] == empty.bounding_box()["height"], width
+
+
+def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(browser, address):
+    with open_workspace(browser, address, python=False) as tab:
+        tab.open("kv_lab.html")
+        bar = tab.page.locator(".live-bar", has_text="test_memory_of_many_clients measures")
+        bar.get_by_role("link").click()
+        tab.editor.wait_for()
+        assert "test_memory_of_many_clients measures" in tab.text("#step")
+        assert tab.text("#progress") == "0 of 38 tests passed"

@@ -13,6 +13,7 @@ from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
 SERVER, CLERK = KV_FILES = ("kv/server.py", "kv/clerk.py")
 SOLUTION = {file: (REPOSITORY / "solutions" / file).read_text("utf-8") for file in KV_FILES}
 STUB = {file: (REPOSITORY / "labs" / file).read_text("utf-8") for file in KV_FILES}
+PROGRESS_FILE = "workspace-progress.json"
 # The first lab's answers, in the order of its stubs.
 ECHO = "return EchoOk(request.echo)"
 UNIQUE_IDS = ("pass", "return GenerateOk(str(self.random.getrandbits(128)))")
@@ -23,7 +24,7 @@ class Workspace(Session):
 
     def enter(self, name: str) -> None:
         self.open(f"workspace-{name}")
-        self.editor.wait_for()
+        self.page.locator("#editors .cm-content").first.wait_for(state="attached")
 
     @property
     def editor(self):
@@ -59,12 +60,13 @@ class Workspace(Session):
         return self.finish()
 
     def export(self, archive: Path) -> dict[str, str]:
-        """Save the exported zip as `archive`, and return its files."""
+        """Save the exported zip as `archive`, and return its lab files."""
         with self.page.expect_download() as download:
             self.click("Export")
         download.value.save_as(archive)
         with ZipFile(archive) as opened:
-            return {name: opened.read(name).decode() for name in opened.namelist()}
+            names = [name for name in opened.namelist() if name != PROGRESS_FILE]
+            return {name: opened.read(name).decode() for name in names}
 
     def upload(self, files: dict[str, bytes]) -> str:
         """Choose files to import, and return the text of the dialog that opens."""

@@ -11,12 +11,14 @@ In the page:
 main.js        entry point; connects the panes and follows the address
 lab.js         reads the lab's description from the page
 steps.js       left pane: the checklist, and the current step with its hints and rules
-files.js       middle pane: an editor for each file
-tests.js       right pane: runs tests and lists them; details.js shows the selected one
+files.js       an editor for each file
+tests.js       runs tests and lists them; details.js shows the selected one, and log.js its log
+banner.js      announces a finished step or lab
 results.js     saves each test's latest result
 layout.js      resizes the panes, switches between them on a phone, and sets the theme
 versions.js    keeps and restores earlier versions of a file
-transfer.js    exports and imports files; uploads.js reads the files to import
+transfer.js    exports and imports; uploads.js and progress_file.js read the files to import
+backup.js      requests persistent storage, and reminds the reader to export
 dialog.js      opens a modal dialog
 
 Each lab has a page `workspace-LAB.html`. The first two challenges of `gossip` have their own, because a
@@ -29,13 +31,18 @@ course reaches the others months later. A step is a section that directly contai
 - It selects the first unfinished method that its text names. In a newly opened file, failing that, it
   selects the first unfinished one.
 
+A result has a stamp: hashes of the lab's tests and of the workspace's files, with the files that they
+import. A test on the reader's own layers also covers those. A pass counts only while its stamp matches,
+so undoing an edit brings it back. When the last unsolved test passes, the old passes are rerun.
+
 Every edit is saved in `localStorage`, and other tabs follow it. Up to 30 earlier versions of each file
 are kept: the oldest, the latest ten, and others spread over the time between. When the storage is full,
 saved results are dropped first and then the oldest versions. If the file still does not fit, the page
 warns and keeps it in memory for export.
 
-An export has the changed files of all labs as `labs/LAB/FILE`. It omits unchanged stubs, which could
-overwrite work on the reader's computer. An import takes up to 200 files of 1 MB each, loose or in zips
-of up to 50 MB, and replaces an edited file only if the reader selects it. Neither needs Python, so both
-work while it is loading or busy.
+An export has the changed files of all labs as `labs/LAB/FILE`, and the passes with their stamps. It omits
+unchanged stubs, which could overwrite work on the reader's computer. An import takes up to 200 files of
+1 MB each, loose or in zips of up to 50 MB, and replaces an edited file only if the reader selects it.
+It adds the reader's own modules, and names the Python files that it cannot place. Neither needs Python,
+so both work while it is loading or busy.
 """

@@ -2,13 +2,15 @@
 import { diagramFrame } from "../diagram.js";
 import { button, element, note } from "../dom.js";
 import { runButton } from "../python.js";
+import { terminalNote } from "../terminal.js";
 import { goToLine, resolveFile } from "./files.js";
 import { byId, count, lab } from "./lab.js";
+import { showLog } from "./log.js";
 import { revealHint, revealRule, ruleLabel } from "./steps.js";
 
 // Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
 const LOCATION = /(?<![\w/])([\w/]+\.py)(?::|"?, line )(\d+)/g;
-const pane = byId("details");
+const pane = byId("details"), buttons = byId("actions");
 const actionLink = (label, action) => Object.assign(button(label, action), { className: "link" });
 
 function withLinks(text) {
@@ -32,6 +34,8 @@ function setFullWindow(box, isFull) {
   box.querySelector("button").textContent = isFull ? "Back to the code" : "Fill the window";
   box.querySelector("iframe").contentWindow.postMessage({ fillsWindow: isFull }, "*");
   for (const other of document.querySelectorAll("header, main > :not(#tests-pane), #tests-pane > :not(#details), #details > :not(.diagram)")) other.inert = isFull;
+  box.querySelector("button").focus({ preventScroll: true });
+  if (!isFull) pane.scrollTop = 0;
 }
 
 function leaveFullWindow() {
@@ -49,32 +53,36 @@ function diagram({ name, diagram: html, minimized, observed }) {
 // Show a test and its result, if it has one. `run` takes the names of tests and an optional seed.
 export function showDetails(name, result, step, run) {
   leaveFullWindow();
-  if (pane.contains(document.activeElement)) pane.focus({ preventScroll: true });
+  if ([pane, buttons].some((box) => box.contains(document.activeElement))) pane.focus({ preventScroll: true });
   pane.replaceChildren();
+  buttons.replaceChildren();
   pane.scrollTop = 0;
   if (!name) return;
-  const { guarantee, rules, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
+  const { guarantee, rules, optional, terminal } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
   const isOfLowerLab = result?.rule?.startsWith("the rules in "); // such as Raft's, which this page lacks
   const help = isOfLowerLab ? [note(`See ${result.rule}.`)] : rules.map((id) => actionLink(ruleLabel(id), () => revealRule(id)));
   if (failed && step.hints && !isOfLowerLab) help.push(actionLink("Hint", revealHint));
-  const buttons = element("div", "live-bar", runButton("Run only this test", () => run([name])));
-  if (failed) buttons.append(runButton(`Repeat seed ${result.seed}`, () => run([name], result.seed)));
-  if (optional) buttons.append(note("This test is optional, and costs no points."));
-  else if (result && result.verdict !== "UNKNOWN" && !result.hasOneSeed) buttons.append(note(`${result.points} of ${count(result.max_points, "point")}`));
+  buttons.append(terminal ? terminalNote([name]) : runButton("Run only this test", () => run([name])));
+  if (failed) buttons.append(runButton("Repeat seed", () => run([name], result.seed)));
+  if (result && result.verdict !== "UNKNOWN") buttons.append(runButton("Whole log", () => showLog(result)));
+  if (result?.diagram) buttons.append(button("Diagram", () => setFullWindow(pane.querySelector(".diagram"), true)));
+  if (optional) help.push(note("This test is optional, and costs no points."));
+  else if (result && result.verdict !== "UNKNOWN" && !result.hasOneSeed) help.push(note(`${result.points} of ${count(result.max_points, "point")}`));
   const parts = [
+    element("p", "age", "This result is old: your code or the tests have changed since."),
     field("Expected", element("p", "", ...withCode(guarantee))),
-    result?.observed && field("Observed", block(result.observed, "observed")),
+    result?.observed && field(failed && result.verdict === "FAIL" ? `Observed (seed ${result.seed})` : "Observed", block(result.observed, "observed")),
     !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
     help.length && element("p", "help", ...help),
-    result?.output && field(`Printed output (seed ${result.seed})`, block(result.output)),
+    result?.output && field(`Printed output (seed ${result.seed})`, block(result.output, "output")),
     result?.notice && note(result.notice),
     result?.diagram && diagram(result),
     !result?.diagram && !result?.notice && result?.state && field("State", block(result.state)),
     failed && !result.diagram && result.drawn && note("Repeat the seed to see the diagram again."),
-    buttons,
   ];
   pane.append(...parts.filter(Boolean));
   for (const each of pane.querySelectorAll("pre")) each.tabIndex = 0; // so that the keyboard can scroll it
+  for (const output of pane.querySelectorAll(".output")) output.scrollTop = output.scrollHeight;
 }
 
 addEventListener("keydown", ({ key }) => key === "Escape" && leaveFullWindow());

@@ -2,7 +2,7 @@
 import { button } from "../dom.js";
 import { createEditor, revealRange, stubOf, textOf } from "../editors.js";
 import { setStatus } from "../python.js";
-import { onChange } from "../storage.js";
+import { onChange, savedFiles } from "../storage.js";
 import { baseName, byId, lab } from "./lab.js";
 import { showPane } from "./layout.js";
 import { keepBeforeEdit, keepVersion, storeText } from "./versions.js";
@@ -12,20 +12,24 @@ const opened = new Map(); // each file's tab, and its editor once it has been sh
 let current, onRun;
 
 export const isProvided = (file) => Object.hasOwn(lab.provided, file);
-const isOwn = (file) => stubOf(file) !== undefined;
+const isOwn = (file) => textOf(file) !== undefined || (opened.has(file) && !isProvided(file));
+const contents = (file) => textOf(file) ?? ""; // a removed module keeps its tab, so that Versions can restore it
+
+// Return the modules that the reader has added to this lab.
+export const addedFiles = () => savedFiles().filter((file) => file.startsWith(`${lab.lab}/`) && stubOf(file) === undefined);
 
 // Return the file in view, or the first of the reader's if that one is provided.
 export const currentOwnFile = () => (isOwn(current) ? current : [...opened].find(([file, { tab }]) => !tab.hidden && isOwn(file))[0]);
 
 // Create an editor that saves its file, and follows changes from an import, a restore or another tab.
 function createFileEditor(file) {
-  let shown = textOf(file), isFollowing = false, hasTyped = false;
+  let shown = contents(file), isFollowing = false, hasTyped = false;
   const onEdit = (text, deleted) => {
     if (isFollowing) return;
     const before = shown;
     // Saving notifies the listener below, which must not undo this edit.
     isFollowing = true;
-    if (textOf(file) !== before) keepVersion(file, textOf(file), "from another tab");
+    if (contents(file) !== before) keepVersion(file, textOf(file), "from another tab");
     keepBeforeEdit(file, before, deleted);
     storeText(file, (shown = text));
     isFollowing = false;
@@ -33,11 +37,11 @@ function createFileEditor(file) {
   };
   const editor = createEditor({ text: shown, label: file, onEdit, onRun });
   onChange((event) => {
-    if (isFollowing || shown === textOf(file)) return;
+    if (isFollowing || shown === contents(file)) return;
     isFollowing = true;
     if (event && hasTyped) keepVersion(file, shown, "before another tab changed it");
     if (event) setStatus(`${baseName(file)} was changed in another tab. This tab shows the same text now.`);
-    shown = textOf(file);
+    shown = contents(file);
     editor.view.dispatch({ changes: { from: 0, to: editor.view.state.doc.length, insert: shown } });
     isFollowing = hasTyped = false;
   });
@@ -87,7 +91,8 @@ function pressTab(file) {
 
 export function setUpFiles(run) {
   onRun = run;
-  [...lab.files, ...Object.keys(lab.provided)].forEach(tabOf);
+  [...lab.files, ...addedFiles(), ...Object.keys(lab.provided)].forEach(tabOf);
+  onChange(() => addedFiles().forEach(tabOf));
   // A hidden editor cannot scroll, so on a phone it scrolls to its cursor when it appears.
   addEventListener("panechange", () => {
     const view = opened.get(current)?.editor.view;
@@ -98,7 +103,7 @@ export function setUpFiles(run) {
 // Show the files of a step, and open the one to work on. `names` are the code spans of its text.
 export function showFilesOf(step, names) {
   const files = step.page_files.length ? step.page_files : lab.files;
-  for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && !isProvided(file);
+  for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && stubOf(file) !== undefined;
   const named = names.map((name) => files.find((file) => baseName(file) === name)).find(Boolean);
   const view = showFile(step.own_files[0] ?? named ?? (files.includes(current) ? current : files[0]));
   selectStub(view, names);

@@ -5,8 +5,9 @@ export const byId = (id) => document.getElementById(id);
 export const baseName = (file) => file.split("/").at(-1);
 export const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
-for (const step of lab.steps) step.tests = [...new Set(step.checks.flatMap((check) => check.runnable))];
+for (const step of lab.steps) step.tests = [...new Set(step.checks.flatMap((check) => [...check.runnable, ...check.terminal]))];
 
+export const runnable = (names) => names.filter((name) => !lab.tests[name].terminal);
 // Optional tests don't count toward finishing a step or the lab.
 export const required = (names) => names.filter((name) => !lab.tests[name].optional);
 export const isOptional = (step) => step.tests.length > 0 && !required(step.tests).length;

@@ -2,7 +2,8 @@
 import { loadRecord, saveRecord } from "../storage.js";
 import { byId } from "./lab.js";
 
-const WIDTHS = { left: 24, right: 31 }; // percent of the window
+// Percent of the panes' area. The tests are at the right of a very wide window, and otherwise at the bottom.
+const WIDTHS = { left: 26, right: 28, bottom: 42 };
 const NARROWEST = 15, KEY_STEP = 2;
 const root = document.documentElement, prefersDark = matchMedia("(prefers-color-scheme: dark)");
 const paneTabs = byId("pane-tabs").querySelectorAll("button");
@@ -15,21 +16,23 @@ export function showPane(name) {
 }
 
 function setUpDivider(divider, widths) {
-  const { side } = divider.dataset, other = side === "left" ? "right" : "left";
+  const { side } = divider.dataset, other = { left: "right", right: "left" }[side];
   const resize = (width) => {
-    widths[side] = Math.max(NARROWEST, Math.min(width, 100 - NARROWEST - widths[other]));
+    widths[side] = Math.max(NARROWEST, Math.min(width, 100 - NARROWEST - (widths[other] ?? 0)));
     root.style.setProperty(`--${side}`, `${widths[side]}%`);
     divider.setAttribute("aria-valuenow", Math.round(widths[side]));
   };
   const save = () => saveRecord("panes", widths);
   resize(widths[side]);
   divider.addEventListener("pointerdown", (event) => divider.setPointerCapture(event.pointerId));
-  divider.addEventListener("pointermove", ({ pointerId, clientX }) => {
-    if (divider.hasPointerCapture(pointerId)) resize((100 * (side === "left" ? clientX : innerWidth - clientX)) / innerWidth);
+  divider.addEventListener("pointermove", ({ pointerId, clientX, clientY }) => {
+    if (!divider.hasPointerCapture(pointerId)) return;
+    const { width, height, bottom } = divider.parentElement.getBoundingClientRect();
+    resize(100 * { left: clientX / width, right: 1 - clientX / width, bottom: (bottom - clientY) / height }[side]);
   });
   divider.addEventListener("pointerup", save);
   divider.addEventListener("keydown", ({ key }) => {
-    const direction = { ArrowLeft: -1, ArrowRight: 1 }[key];
+    const direction = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 }[key];
     if (!direction) return;
     resize(widths[side] + KEY_STEP * (side === "left" ? direction : -direction));
     save();
@@ -64,10 +67,10 @@ function switchTheme() {
 
 export function setUpLayout() {
   const saved = loadRecord("panes");
-  const widths = Number.isFinite(saved?.left + saved?.right) ? saved : { ...WIDTHS };
+  const widths = Object.fromEntries(Object.entries(WIDTHS).map(([side, width]) => [side, Number.isFinite(saved?.[side]) ? saved[side] : width]));
   for (const divider of document.querySelectorAll(".divider")) setUpDivider(divider, widths);
   for (const tab of paneTabs) tab.addEventListener("click", () => showPane(tab.dataset.pane));
-  showPane("code");
+  showPane("step");
   const menu = byId("menu");
   addEventListener("click", ({ target }) => menu.setAttribute("aria-expanded", target === menu && menu.getAttribute("aria-expanded") === "false"));
   applyTheme(savedMode());

@@ -1,13 +1,15 @@
 // Entry point of the workspace. The part of the address after "#" names the current step.
 import { loadEditor } from "../editors.js";
-import { passedTests } from "../progress.js";
+import { progressOf } from "../passes.js";
 import { exclusively, startPython } from "../python.js";
 import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../storage.js";
+import { setUpBackup } from "./backup.js";
 import { openDialog } from "./dialog.js";
 import { currentOwnFile, setUpFiles, showFilesOf } from "./files.js";
-import { byId, handout, isOptional, lab } from "./lab.js";
+import { byId, handout, lab, required } from "./lab.js";
 import { setUpLayout, showPane } from "./layout.js";
-import { isFinished, namesInStep, setUpChecklist, showStep } from "./steps.js";
+import { unsolved } from "./results.js";
+import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
 import { chooseUploads, exportWork, importWork } from "./transfer.js";
 import { showVersions } from "./versions.js";
@@ -28,8 +30,8 @@ function open(next) {
 }
 
 function initialStep() {
-  const passed = passedTests(lab.lab);
-  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => !isOptional(each) && !isFinished(each, passed)) ?? lab.steps.at(-1);
+  const progress = progressOf(lab);
+  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => unsolved(required(each.tests), progress).length) ?? lab.steps.at(-1);
 }
 
 function showSaved() {
@@ -46,6 +48,7 @@ function setUpCommands() {
     "show-handout": () => openDialog("Handout", [handout.cloneNode(true)]).classList.add("handout"),
     "show-versions": () => showVersions(currentOwnFile()),
     export: exportWork,
+    "save-copy": exportWork,
     import: chooseUploads,
   };
   for (const [id, command] of Object.entries(commands)) {
@@ -74,6 +77,7 @@ if (await loadEditor()) {
   setUpFiles(runStep);
   setUpTests();
   setUpCommands();
+  setUpBackup();
   open(initialStep());
   showSaved();
   onChange(showSaved);

@@ -2,19 +2,21 @@
 
 from __future__ import annotations
 
+import hashlib
 import re
 import shutil
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from html import escape
+from itertools import takewhile
 from pathlib import Path
 from string import Template
 
 import msgspec
 from bs4 import BeautifulSoup
 
-from autograder.catalog import LABS, own_files
-from autograder.cluster.runner.decorators import citations_of
+from autograder.catalog import LABS, SUITES, own_files
+from autograder.cluster.runner.decorators import citations_of, fallback_of
 from autograder.grading.tests import all_tests
 from autograder.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.sanitize import script_json
@@ -25,6 +27,7 @@ from book.browser.workspace.steps import Step, steps_of
 HERE = Path(__file__).parent
 SCRIPTS = tuple(sorted(path for path in HERE.iterdir() if path.suffix in (".js", ".css")))
 FIRST_PAGE, FIRST = f"{WARM_UP_PAGE}.html", "first"  # the warm-up has a workspace of its own
+_REFERENCES = {"api_node.html": "Node API", "working.html": "Debugging"}
 _IMPORT = re.compile(r"^from (\w+)\.(\w+) import", re.MULTILINE)
 
 
@@ -51,6 +54,12 @@ class Workspace:
         return [*dict.fromkeys(file for step in self.steps for file in step.page_files)]
 
     @property
+    def names(self) -> list[str]:
+        """All tests, in the order of the steps."""
+        checks = (check for step in self.steps for check in step.checks)
+        return [*dict.fromkeys(name for check in checks for name in check.tests)]
+
+    @property
     def runnable(self) -> list[str]:
         """The tests that a browser can run."""
         checks = (check for step in self.steps for check in step.checks)
@@ -58,15 +67,21 @@ class Workspace:
 
     @property
     def optional(self) -> list[str]:
-        """The runnable tests that don't count toward the reader's progress."""
-        runnable = self.runnable
-        return [t.name for t in all_tests(LABS[self.lab]) if t.name in runnable and not t.counts]
+        """The tests that don't count toward the reader's progress."""
+        names = self.names
+        return [t.name for t in all_tests(LABS[self.lab]) if t.name in names and not t.counts]
 
     @property
     def tests(self) -> list[str]:
-        """The runnable tests that count."""
+        """The tests that count."""
         optional = self.optional
-        return [name for name in self.runnable if name not in optional]
+        return [name for name in self.names if name not in optional]
+
+    @property
+    def suite(self) -> str:
+        """A hash of the lab's tests, so that results become old when the site gets new tests."""
+        sources = (path.read_text("utf-8") for path in sorted((SUITES / self.lab).rglob("*.py")))
+        return hashlib.sha256("".join(sources).encode()).hexdigest()[:8]
 
     @property
     def parts(self) -> dict[str, list[str]]:
@@ -74,7 +89,7 @@ class Workspace:
         remaining = set(self.tests)
         parts: dict[str, list[str]] = {}
         for step in self.steps:
-            added = remaining & {name for check in step.checks for name in check.runnable}
+            added = remaining & {name for check in step.checks for name in check.tests}
             parts.setdefault(step.page, []).extend(sorted(added))
             remaining -= added
         return parts if self.lab in MAIN_LABS and len(parts) > 1 else {}
@@ -112,7 +127,10 @@ def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
             "address": each.address,
             "pages": [*dict.fromkeys(step.page for step in each.steps)],
             "files": each.files,
+            "labFiles": LABS[each.lab].files,
+            "suite": each.suite,
             "total": len(each.tests),
+            "runnable": len({*each.tests} & {*each.runnable}),
             "parts": each.parts,
             "isMain": each.name in (FIRST, *MAIN_LABS),
             "next": each.next,
@@ -140,6 +158,11 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
             title=escape(workspace.title),
             book_title=escape(book_title),
             scripts=SITE_DIRECTORY,
+            references="".join(
+                f'<a href="{page}" target="_blank">{title}</a>'
+                for page, title in _REFERENCES.items()
+                if (html / page).exists()  # an edition may omit it
+            ),
             handout=render_handout(labs, workspace.lab),
             data=script_json(_describe(workspace, labs)),
         )
@@ -147,6 +170,8 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
 
 
 def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
+    from autograder.suites.support.own_layers import LAYERS  # it imports pytest
+
     lab = LABS[workspace.lab]
     listed = {test.name: test for test in all_tests(lab)}
     tests = {
@@ -154,15 +179,24 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
             "guarantee": listed[name].promise,
             "rules": [a for each in citations_of(listed[name].function) for a in anchors(each)],
             "optional": not listed[name].counts,
+            "layered": not listed[name].counts or fallback_of(listed[name].function) is not None,
+            "terminal": name not in workspace.runnable,
         }
-        for name in workspace.runnable
+        for name in workspace.names
     }
+    earlier = takewhile(lambda name: name != lab.name, LABS)
+    given = (
+        path.relative_to(labs).as_posix() for name in LABS for path in (labs / name).rglob("*.py")
+    )
     return {
         "name": workspace.name,
         "title": workspace.title,
         "lab": lab.name,
         "labFiles": lab.files,
+        "suite": workspace.suite,
         "files": workspace.files,
+        "layers": [file for name in earlier if name in LAYERS for file in LABS[name].files],
+        "given": sorted({*given} - {*own_files()}),
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),
         "tests": tests,

@@ -1,33 +1,34 @@
 // The left pane: the checklist, and the current step's text, hints and rules.
-import { element, link, note } from "../dom.js";
-import { passedTests } from "../progress.js";
+import { element, link } from "../dom.js";
+import { describeProgress, progressOf } from "../passes.js";
 import { runButton } from "../python.js";
 import { onChange } from "../storage.js";
+import { terminalNote } from "../terminal.js";
 import { byId, count, handout, lab, required, scored } from "./lab.js";
 import { showPane } from "./layout.js";
-import { stateOf } from "./results.js";
+import { inState } from "./results.js";
 
 const pane = byId("step"), rows = new Map();
 let scores = []; // the tests of each check of the current step, with the element that counts them
 
-export const isFinished = (step, passed) => scored(step.tests).every((name) => passed.has(name));
 export const ruleLabel = (id) => handout.getElementById(id).dataset.label;
 
 // Parse HTML from the book's build. A reader's text never goes through this function.
 const parse = (html) => Object.assign(element("div"), { innerHTML: html });
 
-function showScore(label, names, passed) {
-  const tests = scored(names), states = tests.map((name) => stateOf(name, passed)), number = states.filter((state) => state === "passed").length;
-  const isComplete = tests.length > 0 && number === tests.length;
-  label.className = `score ${isComplete ? "passed" : states.includes("failed") ? "failed" : "untried"}`;
-  label.textContent = tests.length ? `${number}/${tests.length}${isComplete ? " ✓" : ""}` : "terminal";
+function showScore(label, names, progress) {
+  const tests = scored(names), [passed, old, failed] = ["passed", "old", "failed"].map((state) => inState(tests, progress, state).length);
+  const isComplete = passed === tests.length;
+  label.className = `score ${isComplete ? "passed" : failed ? "failed" : "untried"}`;
+  label.textContent = `${passed + old}/${tests.length}${isComplete ? " ✓" : old ? " old" : ""}`;
+  label.title = describeProgress(passed, old, tests.length);
 }
 
 function showScores() {
-  const passed = passedTests(lab.lab), names = required(Object.keys(lab.tests));
-  for (const [step, row] of rows) showScore(row.lastChild, step.tests, passed);
-  for (const [tests, label] of scores) showScore(label, tests, passed);
-  byId("progress").textContent = `${names.filter((name) => passed.has(name)).length} of ${names.length} tests passed`;
+  const progress = progressOf(lab), names = required(Object.keys(lab.tests));
+  for (const [step, row] of rows) showScore(row.lastChild, step.tests, progress);
+  for (const [tests, label] of scores) showScore(label, tests, progress);
+  byId("progress").textContent = describeProgress(inState(names, progress, "passed").length, inState(names, progress, "old").length, names.length);
 }
 
 export function setUpChecklist() {
@@ -45,13 +46,13 @@ export function setUpChecklist() {
 
 const scrollToCurrent = () => byId("checklist").querySelector("[aria-current=step]")?.scrollIntoView({ block: "nearest" });
 
-function fillCheck(box, { part, runnable, skipped }, run) {
+function fillCheck(box, { part, runnable, terminal }, run) {
   if (runnable.length) {
     const score = element("span");
-    scores.push([runnable, score]);
+    scores.push([[...runnable, ...terminal], score]);
     box.append(runButton(`Run ${count(runnable.length, "test")}${part ? `: ${part}` : ""}`, () => run(runnable)), score);
   }
-  if (skipped) box.append(note(`${count(skipped, runnable.length ? "more test" : "test")} can only run on your computer, because a browser cannot start processes.`));
+  if (terminal.length) box.append(terminalNote(terminal));
 }
 
 // Return the rules that the step's tests enforce, folded, in the handout's order.

@@ -21,7 +21,11 @@ class Check(msgspec.Struct):
     lab: str
     part: str
     runnable: list[str]
-    skipped: int  # the number of tests that need processes
+    terminal: list[str]  # the tests that need processes
+
+    @property
+    def tests(self) -> list[str]:
+        return self.runnable + self.terminal
 
 
 class Step(msgspec.Struct):

@@ -48,11 +48,11 @@ export function showVersions(file) {
   const format = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
   const versions = namesOf(file).reverse().map((name) => [name, loadRecord(name)]).filter(([, record]) => typeof record?.text === "string")
     .map(([name, { text, reason }]) => ({ text, label: `${format.format(timeOf(name))}, ${reason} (${count(text.trimEnd().split("\n").length, "line")})` }));
-  versions.push({ text: stubOf(file), label: "The original stub" });
+  versions.push({ text: stubOf(file), label: stubOf(file) === undefined ? "No file: remove this module" : "The original stub" });
   const choice = select("Version", versions.map(({ label }) => label)), preview = Object.assign(element("pre", "preview"), { tabIndex: 0 });
   choice.size = Math.min(6, Math.max(2, versions.length));
   choice.selectedIndex = 0;
-  const showPreview = () => (preview.textContent = versions[choice.selectedIndex].text);
+  const showPreview = () => (preview.textContent = versions[choice.selectedIndex].text ?? "");
   choice.addEventListener("change", showPreview);
   showPreview();
   const restore = primaryButton("Restore this version", () => {

@@ -1,0 +1,63 @@
+// The tests of each lab that passed when they last ran, with the stamps of those runs.
+import { stampChecker } from "./stamps.js";
+import { loadRecord, recordNames, RESULTS, saveRecord } from "./storage.js";
+
+/**
+ * Return each test's latest saved result, with its stamp as `code`.
+ *
+ * The workspace saves one record per test, under "lab#test". Release ca305d57 saved one per button,
+ * under "lab:check" and "lab/file"; those are read first, because they are older.
+ * @param {string} lab
+ * @returns {Map<string, any>}
+ */
+export function savedResults(lab) {
+  const results = new Map();
+  for (const name of [..."/:#"].flatMap((separator) => recordNames(RESULTS + lab + separator))) {
+    const { code, tests } = loadRecord(name) ?? {};
+    for (const test of Array.isArray(tests) ? tests : []) if (test?.name) results.set(test.name, { ...test, code });
+  }
+  return results;
+}
+
+/**
+ * Return the stamp of each pass, by test. Released pages saved the names apart from the results.
+ * @param {string} lab
+ * @returns {Map<string, unknown>}
+ */
+export function loadPasses(lab) {
+  const stamps = loadRecord(`passes/${lab}`), names = loadRecord(`progress/${lab}`);
+  if (typeof stamps === "object") return new Map(Object.entries(stamps));
+  if (!Array.isArray(names)) return new Map();
+  const results = savedResults(lab);
+  return new Map(names.map((name) => {
+    const result = results.get(name);
+    return [name, result?.verdict === "PASS" && !result.hasOneSeed ? result.code : null];
+  }));
+}
+
+/**
+ * @param {string} lab
+ * @param {Map<string, unknown>} passes
+ */
+export const savePasses = (lab, passes) => saveRecord(`passes/${lab}`, Object.fromEntries(passes));
+
+/** @typedef {{ passed: Set<string>, old: Set<string> }} Progress */
+
+/**
+ * Divide a lab's passes into those of the current code and those of older code.
+ * @param {import("./stamps.js").Lab & { lab: string }} workspace
+ * @returns {Progress}
+ */
+export function progressOf(workspace) {
+  const passed = new Set(), old = new Set(), isCurrent = stampChecker(workspace);
+  for (const [name, stamp] of loadPasses(workspace.lab)) (isCurrent(stamp) ? passed : old).add(name);
+  return { passed, old };
+}
+
+/**
+ * @param {number} passed
+ * @param {number} old
+ * @param {number} total
+ */
+export const describeProgress = (passed, old, total) =>
+  `${passed} of ${total} tests passed${old ? `, ${old} to rerun` : ""}`;

@@ -1,0 +1,76 @@
+// The banner above the tests, which announces a finished step or lab and offers the next action.
+import { element, link } from "../dom.js";
+import { runButton } from "../python.js";
+import { count, lab, required, runnable, scored } from "./lab.js";
+import { inState, unsolved } from "./results.js";
+
+/** @typedef {import("../passes.js").Progress} Progress */
+/** @typedef {{ id: string, title: string, tests: string[] }} Step */
+/** @typedef {{ text: string, next?: [string, string], rerun?: string[], isWarning?: boolean }} Banner */
+
+const box = /** @type {HTMLElement} */ (document.getElementById("finished"));
+const counted = required(Object.keys(lab.tests));
+
+/**
+ * Return the tests that passed with older code, if rerunning them could finish the lab.
+ * @param {Progress} progress
+ * @returns {string[]}
+ */
+export const testsToConfirm = (progress) =>
+  unsolved(counted, progress).length ? [] : inState(counted, progress, "old");
+
+/**
+ * @param {Progress} progress
+ * @returns {Banner}
+ */
+function labBanner(progress) {
+  const rerun = testsToConfirm(progress), terminal = inState(counted, progress, "terminal");
+  if (rerun.length) return { text: `${count(rerun.length, "test")} passed only with older code.`, rerun, isWarning: true };
+  const score = `${inState(counted, progress, "passed").length} of ${counted.length} tests passed.`;
+  const rest = terminal.length > 1 ? `the other ${terminal.length}` : terminal[0];
+  return {
+    text: rest ? `${score} To run ${rest}, export your work to your computer.` : `You finished the lab: ${score}`,
+    next: lab.next && [`Next: ${lab.next.title}`, lab.next.address],
+  };
+}
+
+/**
+ * @param {Step} step
+ * @param {Progress} progress
+ * @returns {Banner | undefined}
+ */
+function bannerOf(step, progress) {
+  const tests = scored(step.tests), here = runnable(tests);
+  if (inState(here, progress, "passed").length < here.length) return undefined;
+  /** @type {Step[]} */
+  const steps = lab.steps, index = steps.indexOf(step);
+  const failures = (/** @type {Step} */ each) => inState(required(each.tests), progress, "failed").length;
+  const broken = steps.slice(0, index).find(failures);
+  if (broken) {
+    const text = `An earlier step failed ${count(failures(broken), "test")}.`;
+    return { text, next: [`Back to ${broken.title}`, `#${broken.id}`], isWarning: true };
+  }
+  const next = [...steps.slice(index + 1), ...steps].find((each) => unsolved(required(each.tests), progress).length);
+  if (!next) return labBanner(progress);
+  const partly = here.length ? "This step passes the tests that a browser can run." : "This step's tests need a terminal.";
+  return { text: here.length < tests.length ? partly : "You finished this step.", next: [`Next: ${next.title}`, `#${next.id}`] };
+}
+
+/**
+ * @param {Step} step
+ * @param {Progress} progress
+ * @param {boolean} isRunning
+ * @param {(names: string[]) => Promise<void>} run
+ */
+export function updateBanner(step, progress, isRunning, run) {
+  const banner = isRunning ? undefined : bannerOf(step, progress), shown = JSON.stringify(banner ?? null);
+  if (box.dataset.shown === shown) return; // an unchanged link keeps the focus
+  box.dataset.shown = shown;
+  box.hidden = !banner;
+  box.replaceChildren();
+  if (!banner) return;
+  const { text, next, rerun, isWarning } = banner;
+  const action = rerun ? runButton(`Rerun ${count(rerun.length, "test")}`, () => run(rerun)) : next && link(...next);
+  box.className = isWarning ? "warning" : "";
+  box.append(element("p", "", text), action ? Object.assign(action, { className: "primary" }) : "");
+}
