@@ -82,15 +82,14 @@ def test_from_the_front_page_through_the_first_lab(browser, address, tmp_path):
 
 def test_lab_from_stub_to_all_tests(browser, address):
     with open_workspace(browser, address) as tab:
-        workers = []
-        tab.page.on("worker", lambda worker: workers.append(worker))
-        tab.enter("kv.html")
+        with tab.page.expect_worker() as started:
+            tab.enter("kv.html")
         _stub_fails_with_links(tab)
         _forgotten_await_is_located(tab)
         _infinite_loop_is_located(tab)
         _solution_passes_and_prints(tab)
         _failure_is_drawn_and_repeated(tab)
-        assert workers[0] in tab.page.workers, "Python must stay loaded"
+        assert started.value in tab.page.workers, "Python must stay loaded"
         _run_is_stopped(tab)
         _reload_restores_results(tab)
         assert tab.accessibility_violations() == []
