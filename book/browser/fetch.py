@@ -27,7 +27,7 @@ from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from autograder.catalog import REPOSITORY
-from book.browser.pack import RUNTIME, ZIP_TIMESTAMP, solid_archive
+from book.browser.pack import LIBRARY, RUNTIME, ZIP_TIMESTAMP, solid_archive
 
 NPM = Path(__file__).with_name("npm")
 # Packages that npm installs but that are not part of the runtime.
@@ -36,7 +36,6 @@ MODIFIED = "This is Pyodide's copy of Python's standard library, with these file
 PLATFORM = "pyemscripten_2026_0_wasm32"  # the wheel tag that matches this Pyodide
 PACKAGES = ("msgspec", "networkx", "pytest")
 COMPRESSED = ("pyodide.asm.wasm", "pyodide.asm.mjs")
-LIBRARY = "python_stdlib.zip"
 # Standard library modules that no lab needs, and legacy encodings.
 REMOVED_MODULES = (
     "ftplib", "imaplib", "mailbox", "nntplib", "pickletools", "poplib", "smtplib", "turtle",
@@ -46,13 +45,22 @@ CODE_PAGES = re.compile(
     r"(?:cp(?!437)|mac_|iso|koi|big5|gb|euc|shift|johab|hz|kz|ptcp|tis|hp_|palmos).*"
 )
 # pytest depends on Pygments but uses only two of its five hundred lexers.
-LEXERS = ("__init__.py", "_mapping.py", "diff.py", "python.py")
+LEXERS = ("__init__", "_mapping", "diff", "python")
 # Jedi's type stubs for standard modules that no lab needs, or that the browser's Python lacks.
 REMOVED_STUBS = (
     *REMOVED_MODULES, "_curses", "_tkinter", "_winapi", "ctypes", "curses", "dbm", "distutils",
     "email", "encodings", "http", "lib2to3", "msilib", "multiprocessing", "optparse", "sqlite3",
     "tarfile", "tkinter", "unittest", "urllib", "xml",
 )  # fmt: skip
+# Runs a script in Pyodide. Bytecode is smaller without the column numbers for tracebacks.
+RUN_IN_PYODIDE = """
+import { loadPyodide } from "pyodide";
+const env = { PYTHONDONTWRITEBYTECODE: "1", PYTHONHASHSEED: "0", PYTHONNODEBUGRANGES: "1" };
+const python = await loadPyodide({ env });
+python.mountNodeFS("/library", "library");
+python.mountNodeFS("/course", "packages");
+python.runPython(process.argv[1]);
+"""
 
 
 def main() -> None:
@@ -71,7 +79,11 @@ def main() -> None:
         lock = json.loads((python / "pyodide-lock.json").read_text(encoding="utf-8"))
         lock["packages"] = {}  # or Pyodide would try to download them
         (RUNTIME / "lock.json").write_text(json.dumps(lock), encoding="utf-8")
-        bundle_library(python / LIBRARY)
+        unpack_library(python / "python_stdlib.zip", directory / "library")
+        install(PACKAGES, directory / "packages")
+        script = Path(__file__).with_name("precompile.py").read_text(encoding="utf-8")
+        run("node", "--input-type=module", "--eval", RUN_IN_PYODIDE, script, cwd=directory)
+        archive(LIBRARY, directory / "library", (directory / "library").rglob("*"))
         bundle_editor(directory)
         bundle_packages(directory / "packages")
         bundle_jedi(directory / "jedi", directory / "packages")
@@ -98,23 +110,18 @@ def compress(file: Path) -> None:
     (RUNTIME / f"{file.name}.gz").write_bytes(packed)
 
 
-def bundle_library(original: Path) -> None:
-    """Repack the standard library without the modules that the labs do not need."""
-    with (
-        ZipFile(original) as old,
-        ZipFile(RUNTIME / LIBRARY, "w", ZIP_DEFLATED, compresslevel=9) as new,
-    ):
-        removed = []
-        for name in sorted(old.namelist()):
+def unpack_library(original: Path, directory: Path) -> None:
+    """Unpack the standard library without the modules that the labs do not need."""
+    removed = []
+    with ZipFile(original) as library:
+        for name in sorted(library.namelist()):
             top, _, rest = name.partition("/")
             needed = top.removesuffix(".py") not in REMOVED_MODULES
             if needed and not (top == "encodings" and CODE_PAGES.match(rest)):
-                new.writestr(ZipInfo(name, ZIP_TIMESTAMP), old.read(name), ZIP_DEFLATED)
+                library.extract(name, directory)
             else:
                 removed.append(f"{name}\n")
-        new.writestr(
-            ZipInfo("MODIFIED.txt", ZIP_TIMESTAMP), MODIFIED + "".join(removed), ZIP_DEFLATED
-        )
+    (directory / "MODIFIED.txt").write_text(MODIFIED + "".join(removed), encoding="utf-8")
 
 
 def bundle_editor(directory: Path) -> None:
@@ -154,31 +161,30 @@ def bundle_jedi(directory: Path, packages: Path) -> None:
 
 def bundle_packages(directory: Path) -> None:
     """Archive the packages that the suites import. networkx is separate, because few suites need it."""
-    install(PACKAGES, directory)
-    networkx = directory / "networkx"
-    archive("networkx.zip", directory, networkx.rglob("*"))
-    archive(
-        "packages.zip",
-        directory,
-        (path for path in directory.rglob("*") if networkx not in path.parents),
-    )
-
-
-def archive(name: str, directory: Path, paths: Iterable[Path]) -> None:
-    """Write the needed files among `paths` to an archive in `runtime/`."""
-    with ZipFile(RUNTIME / name, "w", ZIP_DEFLATED, compresslevel=9) as packed:
-        for path in sorted(filter(is_needed, paths)):
+    needed = set(filter(is_needed, directory.rglob("*")))
+    networkx = needed.intersection((directory / "networkx").rglob("*"))
+    archive("packages.zip.gz", directory, needed - networkx)
+    # An import statement cannot wait for the browser to decompress a solid archive.
+    with ZipFile(RUNTIME / "networkx.zip", "w") as packed:
+        for path in sorted(networkx):
             info = ZipInfo(path.relative_to(directory).as_posix(), ZIP_TIMESTAMP)
             packed.writestr(info, path.read_bytes(), ZIP_DEFLATED)
 
 
+def archive(name: str, directory: Path, paths: Iterable[Path]) -> None:
+    """Write the files among `paths` to a solid archive in `runtime/`."""
+    files = sorted(filter(Path.is_file, paths))
+    members = ((path.relative_to(directory).as_posix(), path.read_bytes()) for path in files)
+    (RUNTIME / name).write_bytes(solid_archive(members))
+
+
 def is_needed(path: Path) -> bool:
     """Return whether a package's file can be imported at run time."""
-    if path.suffix not in (".py", ".so") or {"tests", "__pycache__", "bin"} & {*path.parts}:
+    if path.suffix not in (".py", ".pyc", ".so") or {"tests", "bin"} & {*path.parts}:
         return False
-    if path.parent.name == "styles" and path.name not in ("__init__.py", "_mapping.py"):
+    if path.parent.name == "styles" and path.stem not in ("__init__", "_mapping"):
         return False
-    return path.parent.name != "lexers" or path.name in LEXERS
+    return path.parent.name != "lexers" or path.stem in LEXERS
 
 
 def collect_licenses(directory: Path) -> str:

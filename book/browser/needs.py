@@ -18,7 +18,6 @@ from functools import cache
 from pathlib import Path
 from types import CodeType, FunctionType
 from typing import Any
-from zipfile import ZipFile
 
 import msgspec
 
@@ -201,8 +200,8 @@ def _is_in_browser(module: str) -> bool:
 @cache
 def _browser_packages() -> set[str]:
     names = set(sys.stdlib_module_names)
-    for file in pack.RUNTIME.glob("*.zip"):
-        with ZipFile(file) as archive:
+    for file in (pack.PACKAGES, *(f"{package}.zip" for package in pack.LAZY_PACKAGES)):
+        with pack.open_archive(file) as archive:
             names.update(Path(name).parts[0].removesuffix(".py") for name in archive.namelist())
     return names
 

@@ -19,13 +19,12 @@ RUNTIME = HERE / "runtime"
 SCRIPTS = tuple(sorted(path.name for path in HERE.iterdir() if path.suffix in (".js", ".css")))
 SITE_DIRECTORY = "_static/browser"
 COURSE = "course.zip.gz"
+LIBRARY = "python_stdlib.zip.gz"
 PACKAGES = "packages.zip.gz"
 LAB_DATA = "labs.json.gz"
 LICENSES = "LICENSES.txt"
 # Downloaded when Python starts. Few suites need the lazy packages, so those are loaded on import.
-STARTUP_FILES = (
-    "pyodide.asm.wasm.gz", "pyodide.asm.mjs.gz", "python_stdlib.zip", PACKAGES, COURSE,
-)  # fmt: skip
+STARTUP_FILES = ("pyodide.asm.wasm.gz", "pyodide.asm.mjs.gz", LIBRARY, PACKAGES, COURSE)
 LAZY_PACKAGES = ("networkx",)
 # The autograder, the provided code and the modules that cells import. Students may see all of it.
 PARTS = (
@@ -50,11 +49,8 @@ def pack(project: Path, html: Path) -> None:
     """Write everything that pages load on demand into the site at `html`."""
     directory = html / SITE_DIRECTORY
     directory.mkdir(parents=True, exist_ok=True)
-    packages = RUNTIME / PACKAGES.removesuffix(".gz")
     for file in [*RUNTIME.iterdir(), *(HERE / name for name in SCRIPTS)]:
-        if file != packages:
-            shutil.copyfile(file, directory / file.name)
-    (directory / PACKAGES).write_bytes(_recompress(packages))
+        shutil.copyfile(file, directory / file.name)
     # The byte order mark gives browsers the encoding if the host does not.
     (directory / LICENSES).write_text(licenses(project), encoding="utf-8-sig")
     (directory / COURSE).write_bytes(_course_archive(project))
@@ -76,9 +72,10 @@ def _course_archive(project: Path) -> bytes:
     )
 
 
-def _recompress(original: Path) -> bytes:
-    with ZipFile(original) as archive:
-        return solid_archive((name, archive.read(name)) for name in archive.namelist())
+def open_archive(name: str) -> ZipFile:
+    """Open one of the runtime's archives, which may be solid."""
+    data = (RUNTIME / name).read_bytes()
+    return ZipFile(io.BytesIO(gzip.decompress(data) if name.endswith(".gz") else data))
 
 
 def solid_archive(members: Iterable[tuple[str, str | bytes]]) -> bytes:
@@ -105,7 +102,7 @@ def files(project: Path) -> Iterator[Path]:
         yield project / name
     for name in ("__init__.py", "import_graph.py"):
         yield project / "book/tooling" / name
-    for name in ("__init__.py", "analysis.py", "runner.py", "testing.py"):
+    for name in ("__init__.py", "analysis.py", "bytecode.py", "runner.py", "testing.py"):
         yield project / "book/browser" / name
     yield from sorted((project / "book/recordings").glob("*.jsonl"))
     for part in PARTS:

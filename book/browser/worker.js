@@ -1,6 +1,8 @@
 // Runs Python in a web worker, so that the page can stop it at any time and survives its crashes.
+import { loadBytecode, saveBytecode } from "./bytecode.js";
 import { gunzip } from "./gunzip.js";
 import { loadPyodide } from "./pyodide.js";
+import { unpack } from "./unpack.js";
 
 // The editor has a second worker, which runs analysis.py in place of runner.py.
 const isAnalysis = self.name === "analysis";
@@ -34,8 +36,9 @@ self.fetch = (resource, ...options) =>
   String(resource?.url ?? resource).endsWith("pyodide.asm.wasm") ? wasm : realFetch(resource, ...options);
 
 async function start() {
-  const archives = Promise.all([downloadGzip("packages.zip.gz"), downloadGzip("course.zip.gz")]);
-  const library = URL.createObjectURL(await download("python_stdlib.zip"));
+  const names = ["packages.zip.gz", "course.zip.gz", ...(isAnalysis ? ["jedi.zip.gz"] : [])];
+  const archives = Promise.all(names.map(async (name) => (await downloadGzip(name)).arrayBuffer()));
+  const library = URL.createObjectURL(await downloadGzip("python_stdlib.zip.gz"));
   const loader = await import(URL.createObjectURL(await downloadGzip("pyodide.asm.mjs.gz", "text/javascript")));
   const python = await loadPyodide({
     indexURL: base.href,
@@ -44,28 +47,39 @@ async function start() {
     lockFileContents: await (await fetch(new URL("lock.json", base))).json(),
     env: { HOME: "/", PYTHONDONTWRITEBYTECODE: "1" },
   });
-  const unzip = (buffer) => python.unpackArchive(buffer, "zip", { extractDir: "/course" });
-  for (const archive of await archives) unzip(await archive.arrayBuffer());
-  if (isAnalysis) {
-    unzip(await (await downloadGzip("jedi.zip.gz")).arrayBuffer());
-    python.runPython('import sys; sys.path[:0] = ["/course"]');
-    return python;
-  }
+  for (const archive of await archives) unpack(archive, python.FS, "/course");
+  python.globals.set("saved_bytecode", await loadBytecode());
+  python.runPython(`
+import gc, sys
+sys.path[:0] = ["/course"]
+from book.browser.bytecode import BytecodeCache
+bytecode = BytecodeCache(saved_bytecode.to_bytes())
+bytecode.install()
+`);
+  if (isAnalysis) return python;
   python.globals.set("lazy_packages", python.toPy((await manifest).lazy));
   python.globals.set("fetch_package", (name) => {
     const request = new XMLHttpRequest(); // synchronous, because an import statement cannot await
     request.open("GET", new URL(`${name}.zip`, base), false);
     request.responseType = "arraybuffer";
     request.send();
-    unzip(request.response);
+    python.unpackArchive(request.response, "zip", { extractDir: "/course" });
   });
   python.runPython(`
-import sys
-sys.path[:0] = ["/course"]
 from book.browser import runner
 runner.initialize(set(lazy_packages), fetch_package)
 `);
   return python;
+}
+
+// Work that can wait until the page has its answer.
+function tidyUp(python) {
+  const update = python.runPython("bytecode.take_update()");
+  if (update) saveBytecode(update.toJs());
+  update?.destroy();
+  // The next test run's gc.freeze() would keep this run's garbage. After an infinite loop that can be
+  // hundreds of thousands of tasks, and every call of asyncio.all_tasks() visits them all.
+  if (!isAnalysis) python.runPython("gc.collect()");
 }
 
 const send = (kind, text) => postMessage({ kind, text });
@@ -78,6 +92,7 @@ self.onmessage = async ({ data: { name, args } }) => {
     const runner = python.pyimport(isAnalysis ? "book.browser.analysis" : "book.browser.runner");
     const result = runner[name](...args.map((arg) => python.toPy(arg)), send);
     postMessage({ kind: "ended", ok: result !== false });
+    tidyUp(python);
   } catch (error) {
     send("crashed", String(error));
   }

@@ -17,6 +17,7 @@ from rich.console import Console
 from tests.bench import (
     broadcast,
     browser,
+    browser_start,
     checkers,
     classes,
     costs,
@@ -57,6 +58,7 @@ BENCHMARKS: dict[str, Callable[[bool], list[Row]]] = {
     "costs": costs.measure,
     "broadcast": broadcast.measure,
     "browser": browser.measure,
+    "browser-start": browser_start.measure,
     "kv": kv.measure,
     "store": store.measure,
     "shards": shards.measure,

@@ -57,7 +57,21 @@ class Decompressing(StockNginx):
         self.wfile.write(body)
 
 
-@pytest.mark.parametrize("host", [StockNginx, ContentEncoding, Decompressing])
+class WithoutStorage(StockNginx):
+    """Makes IndexedDB fail in the worker, as it does if the reader blocks site data."""
+
+    def do_GET(self) -> None:  # noqa: N802
+        if not self.path.endswith("/bytecode.js"):
+            super().do_GET()
+            return
+        self.send_response(200)
+        self.send_header("Content-Type", NGINX_TYPES[".js"])
+        self.end_headers()
+        self.wfile.write(b'indexedDB.open = () => { throw new Error("denied"); };')
+        self.wfile.write(Path(self.translate_path(self.path)).read_bytes())
+
+
+@pytest.mark.parametrize("host", [WithoutStorage, ContentEncoding, Decompressing])
 def test_a_cell_runs(browser: Browser, site: Site, host: type[QuietHandler]) -> None:
     with served(site.html, host) as address, open_session(browser, address, WIDE) as session:
         session.open("networks.html")

@@ -3,16 +3,14 @@
 from __future__ import annotations
 
 import gzip
-import io
 import json
 import re
-from zipfile import ZipFile
 
 import pytest
 
 from autograder.catalog import REPOSITORY
 from book.browser.fetch import NOT_SHIPPED, NPM
-from book.browser.pack import LICENSES, RUNTIME, SITE_DIRECTORY, licenses
+from book.browser.pack import LIBRARY, LICENSES, RUNTIME, SITE_DIRECTORY, licenses, open_archive
 from tests.book.site import Site
 
 TEXT = licenses(REPOSITORY)
@@ -54,11 +52,11 @@ def test_notices_are_for_the_versions_in_the_runtime() -> None:
     assert f"contain Python {info['python']}" in TEXT
 
 
-@pytest.mark.parametrize("name", ["packages.zip", "networkx.zip", "jedi.zip.gz"])
+@pytest.mark.parametrize("name", ["packages.zip.gz", "networkx.zip", "jedi.zip.gz"])
 def test_python_packages_have_licenses(name: str) -> None:
-    data = (RUNTIME / name).read_bytes()
-    with ZipFile(io.BytesIO(gzip.decompress(data) if name.endswith(".gz") else data)) as archive:
+    with open_archive(name) as archive:
         packages = {file.split("/")[0].lstrip("_") for file in archive.namelist() if "/" in file}
+    packages.discard("pycache__")
     assert packages
     assert [package for package in packages if f"{package}-" not in HEADINGS] == []
 
@@ -79,11 +77,11 @@ def test_every_shipped_npm_package_is_pinned() -> None:
 
 
 def test_the_standard_library_is_marked_as_modified() -> None:
-    with ZipFile(RUNTIME / "python_stdlib.zip") as archive:
+    with open_archive(LIBRARY) as archive:
         removed = archive.read("MODIFIED.txt").decode().splitlines()[2:]
         assert "ftplib.py" in removed
         assert not {*removed} & {*archive.namelist()}
-    assert re.search(r"python_stdlib\.zip\n.*MODIFIED", TEXT)
+    assert re.search(r"python_stdlib\.zip\.gz\n.*MODIFIED", TEXT)
 
 
 def test_every_page_links_to_the_licenses(site: Site) -> None:

@@ -36,6 +36,17 @@ from labs.node.hosts import virtual_loop
 loop_guard.MIN_SECONDS, loop_guard.MIN_ITERATIONS, virtual_loop.MAX_BUSY_STEPS = 0, 20_000, 10
 inline.MAX_RUN_AHEAD = 1_000
 """
+# Prints the size of each library module that was imported from source.
+COMPILED_LIBRARIES = """
+import json, os, sys
+specs = [getattr(module, "__spec__", None) for module in sys.modules.values()]
+print(json.dumps({
+    spec.name: len(spec.loader.get_data(spec.origin))
+    for spec in specs
+    if spec and str(spec.origin).endswith(".py") and not os.path.exists(spec.cached)
+    and not spec.origin.startswith(("/course/autograder", "/course/book", "/course/labs"))
+}))
+"""
 SERVER, CLERK = "kv/server.py", "kv/clerk.py"
 FILES = {name: (REPOSITORY / "solutions" / name).read_text("utf-8") for name in (SERVER, CLERK)}
 TESTS = ["test_missing_key", "test_keys_are_independent", "test_put_and_get"]
@@ -101,6 +112,10 @@ class Worker:
         """Call a function of `runner.py`, and return the kind and text of each message."""
         return self.page.evaluate(CALL, [name, args])
 
+    def evaluate(self, cell: str) -> str:
+        """Run a cell, and return the text of its value or error."""
+        return self.call("run_cell", dedent(cell), {})[-1][1]
+
     def run_tests(self, files: dict[str, str]) -> list[list[str]]:
         request = json.dumps({"lab": "kv", "names": TESTS, "seed": "1"})
         return self.call("run_tests", request, FILES | files)
@@ -110,7 +125,8 @@ class Worker:
 def worker(browser: Browser, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Worker]:
     html = tmp_path_factory.mktemp("html")
     pack.pack(REPOSITORY, html)
-    with served(html / pack.SITE_DIRECTORY) as address, browser.new_page() as page:
+    with served(html / pack.SITE_DIRECTORY) as address, browser.new_context() as context:
+        page = context.new_page()
         page.goto(address)
         started = Worker(page)
         assert started.call("run_cell", LOWER_LIMITS, {}) == [["text", ""]]
@@ -134,6 +150,47 @@ def test_infinite_loop_fails_its_test_and_ends_the_run(worker: Worker, name: str
     result = json.loads(messages[2][1])
     assert result["verdict"] == "FAIL"
     assert f"{place}: {message}" in result["observed"].splitlines()[0]
+
+
+def test_a_run_leaves_no_tasks_to_slow_down_the_next(worker: Worker) -> None:
+    source, _ = server_with(
+        HANDLER,
+        "import asyncio\nwhile [self.spawn(asyncio.sleep(1)), *(n for n in range(20))]: pass",
+    )
+    assert NEVER_ENDED in dict(worker.run_tests({SERVER: source}))["result"]
+    count = """
+        import asyncio, gc, pytest
+        sum(issubclass(type(each), asyncio.Task | pytest.Session) for each in gc.get_objects())
+    """
+    assert worker.evaluate(count) == "0"
+
+
+def test_libraries_of_a_run_are_precompiled(worker: Worker) -> None:
+    """If this fails, add the modules to `precompile.MODULES` and rebuild the runtime."""
+    worker.run_tests({})
+    sizes = json.loads(worker.evaluate(COMPILED_LIBRARIES))
+    assert sum(sizes.values()) < 200_000, sizes
+
+
+def test_tracebacks_quote_precompiled_modules(worker: Worker) -> None:
+    assert "return _default_decoder.decode(s)" in worker.evaluate("import json; json.loads('')")
+
+
+def test_the_next_worker_reuses_bytecode_unless_the_source_changed(worker: Worker) -> None:
+    cell = """
+        import importlib, pathlib, sys, warnings
+        for name, number in ("kept", 1), ("edited", {}):  # compiling these causes a warning
+            pathlib.Path(f"/course/{{name}}.py").write_text(f"number = {{number}}; number is 0")
+        importlib.invalidate_caches()
+        with warnings.catch_warnings(record=True, action="always") as compiled:
+            import kept, edited
+        kept.number, edited.number, len(compiled)
+    """
+    assert worker.evaluate(cell.format(2)) == "(1, 2, 2)"
+    worker.evaluate("")  # the worker saves the cache between calls
+    with worker.page.context.new_page() as page:
+        page.goto(worker.page.url)
+        assert Worker(page).evaluate(cell.format(3)) == "(1, 3, 1)"
 
 
 def test_infinite_loop_outside_a_node_ends_its_cell(worker: Worker) -> None:

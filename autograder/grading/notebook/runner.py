@@ -45,6 +45,13 @@ from autograder.report.failure_text import format_failure
 from autograder.suites.support.marks import needs_processes
 from autograder.verdict import TestVerdict, Verdict
 
+# A browser would have to compile these plugins' imports. Assertion rewriting does not affect the suites,
+# which are imported before pytest starts, and its import hook would keep the first run's objects alive.
+_BROWSER_OPTIONS = """
+    -p no:debugging -p no:doctest -p no:faulthandler -p no:junitxml -p no:pastebin
+    -p no:threadexception -p no:unittest --assert=plain
+"""
+
 
 class SelectionError(Exception):
     """The selection of tests is invalid. The message tells the student how to fix it."""
@@ -176,7 +183,9 @@ def pytest_arguments(checks: Checks) -> list[str]:
         display_name=checks.shown,
         minimize=1,
     )
-    return request.arguments() + ([f"--pictures={checks.pictures}"] if checks.pictures else [])
+    options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []
+    options += [f"--pictures={checks.pictures}"] if checks.pictures else []
+    return request.arguments() + options
 
 
 def node_ids(modules: dict[Path, list[ListedTest]]) -> list[str]:

@@ -143,7 +143,7 @@ class StateRecorder:
         is_own = self._roots.own(file) and not is_journal
         is_library = is_journal or (not is_own and file.startswith((LIBRARY_DIR, STDLIB_DIR, "<")))
         if is_library:
-            self._libraries.add(file)
+            self._libraries |= {file, f"{file}c"}  # the `__file__` of bytecode in a zip file
         return self._is_own.setdefault(file, None if is_library else is_own)
 
     def _note_entry(self, frame: FrameType) -> None:
