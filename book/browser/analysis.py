@@ -10,6 +10,7 @@ import ast
 import builtins
 import functools
 import importlib
+import inspect
 import json
 import re
 import shutil
@@ -20,6 +21,7 @@ from collections.abc import Callable, Mapping
 from importlib.machinery import PathFinder
 from keyword import iskeyword
 from pathlib import Path
+from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
@@ -124,15 +126,15 @@ class Cursor:
     def completions(self) -> list[str]:
         """List the names that are valid at the cursor. The editor narrows them down by prefix."""
         owner = self._owner()
-        if owner and owner.type == "module" and _is_standard(owner.module_name):
-            # This is faster than Jedi, whose stubs also have the names of other platforms.
-            module = importlib.import_module(owner.module_name)
+        if module := _standard_module(owner):
             return [name for name in getattr(module, "__all__", dir(module)) if name[0] != "_"]
         found = self._script.complete(self._line, self._column)
         return [each.name for each in found if self._is_visible(each) and self._exists(each, owner)]
 
     def documentation(self, name: str) -> dict[str, str] | None:
         """Return the signature or definition of the completion `name`, and its docstring."""
+        if module := _standard_module(self._owner()):
+            return _inspect(name, getattr(module, name))
         for each in self._script.complete(self._line, self._column):
             if each.name == name and each.type != "keyword":
                 definition = each.description if each.type == "statement" else ""
@@ -168,8 +170,21 @@ class Cursor:
         return not (owner and owner.type == "class" and completion.module_name == "enum")
 
 
-def _is_standard(module: str) -> bool:
-    return module.partition(".")[0] in sys.stdlib_module_names
+def _standard_module(name: Name | None) -> ModuleType | None:
+    """Import a standard module. That is faster than Jedi, whose stubs also cover other platforms."""
+    if name and name.type == "module" and name.module_name.split(".")[0] in sys.stdlib_module_names:
+        return importlib.import_module(name.module_name)
+    return None
+
+
+def _inspect(name: str, value: object) -> dict[str, str] | None:
+    if not callable(value):
+        return None
+    try:
+        signature = f"{name}{inspect.signature(value)}"
+    except ValueError:  # some functions that are written in C have none
+        signature = ""
+    return {"signature": signature, "docstring": inspect.getdoc(value) or ""}
 
 
 def _format_overloads(signatures: list[BaseSignature]) -> str:

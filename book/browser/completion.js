@@ -10,6 +10,7 @@ import { element } from "./dom.js";
 const DOCUMENTATION_DELAY_MS = 400; // so that a fast typist's next list does not wait behind it
 const WORD = /[\p{L}\p{N}_]*$/u;
 const NUMBER = /(?:^|\W)\d[\w.]*$/;
+const TOKEN = /#.*|("""|''')[^]*?(?:\1|$)|(["'])(?:\\.|.)*?(?:\2|\n|$)|[()]/g; // comments, strings and parentheses
 const NOT_CODE = ["Comment", "String", "FormatString", "Escape"];
 
 /** @param {{signature: string, docstring: string} | null} found */
@@ -59,19 +60,24 @@ export function completions(bundle, cursorOf) {
 }
 
 /**
+ * Return the position of the innermost "(" that is open at the cursor. The syntax tree may lag behind the typing.
+ * @param {EditorState} state
+ */
+function startOfCall(state) {
+  const open = [];
+  for (const token of state.sliceDoc(0, state.selection.main.head).matchAll(TOKEN)) {
+    if (token[0] === "(") open.push(token.index);
+    else if (token[0] === ")") open.pop();
+  }
+  return open.at(-1);
+}
+
+/**
  * Return the extension that shows a call's signature from its "(" or a "," until the cursor leaves the call.
  * @param {typeof Bundle} bundle
  * @param {CursorOf} cursorOf
  */
-export function signatures({ EditorView, StateEffect, StateField, showTooltip, syntaxTree }, cursorOf) {
-  /** @param {EditorState} state */
-  function startOfCall(state) {
-    const { head } = state.selection.main, end = state.sliceDoc(0, head).trimEnd().length;
-    for (let node = syntaxTree(state).resolveInner(end, -1); node.parent; node = node.parent) {
-      if (node.name === "ArgList" && (node.lastChild?.name !== ")" || head < node.to)) return node.from;
-    }
-  }
-
+export function signatures({ EditorView, StateEffect, StateField, showTooltip }, cursorOf) {
   /** @type {StateEffectType<Tooltip | null>} */
   const show = StateEffect.define();
   return [
@@ -79,7 +85,7 @@ export function signatures({ EditorView, StateEffect, StateField, showTooltip, s
       create: () => /** @type {Tooltip | null} */ (null),
       update(tooltip, transaction) {
         for (const effect of transaction.effects) if (effect.is(show)) return effect.value;
-        return tooltip && tooltip.pos === startOfCall(transaction.state) ? tooltip : null;
+        return tooltip && !transaction.isUserEvent("select.pointer") && tooltip.pos === startOfCall(transaction.state) ? tooltip : null;
       },
       provide: (field) => showTooltip.from(field),
     }),

@@ -2,13 +2,15 @@
 /** @import { EditorView } from "@codemirror/view" */
 /** @import * as Bundle from "./npm/editor.js" */
 
+const STRING = /(["'])(?:\\.|[^\\])*?\1/g;
+
 /** @param {typeof Bundle} bundle */
-export function indentation({ indentLess, indentMore, indentService, keymap, startCompletion, syntaxTree }) {
+export function indentation({ indentLess, indentMore, indentService, keymap, startCompletion }) {
   // A new line keeps the indentation of the previous one, and adds a level after a colon or an opening bracket.
   const newLines = indentService.of((context, pos) => {
     if (context.simulatedBreak === null) return null;
-    const { state, unit } = context, line = state.doc.lineAt(pos), token = syntaxTree(state).resolveInner(pos, -1);
-    const code = state.sliceDoc(line.from, token.name === "Comment" ? token.from : pos);
+    const { state, unit } = context, line = state.doc.lineAt(pos);
+    const code = state.sliceDoc(line.from, pos).replace(STRING, "string").split("#")[0];
     return context.countColumn(line.text, line.text.search(/\S|$/)) + (/[:([{]\s*$/.test(code) ? unit : 0);
   });
 

@@ -9,6 +9,9 @@ import { button, element } from "./dom.js";
 const PAUSE_MS = 600; // without an edit, before the code is checked
 const UNFINISHED_MS = 2_500; // the further wait if the error may be a statement that is still being typed
 
+/** @type {(view: EditorView, error: PythonError) => boolean} */
+const isAboveCursor = ({ state }, { line }) => line < state.doc.lineAt(state.selection.main.head).number;
+
 /**
  * Return the error's range in the document, or that of its line's code if an underline would be invisible.
  * @param {Text} doc
@@ -24,7 +27,7 @@ function rangeOf(doc, { line, start, end }) {
  * Return an extension for one editor, and the element for its message. Any edit removes the mark until the next check.
  * @param {typeof Bundle} bundle
  */
-export function syntaxErrors({ Decoration, EditorView, StateEffect, StateField, completionStatus }) {
+export function syntaxErrors({ Decoration, EditorView, StateEffect, StateField }) {
   const message = element("div", "live-syntax");
   message.setAttribute("aria-live", "polite");
   /** @type {StateEffectType<DecorationSet>} */
@@ -37,7 +40,7 @@ export function syntaxErrors({ Decoration, EditorView, StateEffect, StateField, 
    * @param {PythonError} error
    */
   function show(view, error) {
-    if (completionStatus(view.state) === "active") {
+    if (!isAboveCursor(view, error) && view.dom.querySelector(".cm-tooltip")) { // wait while the reader consults it
       timer = setTimeout(show, PAUSE_MS, view, error);
       return;
     }
@@ -59,8 +62,7 @@ export function syntaxErrors({ Decoration, EditorView, StateEffect, StateField, 
     /** @type {PythonError | null} */
     const error = await analyze({ query: "syntax_error", source: doc.toString() }, () => view.state.doc === doc);
     if (!error) return;
-    const isAboveCursor = error.line < doc.lineAt(view.state.selection.main.head).number;
-    const isFinished = isAboveCursor && !/never closed|triple-quoted|indented block/.test(error.message);
+    const isFinished = isAboveCursor(view, error) && !/never closed|triple-quoted|indented block/.test(error.message);
     timer = setTimeout(show, isFinished ? 0 : UNFINISHED_MS, view, error);
   }
 

@@ -76,6 +76,7 @@ def test_signatures_and_docstrings(typed):
     found = typed("self.node.").documentation("call")
     assert found["signature"].startswith("call(dest: str, body:")
     assert found["docstring"].startswith("Send a request")
+    assert typed("asyncio.").documentation("sleep")["signature"] == "sleep(delay, result=None)"
 
 
 @pytest.mark.parametrize(
