@@ -51,6 +51,11 @@ function hangingIndents({ doc }) {
   }));
 }
 
+function coveredByStatusBar({ scrollDOM }) {
+  const bottom = scrollDOM.getBoundingClientRect().bottom - statusBar.getBoundingClientRect().top;
+  return statusBar.offsetHeight && bottom > 0 ? { bottom } : null;
+}
+
 function deletedBy(changes) {
   let deleted = 0;
   changes.iterChangedRanges((from, to) => (deleted += to - from));
@@ -77,7 +82,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
       EditorView.domEventObservers({
         keydown: (event, editor) => event.key === "Escape" && editor.setTabFocusMode(ESCAPE_MS),
       }),
-      EditorView.scrollMargins.of(() => ({ bottom: statusBar.offsetHeight })), // or the bar hides the cursor
+      EditorView.scrollMargins.of(coveredByStatusBar), // or the bar hides the cursor
       keymap.of([{ key: "Mod-Enter", run: (editor) => (closeCompletion(editor), onRun(), true) }]),
       onEdit ? [assistance(label.endsWith(".py") ? label : "cell.py"), syntax.extension] : [],
       indentation(bundle),

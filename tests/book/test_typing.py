@@ -125,6 +125,12 @@ def test_only_tab_accepts_a_completion(tab):
     assert tab.page.evaluate("!document.activeElement.closest('#editors')")
 
 
+def test_completions_are_visible_on_the_bottom_line(tab):
+    tab.write(SERVER, "\n" * 100)
+    tab.offer("a", "abs")
+    assert tab.page.locator(LIST).bounding_box()["y"] > 0
+
+
 def test_late_completion_changes_nothing(tab):
     for line in ("a", "b", "c"):
         tab.type(line)
