@@ -68,10 +68,10 @@ def test_tests_that_need_processes_are_undecided_and_named(tmp_path: Path) -> No
 
 @pytest.mark.slow
 def test_pytest_lists_the_tests_that_cannot_run() -> None:
-    suite = "autograder/suites/mapreduce/test_end.py"
+    suites = "autograder/suites/mapreduce/test_killed.py", "autograder/suites/kv/test_values.py"
     # The simulation imports the autograder before pytest can rewrite its assertions.
     options = ("--root=solutions", "--seeds", "1", "--assert=plain")
-    code, output = on_windows("pytest", suite, *options)
+    code, output = on_windows("pytest", *suites, "-k", "killed or memory", *options)
     assert code == 0, output
     assert "host: inline" in output
     assert output.partition("tests that cannot run on this system")[2].count("\ntest_") == 1

@@ -244,14 +244,7 @@ def test_a_step_with_thousands_of_disk_operations_gives_the_same_run(tmp_path: P
     assert (outcome.seen, outcome.trace.count("disk"), len(sent(outcome))) == ("", 5000, 2)
 
 
-async def crash_during_sleep(cluster: Cluster) -> None:
-    cluster.shares_folder = True
-    await cluster.crash(await cluster.start(PROGRAM))
-    assert not (cluster.folder / "late").exists()
-
-
 async def pause_during_sleep(cluster: Cluster) -> None:
-    cluster.shares_folder = True
     node = await cluster.start(PROGRAM)
     await cluster.pause(node)
     await asyncio.sleep(2)
@@ -259,9 +252,8 @@ async def pause_during_sleep(cluster: Cluster) -> None:
     await asyncio.sleep(1)
 
 
-@pytest.mark.parametrize("test", [crash_during_sleep, pause_during_sleep])
-def test_the_inline_host_rejects_a_run_that_would_differ(tmp_path: Path, test: Test) -> None:
-    root = program(tmp_path, "time.sleep(1)\nopen('late', 'w').close()")
-    assert run_on(root, test).verdict is Verdict.PASS
+def test_the_inline_host_rejects_a_run_that_would_differ(tmp_path: Path) -> None:
+    root = program(tmp_path, "time.sleep(1)")
+    assert run_on(root, pause_during_sleep).verdict is Verdict.PASS
     with pytest.raises(Unsupported, match="--host process"):
-        run_on(root, test, host="inline")
+        run_on(root, pause_during_sleep, host="inline")

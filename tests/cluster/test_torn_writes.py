@@ -70,10 +70,12 @@ class Writer(Node):
 WAYS = [line[4:].partition("(")[0] for line in NODE.splitlines() if line.startswith("def ")][1:]
 
 
-@pytest.fixture(scope="module")
-def session(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Runner]:
+@pytest.fixture(scope="module", params=["process", "inline"])
+def session(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Runner]:
     root = write_root(tmp_path_factory.mktemp("root"), {"it/node.py": NODE})
-    with runner(root) as active:
+    with runner(root, request.param) as active:
         yield active
 
 

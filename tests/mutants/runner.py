@@ -65,10 +65,13 @@ class HybridRunner:
         """Return how a mutant survived one run of the test `name`, or "" if it was caught.
 
         A mutant that survives inline is run again on processes, because a few mistakes show only
-        there, such as a salted `hash()` or a file outside the sandbox.
+        there, such as a salted `hash()` or a file outside the sandbox. That is not so for
+        MapReduce, whose nodes share files, so the inline host itself must catch its mutants.
         """
         test = suite_of(mutant.lab, optional=True)[name]
         inline = inline and not mutant.recipe.processes
+        if inline and mutant.lab == "mapreduce":
+            return _survival_reason(self.run(test, seed, root, inline=True))
         if inline and not _survival_reason(self.run(test, seed, root, inline=True)):
             return ""
         return _survival_reason(self.run(test, seed, root, inline=False))

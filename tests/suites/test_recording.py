@@ -41,7 +41,7 @@ def test_recording_changes_no_trace_or_history(root, host, tests):
     def order(test):
         return zlib.crc32(f"{root.name} {host} {test.__name__}".encode())
 
-    # Tests with this mark measure memory, which a recorder needs too, or cannot run inline.
+    # Tests with this mark measure memory, which a recorder needs too.
     usable = [test for test in tests if needs_processes.mark not in getattr(test, "pytestmark", ())]
     compared = 0
     with runner(root, host) as active:

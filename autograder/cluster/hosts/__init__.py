@@ -12,6 +12,8 @@ inline node cannot block, because a browser has no threads, so it *runs ahead*:
 3. The scheduler applies the reports from the node's `Backlog`, each at its time.
 4. A crash discards the remaining reports, and undoes their disk operations.
 
+Other nodes can see a shared file, so its changes are held back instead of undone; see `speculation.py`.
+
 A process runs ahead of its disk too, and does not even ask for an answer that is certain, such as the
 success of an append with enough room. The cluster checks each prediction, so a node gains nothing by
 lying. A process really blocks in `time.sleep`, and before it changes a shared file, because real files

@@ -15,7 +15,6 @@ from __future__ import annotations
 
 import gc
 import sys
-import warnings
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from copy import copy
@@ -36,7 +35,6 @@ from autograder.cluster.hosts.shared_directory import (
     TornWrite,
 )
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
-from labs.node.hosts import load
 from labs.node.hosts.control import (
     DIED,
     Ended,
@@ -51,6 +49,7 @@ from labs.node.hosts.control import (
 from labs.node.hosts.inline_file_patches import FilePatches
 from labs.node.hosts.inline_files import NodeFiles, default_buffer_size
 from labs.node.messages import clear_class_caches
+from labs.node.node import Node
 
 _WITHOUT_EFFECT = {"read": b"", "open_size": 0}  # the answers for a file whose node is not running
 
@@ -84,14 +83,25 @@ class SpeculativeHost(InlineHost):
         if gc.isenabled():
             self._patches.on_undo(gc.enable)
             gc.disable()
-        self._patches.on_undo(partial(self._collect_garbage, gc.get_stats()))
+        self._gc_stats = gc.get_stats()
 
-    def _collect_garbage(self, first_stats: object) -> None:
-        with warnings.catch_warnings(action="ignore", category=ResourceWarning):
-            self._installed = None
-            load.unload_lab_modules()
-            clear_class_caches()
-            gc.collect(0 if gc.get_stats() == first_stats else 2)
+    def _finalize_abandoned(self) -> None:
+        if not self._open_files:
+            super()._finalize_abandoned()
+            return
+        self._patches.replace(
+            sys, "unraisablehook", lambda _: None
+        )  # a process would run no finalizer
+        self.run_as(self._garbage_owner, super()._finalize_abandoned)
+        self.run_as(self._garbage_owner, self._collect_garbage)
+
+    def _collect_garbage(self) -> None:
+        if self.loop_guard is not None:
+            self.loop_guard.forbid_loops()
+        clear_class_caches()
+        gc.collect(0 if gc.get_stats() == self._gc_stats else 2)
+        if self.loop_guard is not None:
+            self.loop_guard.reset()
 
     def _file_user(self) -> _Execution | None:
         """Return the execution to which a call of a file function belongs, if any."""
@@ -178,7 +188,7 @@ class _Execution(InlineProcess):
             with self._host.real_files():
                 sys.audit(event, *args)
 
-    def schedule_input(self, node: Any, resume: Resume) -> None:
+    def schedule_input(self, node: Node, resume: Resume) -> None:
         self._forecast = DirectoryForecast(self._open_files)
         super().schedule_input(node, resume)
 
