@@ -184,6 +184,13 @@ def test_a_node_sees_a_pause_in_a_blocking_call_and_repeats_no_effect(tmp_path):
     assert (b"(7,)" in trace, files["old"]) == (True, b"old contents!!")
 
 
+def test_a_name_made_from_an_id_survives_a_pause(tmp_path, monkeypatch):
+    uncached = [object()]  # a library may call `id` only the first time that it is used
+    monkeypatch.setattr(sys, "library", lambda: uncached and id(uncached.pop()), raising=False)
+    _, files = run(tmp_path, "sys.library(); Path(str(id(self))).touch(); time.sleep(1)", pause)
+    assert len(files) == 2
+
+
 def test_nodes_see_each_others_changes_in_the_middle_of_a_step(tmp_path):
     async def two_nodes(cluster):
         for _ in range(2):

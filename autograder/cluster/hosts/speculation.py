@@ -51,6 +51,7 @@ from labs.node.hosts.inline_files import NodeFiles, default_buffer_size
 from labs.node.messages import clear_class_caches
 from labs.node.node import Node
 
+_FIRST_ID = 0x7E0000000000  # a simulated address
 _WITHOUT_EFFECT = {"read": b"", "open_size": 0}  # the answers for a file whose node is not running
 
 
@@ -152,6 +153,7 @@ class _Execution(InlineProcess):
         self._host, self._open_files = host, files
         self._forecast = DirectoryForecast(files)
         self._position = 0  # in the journal
+        self._identified: dict[int, tuple[int, object]] = {}
         self.journal = journal
         self.has_diverged = False
         self.files = NodeFiles(self, start.folder, default_buffer_size(start.folder))
@@ -177,6 +179,11 @@ class _Execution(InlineProcess):
         if not self._host.is_current(self):  # a file object is being finalized
             return _WITHOUT_EFFECT.get(verb)
         return self._record(verb, args, partial(self._predict, verb, args))
+
+    def repeatable_id(self, thing: object) -> int:
+        """See `SharingNode`. The object is kept alive, because a reuse of its address would not repeat."""
+        new = _FIRST_ID + 16 * len(self._identified), thing
+        return self._identified.setdefault(self.id_of(thing), new)[0]
 
     def _predict(self, verb: str, args: tuple[Any, ...]) -> Any:
         with self._host.real_files():
@@ -262,7 +269,7 @@ class SpeculativeHandle(NodeHandle):
         if self._execution.has_diverged:
             raise Unsupported(
                 f"{self._start.id} acted differently when its steps were repeated, perhaps because it "
-                "depends on id() or on the order of a set of objects: use --host process"
+                "depends on the order of a set of objects: use --host process"
             )
 
     def _advance(self, now: int) -> None:

@@ -41,6 +41,9 @@ class SharingNode(Protocol):
     def request(self, verb: str, *args: Any) -> Any:
         """See `FileHost`."""
 
+    def repeatable_id(self, thing: object) -> int:
+        """Return a replacement for `id(thing)` that is the same when the program runs again."""
+
 
 class FilePatches:
     """The patches for one run.
@@ -54,6 +57,9 @@ class FilePatches:
         self, patches: InterpreterPatches, current: Callable[[], SharingNode | None]
     ) -> None:
         self._patches, self._current = patches, current
+        if not hasattr(os, "link"):  # as in a browser, but a correct program may use it
+            vars(os)["link"] = lambda *args, **options: fail(errno.ENOSYS)
+            patches.on_undo(partial(delattr, os, "link"))
         for name in _CHANGING.split():
             self._redirect(os, name, name, lambda *args, **options: True)
         for name in _OTHERS.split():
@@ -67,6 +73,7 @@ class FilePatches:
         self._in_nodes(tempfile, "_candidate_tempdir_list", _temporary_candidates)
         self._in_nodes(tempfile, "_gettempdir", _temporary_directory)
         self._in_programs(builtins, "hash", _salted_hash)
+        self._in_programs(builtins, "id", lambda node, thing: node.repeatable_id(thing))
         self._in_programs(atexit, "register", lambda node, function, *args, **options: function)
         for name in ("copymode", "copystat"):  # a suite's program may wrap them, as in a process
             patches.replace(shutil, name, getattr(shutil, name))
@@ -76,9 +83,8 @@ class FilePatches:
         self, module: Any, name: str, method: str, writes: Callable[..., object] | None = None
     ) -> None:
         """Use a node's `method` for shared files, and for others if `writes` accepts the arguments."""
-        if not hasattr(module, name):  # a program that is correct on Linux may use it
-            setattr(module, name, lambda *args, **options: fail(errno.ENOSYS))
-            self._patches.on_undo(partial(delattr, module, name))
+        if not hasattr(module, name):
+            return
         real, current, patches = getattr(module, name), self._current, self._patches
 
         def dispatch(*args: Any, **options: Any) -> Any:
