@@ -16,7 +16,8 @@ diagram.js     shows the diagram of a run in a sandboxed frame
 progress.js    shows which tests of each lab have passed; terminal.js names those that cannot run
 passes.js      saves the passed tests; stamps.js ties each to the code that passed it
 cells.js       runs a chapter's cells
-editors.js     CodeMirror editors; completion.js completes the node API
+editors.js     CodeMirror editors, with completion.js, indentation.js and syntax.js
+analysis.js    controls a second worker, which answers the editors' requests
 storage.js     saves code, results and progress; edition.js keeps the sites of one origin apart
 python.js      controls the worker and the status bar
 dom.js         creates elements
@@ -27,9 +28,11 @@ In a web worker, which the page can terminate:
 worker.js      loads Python
 runner.py      runs cells and tests
 testing.py     runs the suites on the inline host and reports their results
+analysis.py    finds completions, signatures and syntax errors, in that second worker
 
 `runtime/` holds Pyodide, the packages that the suites import, and CodeMirror, with their licenses and
-hashes. It is committed so that the book builds offline; `fetch.py` rebuilds it from npm and PyPI.
+hashes. It is committed so that the book builds offline; `fetch.py` rebuilds it from npm and PyPI,
+with the versions that `npm/` and `requirements.txt` pin.
 `NOTICES.txt` has the licenses of the libraries that are compiled into those files.
 
 The runtime is at most 10 MB, loads only in a workspace or when the reader presses a button, and

@@ -54,8 +54,7 @@ class Recipe(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     title: str
     caught_by: list[str]
     edits: list[Edit]
-    # Set for a mutant that would harm the test's own process, for example by leaking open files,
-    # or whose memory must be measured.
+    # Set for a mutant that would harm the test's own process, for example by leaking open files.
     processes: bool = False
     design: str = ""
 

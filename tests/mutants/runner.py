@@ -15,7 +15,7 @@ from autograder.catalog import GIVEN
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, seeds_for
-from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.marks import needs_crash_points, needs_processes
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.mutants.mutants import SOLUTIONS, Mutant
@@ -66,13 +66,17 @@ class HybridRunner:
 
         A mutant that survives inline is run again on processes, because a few mistakes show only
         there, such as a salted `hash()` or a file outside the sandbox. That is not so for
-        MapReduce, whose nodes share files, so the inline host itself must catch its mutants.
+        MapReduce, whose nodes share files, so the inline host itself must catch its mutants. The hosts
+        crash a worker in different ways, so both must catch a mutant in such a test.
         """
         test = suite_of(mutant.lab, optional=True)[name]
         inline = inline and not mutant.recipe.processes
         if inline and mutant.lab == "mapreduce":
-            return _survival_reason(self.run(test, seed, root, inline=True))
-        if inline and not _survival_reason(self.run(test, seed, root, inline=True)):
+            has_crashes = needs_crash_points.mark in getattr(test, "pytestmark", ())
+            reason = _survival_reason(self.run(test, seed, root, inline=True))
+            if reason or not has_crashes:
+                return reason
+        elif inline and not _survival_reason(self.run(test, seed, root, inline=True)):
             return ""
         return _survival_reason(self.run(test, seed, root, inline=False))
 

@@ -14,7 +14,6 @@ from autograder.grading.suite_session import worker_cpu
 from autograder.testing import suite_of
 from tests.mutants import runner
 from tests.mutants.mutants import (
-    HERE,
     SOLUTIONS,
     Edit,
     Mutant,
@@ -47,18 +46,6 @@ def test_a_mutant_is_caught(mutant: Mutant, hybrid_runner: HybridRunner, tmp_pat
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     survivals = list(hybrid_runner.survivals(mutant, root))
     assert not survivals, f"{mutant} ({mutant.recipe.title}) survived:\n" + "\n".join(survivals)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "name", ["one_temporary_name", "patience_by_the_clock", "temporary_file_elsewhere"]
-)
-def test_processes_also_catch_a_mapreduce_mutant(
-    name: str, hybrid_runner: HybridRunner, tmp_path: Path
-) -> None:
-    mutant = read(HERE / "mapreduce" / f"{name}.toml")
-    root, [test] = apply(mutant, SOLUTIONS, tmp_path / "root"), mutant.recipe.caught_by
-    assert hybrid_runner.survival(mutant, root, test, 1, inline=False) == ""
 
 
 @by_lab

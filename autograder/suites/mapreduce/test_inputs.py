@@ -12,6 +12,7 @@ from autograder.suites.mapreduce.inputs import (
 )
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.workers import make_app
+from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
 MANY_INPUTS = 300
@@ -107,6 +108,7 @@ async def test_more_reduces_than_keys(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(8)
+@needs_processes
 async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     """A worker processes a 4 MB input with at most 40 MiB of additional memory."""
     if cluster.transcript is not None:  # a step's output counts toward the peak until the step ends
@@ -116,7 +118,7 @@ async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     job.app = make_app("records.py:Records", nonce=job.nonce)
     await job.start(1)
     await job.finish(expected_records_output(text))
-    needed = job.memory(job.workers[0]) if cluster.host.name == "process" else 0
+    needed = job.memory(job.workers[0])
     assert needed <= MEMORY_LIMIT, (
         f"a worker's peak memory grew by {needed / 2**20:.1f} MiB; the limit is {MEMORY_LIMIT >> 20} MiB"
     )
