@@ -15,30 +15,18 @@ const resultOf = (request) =>
     request.onerror = () => reject(request.error);
   });
 
-/**
- * Make one request to the store. Resolve to its result, or to undefined if it fails.
- * @param {IDBTransactionMode} mode
- * @param {(store: IDBObjectStore) => IDBRequest} makeRequest
- * @returns {Promise<unknown>}
- */
-async function access(mode, makeRequest) {
-  let database;
-  try {
-    const opening = indexedDB.open("python-bytecode");
-    opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
-    database = await resultOf(opening);
-    const transaction = database.transaction(STORE, mode);
-    const request = makeRequest(transaction.objectStore(STORE));
-    transaction.commit(); // now, because Python may soon keep this thread busy, and other tabs would wait
-    return await resultOf(request);
-  } catch {
-    return undefined;
-  } finally {
-    database?.close();
-  }
+/** @type {IDBDatabase | undefined} */
+let database;
+
+async function read() {
+  const opening = indexedDB.open("python-bytecode");
+  opening.onupgradeneeded = () => opening.result.createObjectStore(STORE);
+  database = await resultOf(opening);
+  database.onversionchange = () => database?.close();
+  return resultOf(database.transaction(STORE).objectStore(STORE).get(key));
 }
 
-const saved = access("readonly", (store) => store.get(key));
+const saved = read().catch(() => undefined);
 
 /** Return the cache of an earlier visit, which is empty if there is none. */
 export async function loadBytecode() {
@@ -46,5 +34,16 @@ export async function loadBytecode() {
   return bytes instanceof Uint8Array ? bytes : new Uint8Array();
 }
 
-/** @param {Uint8Array} bytes */
-export const saveBytecode = (bytes) => access("readwrite", (store) => store.put(bytes, key));
+/**
+ * Save the cache without waiting for any event, because Python may keep this thread busy until it is stopped.
+ * @param {Uint8Array} bytes
+ */
+export function saveBytecode(bytes) {
+  try {
+    const transaction = database?.transaction(STORE, "readwrite");
+    transaction?.objectStore(STORE).put(bytes, key);
+    transaction?.commit();
+  } catch {
+    // The browser has closed the database.
+  }
+}
