@@ -1,5 +1,5 @@
 // The tests of each lab that passed when they last ran, with the stamps of those runs.
-import { stampChecker } from "./stamps.js";
+import { isStamp, stampChecker } from "./stamps.js";
 import { loadRecord, recordNames, RESULTS, saveRecord } from "./storage.js";
 
 /**
@@ -41,17 +41,22 @@ export function loadPasses(lab) {
  */
 export const savePasses = (lab, passes) => saveRecord(`passes/${lab}`, Object.fromEntries(passes));
 
-/** @typedef {{ passed: Set<string>, old: Set<string> }} Progress */
+/** @typedef {{ passed: Set<string>, old: Set<string>, released: Set<string> }} Progress */
 
 /**
- * Divide a lab's passes into those of the current code and those of older code.
- * @param {import("./stamps.js").Lab & { lab: string }} workspace
+ * Divide a lab's passes into those of the current code and those of older code. `released` has the
+ * passes that a released page saved, whose tests may have changed since.
+ * @param {import("./stamps.js").Lab & { lab: string, terminal: string[] }} workspace
  * @returns {Progress}
  */
 export function progressOf(workspace) {
-  const passed = new Set(), old = new Set(), isCurrent = stampChecker(workspace);
-  for (const [name, stamp] of loadPasses(workspace.lab)) (isCurrent(stamp) ? passed : old).add(name);
-  return { passed, old };
+  const passed = new Set(), old = new Set(), released = new Set(), isCurrent = stampChecker(workspace);
+  for (const [name, stamp] of loadPasses(workspace.lab)) {
+    if (workspace.terminal.includes(name)) continue;
+    (isCurrent(stamp) ? passed : old).add(name);
+    if (!isStamp(stamp)) released.add(name);
+  }
+  return { passed, old, released };
 }
 
 /**

@@ -63,7 +63,7 @@ export function offerToContinue(container, workspaces) {
   keepRendered(container, () => {
     const last = workspaces.findLast((each) => each.isMain && isStarted(each));
     if (!last) return original.cloneNode(true).childNodes;
-    const { title, address } = (passedIn(last)[0] >= last.runnable && last.next) || last;
+    const { title, address } = (passedIn(last)[0] >= last.total - last.terminal.length && last.next) || last;
     return [link("Continue", address), element("span", "", title)];
   });
 }

@@ -34,7 +34,7 @@ from autograder.verdict import NEEDS_PROCESSES, TestVerdict
 from labs.node.hosts.virtual_loop import forbidden
 
 Send = Callable[[str, str], None]
-_TERMINAL_ADVICE = re.compile(r"; pytest -s shows them| \(pytest -s usually raises [^)]*\)")
+_TERMINAL_ADVICE = re.compile(r"; pytest -s shows them| \(pytest -s usually raises [\w ;/.]*\)")
 _LOGGED_PROBLEM = re.compile(r" *[\d.]+ s +\S+ +(?:error|warning):(.*)")  # a line of output
 # The page shows the failure's text itself, without the command that needs a terminal.
 _DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</style>"
@@ -94,7 +94,7 @@ def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:
             send("text", f"With your current code, {NEEDS_PROCESSES}.")
             return
     log = text.build_log(f"{name}, seed {seed}{', minimized' if request.plan else ''}", "", outcome)
-    send("log", page.log_page(log, "A log on your own computer"))
+    send("log", _TERMINAL_ADVICE.sub("", page.log_page(log, "A log on your own computer")))
 
 
 def _printed(output: str, observed: str) -> str:

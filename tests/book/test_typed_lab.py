@@ -33,7 +33,7 @@ while True:
         self.held = version
         break
     if holder
-        asyncio.sleep(POLL)
+        await asyncio.sleep(POLL)
         continue
     try:
         await self.clerk.put(self.key, self.id, version)
@@ -81,6 +81,7 @@ class Typist:
 
     def retype(self, old, new):
         """Replace the line that ends with `old`."""
+        self.press("Escape")  # a completion may cover the line
         self.tab.editor.get_by_text(old, exact=True).click()
         self.press("End", "Shift+Home")
         self.type(new)
@@ -115,7 +116,6 @@ def test_the_banner_agrees_with_the_grader(browser, address, tmp_path):
             typist.fill_in(method)
         page.locator(".live-syntax", has_text="expected ':'").wait_for(timeout=PYTHON_TIMEOUT)
         typist.retype("if holder", "if holder:")
-        typist.retype("asyncio.sleep(POLL)", "await asyncio.sleep(POLL)")
         for title in ("Step 2", "Step 3"):
             tab.run()
             assert "You finished this step." in tab.text("#finished")

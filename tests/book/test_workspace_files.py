@@ -122,11 +122,13 @@ def test_files_are_imported_as_people_save_them(tab, name, data):
         ("a.zip", zipped({"a/kv/server.py": "1", "b/kv/server.py": "2"}), "different versions"),
         ("a.zip", zipped({"labs/kv/lib/util.py": TEXT}), "Not imported: labs/kv/lib/util.py"),
         ("a.zip", zipped({"labs/kv/my util.py": TEXT}), "Not imported: labs/kv/my util.py"),
+        ("a.zip", zipped({"kv/lib/__init__.py": TEXT}), "Not imported: kv/lib/__init__.py"),
+        ("raft.py", TEXT.encode(), "raft.py is not a file that you write in this lab"),
         ("messages.py", TEXT.encode(), "Skipped because the course provides them: 1 file"),
         (PROGRESS_FILE, b'{"format": 2}', "is from a later version"),
         (PROGRESS_FILE, b'{"format": 1, "passes": {"kv": {"test_a": {}}}}', "is damaged"),
     ],
-    ids=range(12),
+    ids=range(14),
 )
 def test_unusable_files_get_a_reason(tab, name, data, message):
     assert message in tab.upload({name: data})
@@ -200,6 +202,14 @@ def test_full_storage_drops_the_oldest_version_to_save_a_file(tab):
     assert {old, new} & {*tab.page.evaluate("Object.keys(localStorage)")} == {new}
 
 
+def test_an_export_from_a_full_storage_keeps_the_versions(tab, tmp_path):
+    tab.edit(SERVER, SOLUTION[SERVER])
+    tab.write(SERVER, "# mine")
+    tab.page.evaluate(FILL_STORAGE)
+    tab.export(tmp_path / "work.zip")
+    assert SOLUTION[SERVER] in versions(tab)
+
+
 def test_full_storage_drops_results_and_then_warns(browser, address, tmp_path):
     with open_workspace(browser, address, python=False) as tab:
         tab.enter("kv.html")
@@ -222,9 +232,9 @@ def test_an_own_module_is_imported_exported_and_removed(tab, tmp_path):
     tab.click("Import selected files")
     assert tab.export(tmp_path / "work.zip") == files
     tab.click("Util.py")
-    for expected in (None, TEXT):  # remove it, and undo that
+    for action, expected in (("Remove this module", None), ("Restore this version", TEXT)):
         tab.click("Versions")
-        tab.click("Restore this version")
+        tab.click(action)
         assert tab.saved("kv/Util.py") == expected
 
 

@@ -29,9 +29,7 @@ def test_workspaces_have_every_file_test_and_rule(site, lab):
     names = ["first", lab] if lab == "gossip" else [lab]
     workspaces = [described(site, name) for name in names]
     assert sorted(file for each in workspaces for file in each["files"]) == sorted(LABS[lab].files)
-    listed = [
-        (name, test["terminal"]) for each in workspaces for name, test in each["tests"].items()
-    ]
+    listed = [(name, name in each["terminal"]) for each in workspaces for name in each["tests"]]
     assert sorted(listed) == sorted(
         (test.name, needs_processes.mark in getattr(test.function, "pytestmark", ()))
         for test in all_tests(LABS[lab])

@@ -27,6 +27,15 @@ window.Worker = class {
     this.onmessage({ data: { kind: "ended", ok: true } });
   }
 };"""
+# Saves a pass of every test, in the format of 2e497e52.
+RELEASED_PASSES = """() => {
+  const { lab, labFiles, tests } = JSON.parse(document.getElementById("lab").textContent);
+  const text = JSON.stringify(labFiles.map((file) => localStorage[`course/${file}`]));
+  const code = [...text].reduce((hash, each) => (Math.imul(hash, 31) + each.charCodeAt(0)) | 0, 0);
+  const save = (name, value) => (localStorage[`course-records/${name}`] = JSON.stringify(value));
+  save(`progress/${lab}`, Object.keys(tests));
+  for (const name in tests) save(`results/${lab}#${name}`, { code, tests: [{ name, verdict: "PASS" }] });
+}"""
 PARSE = """async ([module, texts]) => {
   const { mergeProgress, parseProgress } = await import(module);
   return texts.map((text) => {
@@ -138,3 +147,13 @@ def test_damaged_progress_is_merged_or_gets_a_reason(tab, tmp_path):
     module = f"{tab.address}{SITE_DIRECTORY}/workspace/progress_file.js"
     assert set(tab.page.evaluate(PARSE, [module, texts])) == {"number", "is damaged"}
     assert tab.text("#progress") == "24 of 24 tests passed"
+
+
+def test_passes_of_a_released_page_are_rerun_and_never_include_a_memory_test(tab):
+    tab.enter("mapreduce.html")
+    tab.page.evaluate(RELEASED_PASSES)
+    tab.open("mapreduce_lab.html")
+    assert "42 of 43 tests passed" in tab.text(".live-progress")
+    tab.enter("mapreduce.html")
+    tab.run("Rerun 42 tests")
+    assert tab.text("#finished").startswith("42 of 43 tests passed.")

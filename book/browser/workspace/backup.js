@@ -1,7 +1,8 @@
 // Protects work from a browser that erases its storage: asks it not to, and reminds the reader to export.
 import { stubOf } from "../editors.js";
-import { loadFile, loadRecord, onChange, savedFiles, saveRecord } from "../storage.js";
+import { loadFile, loadRecord, onChange, RESULTS, savedFiles, saveRecord } from "../storage.js";
 
+const EXPORTED = `${RESULTS}exported/`; // like a result, a copy must not take the room of code or versions
 const MANY_LINES = 40; // about one small lab
 const PAUSE_MS = 300; // after an edit, until the lines are counted
 const box = /** @type {HTMLElement} */ (document.getElementById("backup"));
@@ -12,7 +13,7 @@ const linesOf = (/** @type {unknown} */ text) => String(text ?? "").split("\n").
 
 /** @param {string} file */
 function unexportedLines(file) {
-  const safe = new Set(linesOf(loadRecord(`exported/${file}`) ?? stubOf(file)));
+  const safe = new Set(linesOf(loadRecord(EXPORTED + file) ?? stubOf(file)));
   return linesOf(loadFile(file)).filter((line) => !safe.has(line)).length;
 }
 
@@ -21,7 +22,7 @@ function unexportedLines(file) {
  * @param {string[]} files
  */
 export function markExported(files) {
-  for (const file of files) saveRecord(`exported/${file}`, loadFile(file));
+  for (const file of files) saveRecord(EXPORTED + file, loadFile(file));
 }
 
 function update() {

@@ -9,6 +9,7 @@ import { inState, unsolved } from "./results.js";
 /** @typedef {{ text: string, next?: [string, string], rerun?: string[], isWarning?: boolean }} Banner */
 
 const box = /** @type {HTMLElement} */ (document.getElementById("finished"));
+/** @type {string[]} */
 const counted = required(Object.keys(lab.tests));
 
 /**
@@ -17,7 +18,7 @@ const counted = required(Object.keys(lab.tests));
  * @returns {string[]}
  */
 export const testsToConfirm = (progress) =>
-  unsolved(counted, progress).length ? [] : inState(counted, progress, "old");
+  unsolved(counted, progress).length ? [] : counted.filter((name) => progress.old.has(name) || progress.released.has(name));
 
 /**
  * @param {Progress} progress
@@ -25,7 +26,7 @@ export const testsToConfirm = (progress) =>
  */
 function labBanner(progress) {
   const rerun = testsToConfirm(progress), terminal = inState(counted, progress, "terminal");
-  if (rerun.length) return { text: `${count(rerun.length, "test")} passed only with older code.`, rerun, isWarning: true };
+  if (rerun.length) return { text: `${count(rerun.length, "test")} passed only with older code or tests.`, rerun, isWarning: true };
   const score = `${inState(counted, progress, "passed").length} of ${counted.length} tests passed.`;
   const rest = terminal.length > 1 ? `the other ${terminal.length}` : terminal[0];
   return {
@@ -47,7 +48,7 @@ function bannerOf(step, progress) {
   const failures = (/** @type {Step} */ each) => inState(required(each.tests), progress, "failed").length;
   const broken = steps.slice(0, index).find(failures);
   if (broken) {
-    const text = `An earlier step failed ${count(failures(broken), "test")}.`;
+    const text = `An earlier step failed ${count(failures(broken), "test")} when it last ran.`;
     return { text, next: [`Back to ${broken.title}`, `#${broken.id}`], isWarning: true };
   }
   const next = [...steps.slice(index + 1), ...steps].find((each) => unsolved(required(each.tests), progress).length);

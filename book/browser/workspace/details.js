@@ -58,11 +58,12 @@ export function showDetails(name, result, step, run) {
   buttons.replaceChildren();
   pane.scrollTop = 0;
   if (!name) return;
-  const { guarantee, rules, optional, terminal } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
+  const { guarantee, rules, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
   const isOfLowerLab = result?.rule?.startsWith("the rules in "); // such as Raft's, which this page lacks
   const help = isOfLowerLab ? [note(`See ${result.rule}.`)] : rules.map((id) => actionLink(ruleLabel(id), () => revealRule(id)));
   if (failed && step.hints && !isOfLowerLab) help.push(actionLink("Hint", revealHint));
-  buttons.append(terminal ? terminalNote([name]) : runButton("Run only this test", () => run([name])));
+  if (lab.terminal.includes(name)) help.push(terminalNote([name]));
+  else buttons.append(runButton("Run only this test", () => run([name])));
   if (failed) buttons.append(runButton("Repeat seed", () => run([name], result.seed)));
   if (result && result.verdict !== "UNKNOWN") buttons.append(runButton("Whole log", () => showLog(result)));
   if (result?.diagram) buttons.append(button("Diagram", () => setFullWindow(pane.querySelector(".diagram"), true)));

@@ -7,7 +7,7 @@ export const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "
 
 for (const step of lab.steps) step.tests = [...new Set(step.checks.flatMap((check) => [...check.runnable, ...check.terminal]))];
 
-export const runnable = (names) => names.filter((name) => !lab.tests[name].terminal);
+export const runnable = (names) => names.filter((name) => !lab.terminal.includes(name));
 // Optional tests don't count toward finishing a step or the lab.
 export const required = (names) => names.filter((name) => !lab.tests[name].optional);
 export const isOptional = (step) => step.tests.length > 0 && !required(step.tests).length;

@@ -66,6 +66,11 @@ class Workspace:
         return [*dict.fromkeys(name for check in checks for name in check.runnable)]
 
     @property
+    def terminal(self) -> list[str]:
+        """The tests that need processes."""
+        return sorted({*self.names} - {*self.runnable})
+
+    @property
     def optional(self) -> list[str]:
         """The tests that don't count toward the reader's progress."""
         names = self.names
@@ -80,7 +85,8 @@ class Workspace:
     @property
     def suite(self) -> str:
         """A hash of the lab's tests, so that results become old when the site gets new tests."""
-        sources = (path.read_text("utf-8") for path in sorted((SUITES / self.lab).rglob("*.py")))
+        paths = (path for name in (self.lab, "support") for path in (SUITES / name).rglob("*.py"))
+        sources = (path.read_text("utf-8") for path in sorted(paths))
         return hashlib.sha256("".join(sources).encode()).hexdigest()[:8]
 
     @property
@@ -130,7 +136,7 @@ def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
             "labFiles": LABS[each.lab].files,
             "suite": each.suite,
             "total": len(each.tests),
-            "runnable": len({*each.tests} & {*each.runnable}),
+            "terminal": each.terminal,
             "parts": each.parts,
             "isMain": each.name in (FIRST, *MAIN_LABS),
             "next": each.next,
@@ -180,7 +186,6 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
             "rules": [a for each in citations_of(listed[name].function) for a in anchors(each)],
             "optional": not listed[name].counts,
             "layered": not listed[name].counts or fallback_of(listed[name].function) is not None,
-            "terminal": name not in workspace.runnable,
         }
         for name in workspace.names
     }
@@ -194,6 +199,7 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "lab": lab.name,
         "labFiles": lab.files,
         "suite": workspace.suite,
+        "terminal": workspace.terminal,
         "files": workspace.files,
         "layers": [file for name in earlier if name in LAYERS for file in LABS[name].files],
         "given": sorted({*given} - {*own_files()}),

@@ -30,7 +30,7 @@ export function resultOf(name, { passed, old }) {
 // Return "passed", "old" (passed with older code), "failed", "undecided", "untried", "terminal" or, for an
 // optional test whose code is still a stub, "unattempted".
 export function stateOf(name, { passed, old }) {
-  if (lab.tests[name].terminal) return "terminal";
+  if (lab.terminal.includes(name)) return "terminal";
   if (passed.has(name)) return "passed";
   if (old.has(name)) return "old";
   const { verdict = "PASS", attempted = true } = results.get(name) ?? {};

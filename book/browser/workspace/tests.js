@@ -69,7 +69,7 @@ export function showTestsOf(newStep) {
   for (const [name, row] of rows) {
     const isMarked = lab.tests[name].optional && !isOptional(step); // otherwise the step's title says so
     const words = name.replace(/_on_own_layers$/, "").split(/(?<=_)/);
-    row.append(element("code", "", ...words.flatMap((word) => [word, element("wbr")])), isMarked ? note("optional") : lab.tests[name].terminal ? note("terminal") : "");
+    row.append(element("code", "", ...words.flatMap((word) => [word, element("wbr")])), isMarked ? note("optional") : lab.terminal.includes(name) ? note("terminal") : "");
   }
   select(sortRows());
 }

@@ -1,14 +1,14 @@
 // Reads the files that the reader wants to import. Nothing here changes their work.
-import { allFiles, unzip } from "../editors.js";
+import { allFiles, stubOf, unzip } from "../editors.js";
 import { baseName, lab } from "./lab.js";
 import { parseProgress, PROGRESS_FILE } from "./progress_file.js";
 
 const LARGEST_FILE = 1_000_000, LARGEST_ZIP = 50_000_000; // bytes
 const MOST_FILES = 200; // lab files in one import, counting copies
 const COPY_SUFFIX = /(?: ?\(\d+\))?\.py(?:\.txt)?$/i; // as in "server (2).py" and "server.py.txt"
-const MODULE = /^(?!test_|conftest\.)[a-z_]\w{0,99}\.py$/i;
-// Hidden directories, package markers, installed packages and the course's own library.
-const FOREIGN = /(?:^|\/)(?:\.[^./]|__|site-packages\/|autograder\/|labs\/(?:node\/|_compat\.py))/i;
+const MODULE = /^(?!__|test_|conftest\.)[a-z_]\w{0,99}\.py$/i;
+// Hidden and generated directories, installed packages and the course's own library.
+const FOREIGN = /(?:^|\/)(?:\.[^./]|__\w+\/|site-packages\/|autograder\/|labs\/(?:node\/|_compat\.py))/i;
 const MOST_NAMED = 20; // files in the sentence about those that were left out
 
 export const labNames = () => [...new Set(Object.keys(allFiles()).map((file) => file.split("/")[0]))];
@@ -21,7 +21,8 @@ function targetOf(path, files, labs) {
   if (name === PROGRESS_FILE) return name;
   const isInLab = labs.includes(directory), file = `${isInLab ? directory : lab.lab}/${name}`;
   if (!isInLab && parts.length > 2) return lab.given.find((given) => given === parts.slice(-3).join("/"));
-  return files.find((each) => each === file.toLowerCase()) ?? (MODULE.test(name) ? file : undefined);
+  const isOfOtherLab = !isInLab && files.some((each) => baseName(each) === name && stubOf(each) !== undefined) && !lab.given.includes(file);
+  return files.find((each) => each === file.toLowerCase()) ?? (MODULE.test(name) && !isOfOtherLab ? file : undefined);
 }
 
 // Decode as editors save: UTF-8 with or without a byte order mark, or UTF-16 with one. Return undefined otherwise.
@@ -43,7 +44,7 @@ export async function readUploads(uploads) {
   let accepted = 0, provided = 0;
   const accepts = (path, size) => {
     const file = target(path), isProvided = lab.given.includes(file);
-    if (!file && COPY_SUFFIX.test(path) && !FOREIGN.test(slashed(path))) strays.push(path);
+    if (!file && size && COPY_SUFFIX.test(path) && !FOREIGN.test(slashed(path))) strays.push(path);
     provided += isProvided;
     if (!file || isProvided) return false;
     if (size > LARGEST_FILE) problems.push(`${path} is larger than 1 MB.`);

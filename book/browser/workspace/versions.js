@@ -48,18 +48,22 @@ export function showVersions(file) {
   const format = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "medium" });
   const versions = namesOf(file).reverse().map((name) => [name, loadRecord(name)]).filter(([, record]) => typeof record?.text === "string")
     .map(([name, { text, reason }]) => ({ text, label: `${format.format(timeOf(name))}, ${reason} (${count(text.trimEnd().split("\n").length, "line")})` }));
-  versions.push({ text: stubOf(file), label: stubOf(file) === undefined ? "No file: remove this module" : "The original stub" });
+  versions.push({ text: stubOf(file), label: stubOf(file) === undefined ? "No file" : "The original stub" });
   const choice = select("Version", versions.map(({ label }) => label)), preview = Object.assign(element("pre", "preview"), { tabIndex: 0 });
   choice.size = Math.min(6, Math.max(2, versions.length));
   choice.selectedIndex = 0;
-  const showPreview = () => (preview.textContent = versions[choice.selectedIndex].text ?? "");
+  const showPreview = () => {
+    const { text } = versions[choice.selectedIndex];
+    preview.textContent = text ?? "You can undo a removal only until you leave this page.";
+    restore.textContent = text === undefined ? "Remove this module" : "Restore this version";
+  };
   choice.addEventListener("change", showPreview);
-  showPreview();
   const restore = primaryButton("Restore this version", () => {
     replaceFile(file, versions[choice.selectedIndex].text, "before a restore");
-    setStatus(`Restored ${baseName(file)}. The text that it replaced is under Versions.`);
+    setStatus(textOf(file) === undefined ? `Removed ${baseName(file)}.` : `Restored ${baseName(file)}. The text that it replaced is under Versions.`);
     dialog.close();
   });
+  showPreview();
   const explanation = note("A version is kept at each test run, every five minutes, and before a file is replaced, so you can undo a restore.");
   const dialog = openDialog(`Versions of ${baseName(file)}`, [choice, preview, explanation], restore);
   choice.focus();
