@@ -25,18 +25,20 @@ gunzip.js      decompresses downloads, unless the host already has
 
 In a web worker, which the page can terminate:
 
-worker.js      loads Python
+worker.js      loads Python; unpack.js unpacks its archives
+bytecode.py    caches the course's compiled code, which bytecode.js keeps between visits
 runner.py      runs cells and tests
 testing.py     runs the suites on the inline host and reports their results
 analysis.py    finds completions, signatures and syntax errors, in that second worker
 
 `runtime/` holds Pyodide, the packages that the suites import, and CodeMirror, with their licenses and
 hashes. It is committed so that the book builds offline; `fetch.py` rebuilds it from npm and PyPI,
-with the versions that `npm/` and `requirements.txt` pin.
+with the versions that `npm/` and `requirements.txt` pin, and `precompile.py` adds the libraries' bytecode.
 `NOTICES.txt` has the licenses of the libraries that are compiled into those files.
 
 The runtime is at most 10 MB, loads only in a workspace or when the reader presses a button, and
 contains only files that students may have. A cell's needs decide whether it gets a button or a note.
+Jedi (0.6 MB) is downloaded in addition when the reader first types, and networkx when it is imported.
 
 The page survives a crash of the worker. A worker has no signals, so `LoopGuard` stops infinite loops by
 counting their iterations with `sys.monitoring`. A loop inside C code, such as `sum(itertools.count())`,

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import bdb
 import builtins
 import re
 import shlex
@@ -64,7 +65,8 @@ def run_tests(request_json: str, solutions: Path, send: Send) -> None:
     """
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
-    builtins.breakpoint = forbidden(_NO_DEBUGGER)  # pytest and replays replace `sys.breakpointhook`
+    # Replays replace `sys.breakpointhook`, and would then differ from the run.
+    builtins.breakpoint = bdb.Bdb.set_trace = forbidden(_NO_DEBUGGER)  # type: ignore[method-assign]
     if request.log and seed is not None:
         _send_log(request, seed, solutions, send)
         return

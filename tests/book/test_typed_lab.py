@@ -47,7 +47,6 @@ if self.held:
         pass
 self.held = None""",
 }
-ROWS = "(lines) => lines.map((line) => line.textContent).join('\\n')"
 
 
 @dataclass
@@ -89,8 +88,10 @@ class Typist:
         self.check()
 
     def check(self):
-        assert self.tab.editor.locator(".cm-line").evaluate_all(ROWS) == self.text
         assert self.tab.saved(LOCK) == self.text
+        lines = self.tab.editor.locator(".cm-line")
+        lines.nth(self.text.count("\n")).wait_for()  # the editor draws its last lines a frame later
+        assert lines.all_text_contents() == self.text.split("\n")
 
 
 def graded(tab, directory):
@@ -108,9 +109,7 @@ def graded(tab, directory):
 def test_the_banner_agrees_with_the_grader(browser, address, tmp_path):
     with open_workspace(browser, address) as tab:
         page, typist = tab.page, Typist(tab)
-        page.set_viewport_size(
-            {"width": 1280, "height": 1800}
-        )  # so that the editor draws every line
+        page.set_viewport_size({"width": 1280, "height": 2800})  # only lines in view are drawn
         tab.enter("lock.html")
         for method in BODIES:
             typist.fill_in(method)

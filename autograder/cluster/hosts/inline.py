@@ -123,6 +123,8 @@ class InlineHost:
     def _finalize(self, task: asyncio.Task[Any]) -> None:
         if self.loop_guard is not None:
             self.loop_guard.forbid_loops()  # a loop with a bare `except` would survive `close`
+        # Otherwise asyncio reports each task when it is collected, which is slow and goes nowhere.
+        task._log_destroy_pending = False  # type: ignore[attr-defined]
         task.get_coro().close()
 
     def run_as(self, process: InlineProcess, code: Callable[[], ResultT]) -> ResultT:
