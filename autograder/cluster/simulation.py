@@ -119,10 +119,12 @@ class Simulation:
     def close(self) -> None:
         """Kill every node, drop all waiters and trace watchers, and release the host."""
         self._changed, self.trace.watchers = [], []
-        for member in self.members.values():
-            if member.running:
-                self.terminate(member, "exit", "the test is over")
-        self.host.close()
+        try:
+            for member in self.members.values():
+                if member.running:
+                    self.terminate(member, "exit", "the test is over")
+        finally:
+            self.host.close()
 
     # ---- Node lifecycle --------------------------------------------------------------------------
 

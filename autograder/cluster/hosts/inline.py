@@ -108,8 +108,10 @@ class InlineHost:
 
     def close(self) -> None:
         """Finalize the abandoned tasks without any effect, and undo every change to the process."""
-        self._finalize_abandoned()
-        self._patches.undo()
+        try:
+            self._finalize_abandoned()
+        finally:
+            self._patches.undo()
 
     def _finalize_abandoned(self) -> None:
         while self._abandoned:

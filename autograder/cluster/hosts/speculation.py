@@ -79,6 +79,7 @@ class SpeculativeHost(InlineHost):
         A finalizer may change files, so it must not run at an arbitrary time, or after the patches are
         undone. Meanwhile the run's objects stay in the youngest generation, which is cheap to collect.
         """
+        gc.collect(0)  # the caller's garbage, whose finalizers need the real functions
         self._garbage_owner = _Execution(self, start, [], {}, 0)  # its journal is never executed
         FilePatches(self._patches, self._file_user)
         if gc.isenabled():
@@ -90,9 +91,8 @@ class SpeculativeHost(InlineHost):
         if not self._open_files:
             super()._finalize_abandoned()
             return
-        self._patches.replace(
-            sys, "unraisablehook", lambda _: None
-        )  # a process would run no finalizer
+        # A process would run no finalizer, so their errors are not reported.
+        self._patches.replace(sys, "unraisablehook", lambda _: None)
         self.run_as(self._garbage_owner, super()._finalize_abandoned)
         self.run_as(self._garbage_owner, self._collect_garbage)
 
@@ -269,7 +269,7 @@ class SpeculativeHandle(NodeHandle):
         if self._execution.has_diverged:
             raise Unsupported(
                 f"{self._start.id} acted differently when its steps were repeated, perhaps because it "
-                "depends on the order of a set of objects: use --host process"
+                "depends on an object's address or the order of a set of objects: use --host process"
             )
 
     def _advance(self, now: int) -> None:
