@@ -10,6 +10,7 @@ import os
 import shutil
 import sys
 import tempfile
+import weakref
 from itertools import count
 from pathlib import Path
 from textwrap import dedent, indent
@@ -18,6 +19,7 @@ import psutil
 import pytest
 
 from autograder.catalog import REPOSITORY
+from autograder.cluster.hosts.speculation import SpeculativeHandle, SpeculativeHost
 from autograder.suites.mapreduce import test_killed
 from autograder.testing import DIE, GO, Unsupported, tear
 from tests.helpers import run_on, write_root
@@ -184,10 +186,11 @@ def test_a_node_sees_a_pause_in_a_blocking_call_and_repeats_no_effect(tmp_path):
     assert (b"(7,)" in trace, files["old"]) == (True, b"old contents!!")
 
 
-def test_a_name_made_from_an_id_survives_a_pause(tmp_path, monkeypatch):
+@pytest.mark.parametrize("name", ["id(self)", "hash(self)"])
+def test_a_name_made_from_an_address_survives_a_pause(tmp_path, monkeypatch, name):
     uncached = [object()]  # a library may call `id` only the first time that it is used
     monkeypatch.setattr(sys, "library", lambda: uncached and id(uncached.pop()), raising=False)
-    _, files = run(tmp_path, "sys.library(); Path(str(id(self))).touch(); time.sleep(1)", pause)
+    _, files = run(tmp_path, f"sys.library(); Path(str({name})).touch(); time.sleep(1)", pause)
     assert len(files) == 2
 
 
@@ -218,6 +221,16 @@ def test_errors_are_the_same(tmp_path):
             try: eval(call)
             except Exception as error: self.say(type(error))"""
     assert on_both_hosts(tmp_path, body, no_fault)[0].count(b"<class") >= 12
+
+
+def test_a_syntax_error_is_not_an_access_to_a_shared_file(tmp_path):
+    body = "import ast\nwith contextlib.suppress(SyntaxError): ast.parse('for x in y:')"
+    on_both_hosts(tmp_path, body, no_fault)
+
+
+def test_a_new_file_does_not_look_abandoned(tmp_path):
+    body = "time.sleep(15); Path('new').touch(); assert time.time() - os.path.getmtime('new') < 10"
+    on_both_hosts(tmp_path, body, no_fault)
 
 
 def test_a_node_cannot_change_the_callers_files(tmp_path):
@@ -260,6 +273,36 @@ def test_a_run_without_shared_files_patches_no_file_function(tmp_path):
 
     before = interpreter_state()
     run(tmp_path, "pass", check)
+
+
+@pytest.mark.parametrize(
+    ("owner", "method"), [(SpeculativeHandle, "end"), (SpeculativeHost, "_collect_garbage")]
+)
+def test_an_interrupt_during_cleanup_restores_the_interpreter(tmp_path, monkeypatch, owner, method):
+    real = getattr(owner, method)
+
+    def interrupt(self):
+        real(self)
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(owner, method, interrupt)
+    before = interpreter_state()
+    with pytest.raises(KeyboardInterrupt):
+        run(tmp_path, "await asyncio.sleep(99)", no_fault)
+    assert interpreter_state() == before
+
+
+def test_the_callers_garbage_is_finalized_with_real_files(tmp_path):
+    async def leave_garbage(cluster):
+        gc.collect(0)  # so that the next collection is not due
+        cycle = type("Cycle", (), {})  # every class refers to itself
+        weakref.finalize(cycle, shutil.rmtree, tmp_path / "scratch")
+        del cycle
+        await cluster.start(PROGRAM)
+
+    (tmp_path / "scratch/inner").mkdir(parents=True)
+    run(tmp_path, "pass", leave_garbage)
+    assert not (tmp_path / "scratch").exists()
 
 
 def test_the_caller_is_unaffected_by_a_mounted_directory(tmp_path):

@@ -8,6 +8,7 @@ import errno
 import glob
 import io
 import os
+import re
 import shutil
 import stat
 import sys
@@ -28,6 +29,9 @@ _OTHERS = """stat lstat fstat access listdir scandir dup close fsync fdatasync l
     pwrite writev pwritev ftruncate fchmod"""
 _FILE_PARAMETERS = ("path", "file", "src", "fd")
 _SYSTEM_TEMPORARY = ("/tmp", "/var/tmp", "/usr/tmp")  # a process tries these first, in vain
+# SQLite's temporary databases, and source names such as "<string>". Python tries to open the latter at
+# each syntax error, including those that `traceback` catches while it formats another exception.
+_NOT_A_FILE = re.compile(r"|:memory:|<.*>")
 
 
 class SharingNode(Protocol):
@@ -163,7 +167,9 @@ class FilePatches:
         """Stop an access that has bypassed the patches, because a crash could not prevent it."""
         is_access = event == "open" or event in FILE_EVENTS or event in NATIVE_FILE_EVENTS
         node = self._current()
-        if node and is_access and args[0] not in ("", ":memory:") and node.files.is_shared(args[0]):
+        if not (node and is_access and node.files.is_shared(args[0])):
+            return
+        if not (isinstance(args[0], str) and _NOT_A_FILE.fullmatch(args[0])):
             _refuse("io.FileIO" if event == "open" else event.removesuffix(".__new__"), node)
 
 
@@ -200,6 +206,8 @@ def _temporary_directory(node: SharingNode) -> str | None:
 
 def _salted_hash(node: SharingNode, value: object) -> int:
     """Hash text differently in different nodes, as separate processes do."""
+    if value is not None and type(value).__hash__ is object.__hash__:  # derived from its address
+        return node.repeatable_id(value) >> 4
     if isinstance(value, tuple):
         return hash(tuple(_salted_hash(node, item) for item in value))
     if isinstance(value, str):

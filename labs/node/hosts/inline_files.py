@@ -16,10 +16,12 @@ import zlib
 from itertools import count
 from typing import Any, NamedTuple, NoReturn, Protocol
 
-from labs.node.hosts.determinism import EPOCH, Listing
+from labs.node.hosts.determinism import Listing
 
 DIRECTORY = -1  # the answer to a request for the size of a directory
 FIRST_DESCRIPTOR = 1 << 30  # above every real one
+# A process sees real file times, which are decades ahead of its virtual clock, so no file looks old.
+_FILE_TIME = 1_800_000_000
 _DELETE_ON_CLOSE = getattr(os, "O_TEMPORARY", 0)  # Windows only
 _MODE_FLAGS = {
     "r": 0,
@@ -106,10 +108,10 @@ class NodeFiles:
             size = self._ask("size", absolute, names=(path,))
         mode = stat.S_IFDIR | 0o755 if size == DIRECTORY else stat.S_IFREG | 0o644
         inode = zlib.crc32(os.fsencode(absolute[len(self._inside) :]))
-        extra = {f"st_{kind}time_ns": EPOCH * 10**9 for kind in "amc"}
+        extra = {f"st_{kind}time_ns": _FILE_TIME * 10**9 for kind in "amc"}
         extra |= {"st_blksize": self._buffer_size, "st_file_attributes": 0, "st_reparse_tag": 0}
         known = {name: value for name, value in extra.items() if hasattr(os.stat_result, name)}
-        return os.stat_result((mode, inode, 0, 1, 0, 0, max(size, 0), EPOCH, EPOCH, EPOCH), known)
+        return os.stat_result((mode, inode, 0, 1, 0, 0, max(size, 0), *[_FILE_TIME] * 3), known)
 
     def access(self, path: Any, mode: int, *, dir_fd: int | None = None, **options: bool) -> bool:
         return not isinstance(self._host.request("size", self._absolute(path, dir_fd)), Failure)
