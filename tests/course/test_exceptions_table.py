@@ -8,6 +8,7 @@ from datetime import date, datetime
 import pytest
 
 from autograder.course.settings.course_toml import SettingsError, parse_settings
+from autograder.course.settings.exceptions_table import unnamed_tables
 
 HEADER = "student,lab,extension,submitted_at,adjustment,reason\n"
 COURSE = 'timezone = "Europe/Berlin"\n[labs.lock]\ndue = 2026-11-01\nextensions.bo = "1 day"\n'
@@ -83,3 +84,30 @@ def test_damaged_table_raises_only_settings_error(tmp_path):
         text[rng.randrange(len(text))] = rng.choice(["", *'09,;"\n./é\0'])
         with suppress(SettingsError):
             read(tmp_path, "".join(text))
+
+
+@pytest.mark.parametrize("setting", ["", 'exceptions = "named.csv"\n'])
+@pytest.mark.parametrize(
+    ("name", "text", "is_reported"),
+    [
+        ("exceptions.csv", HEADER + "al,lock,1 day", True),
+        ("Exceptions (1).CSV", HEADER + "bo,lock,2 days", True),
+        ("exceptions.xlsx", "PK\x03 damaged", True),
+        ("extensions.csv", "who,days\nal,2", True),
+        ("Sheet1.csv", HEADER + "al,kv,,,2,Why", True),
+        ("exceptions.csv", HEADER + "bo,lock,1 day", False),
+        ("exceptions.csv", HEADER, False),
+        ("exceptions.csv", "", False),
+        ("~$exceptions.xlsx", "owner", False),
+        ("exceptions_backup.csv", HEADER + "al,lock,1 day", False),
+        ("scores.csv", "student,lab,score,reason\nal,lock,2,Why", False),
+        ("whose.csv", "file,student\nlock.py,al", False),
+        ("gradebook.csv", "Student,ID,Extension\nal,1,2", False),
+    ],
+)
+def test_table_that_the_settings_do_not_name(tmp_path, setting, name, text, is_reported):
+    (tmp_path / "named.csv").write_text(HEADER + "cy,lock,1 day" * bool(setting))
+    (tmp_path / name).write_text(text)
+    settings = parse_settings(tomllib.loads(setting + COURSE), str(tmp_path))
+    assert [name in warning for warning in unnamed_tables(settings)] == [True] * is_reported
+    assert "al" not in settings.of("lock").extensions

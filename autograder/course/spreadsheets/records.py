@@ -11,6 +11,11 @@ from autograder.course.spreadsheets.csv_table import TableError, read_tables
 Record = dict[str, str]  # a row's cells, by the name of the column
 
 
+def column_name(label: str) -> str:
+    """Return the name that a header's cell gives to its column, such as `submitted_at`."""
+    return re.sub(r"[\s-]+", "_", label.lower())
+
+
 def read_records(
     file: Path, required: Sequence[str], optional: Sequence[str] | None = None
 ) -> Iterator[Record]:
@@ -26,7 +31,7 @@ def read_records(
     for _, rows in read_tables(file, formatted=True):
         header: list[str] = []
         for row in rows:
-            labels = [re.sub(r"[\s-]+", "_", cell.lower()) for cell in row]
+            labels = list(map(column_name, row))
             place = f"{file}: the row {','.join(row):.200}"
             if all(labels.count(name) == 1 for name in required):
                 header, found = labels, True
