@@ -35,6 +35,7 @@ class FinalGrade:
         pending: The reason why the points are not final, or an empty string.
         note: An explanation of points that are not simply those of the tests.
         needs_review: Whether the instructor should look at the grade before uploading it.
+        is_absent: Whether the grade is a zero because no submission was found.
     """
 
     student: str
@@ -43,6 +44,7 @@ class FinalGrade:
     pending: str = ""
     note: str = ""
     needs_review: bool = False
+    is_absent: bool = False
 
 
 class Change(NamedTuple):

@@ -56,6 +56,7 @@ class Submission:
         download: The position of its download on the command line.
         match: The owners, if a directory name has already been matched against the roster.
         date: The platform's time in ISO 8601, or its text if that is unreadable.
+        doubts: The reasons to hold its owners' grades, each a clause without a period.
     """
 
     place: str
@@ -71,6 +72,7 @@ class Submission:
     platform: str = ""
     match: Match | None = None
     date: str = ""
+    doubts: list[str] = field(default_factory=list)
 
     @property
     def account(self) -> str:

@@ -19,6 +19,7 @@ from autograder.course.spreadsheets.column_labels import (
     LATE,
     NAMES,
     POINTS_POSSIBLE,
+    SECTION,
     kind_of,
     normalize_id,
     normalize_name,
@@ -27,6 +28,7 @@ from autograder.course.spreadsheets.column_labels import (
 from autograder.course.spreadsheets.csv_table import Rows, TableError, read_tables
 
 CANVAS = {"student", "sisloginid"}  # its gradebook has at least one of these columns
+GRADESCOPE = {"submissionid", "latenesshms"}  # the same for its scores file
 TITLES = 20  # the maximum number of lines above the header
 TEST_STUDENTS = {"student, test", "test student"}  # added by Canvas
 # Matches `Participant 812300` in any language, often without the space: Teilnehmer/in812300,
@@ -52,8 +54,11 @@ class Person:
         short_name: The name without a middle name or a second surname.
         groups: The student's teams.
         late: The roster's note on a late submission, or an empty string.
-        status: The submission's status in Moodle's worksheet.
-        modified: The submission's time in Moodle's worksheet, which is `-` if there is none.
+        status: The submission's status on the platform.
+        modified: The submission's time, for which Moodle writes `-` if there is none.
+        lateness: Gradescope's delay, as in `26:05:00`.
+        section: The student's sections, in the roster's words.
+        platform: "Moodle" or "Gradescope" if the roster describes one assignment's submissions.
     """
 
     key: str
@@ -64,6 +69,9 @@ class Person:
     late: str = ""
     status: str = ""
     modified: str = ""
+    lateness: str = ""
+    section: str = ""
+    platform: str = ""
 
     @property
     def shown(self) -> str:
@@ -99,12 +107,20 @@ def people_in(rows: Rows) -> dict[int, Person]:
         kinds |= _email_column(rows[at + 1 :], kinds)
     if (column := time_column(header)) is not None:
         kinds[column] = "modified"
+    labels = [unaccented_name(label[:_MAX_CELL]) for label in header]
+    kinds |= {n: "section" for n, label in enumerate(labels) if label in SECTION}
+    is_gradescope = "status" in labels and not GRADESCOPE.isdisjoint(labels)
+    if is_gradescope and "submissiontime" in labels:
+        kinds[labels.index("submissiontime")] = "modified"
     found = {
         n: _read_person(kinds, row)
         for n, row in enumerate(rows)
         if n > at and not _is_label_row(row, header, kinds)
     }
-    detect_participant_ids([person.ids for person in found.values()])
+    is_numbered = detect_participant_ids([person.ids for person in found.values()])
+    if is_gradescope or is_numbered or column is not None:
+        for person in found.values():
+            person.platform = "Gradescope" if is_gradescope else "Moodle"
     identified = {normalize_name(person.name) for person in found.values() if person.ids}
     # Among rows with identifiers, a row with only a name is usually a remark. It is kept if it could be
     # confused with a namesake, or in a GitHub roster, where a student may have no account yet.
@@ -122,17 +138,21 @@ def people_in(rows: Rows) -> dict[int, Person]:
     return people
 
 
-def detect_participant_ids(people: Collection[dict[str, str]]) -> None:
+def detect_participant_ids(people: Collection[dict[str, str]]) -> bool:
     """Treat a column as Moodle participant IDs if all its values are the same word plus a number.
 
     The label is not enough: in French and German, it is also used for logins or student numbers.
+    Returns whether there is such a column.
     """
+    is_numbered = False
     for kind in ("participant", "login", "sid"):
         matches = [NUMBERED.match(ids[kind]) for ids in people if kind in ids]
         if len({found and found["word"] for found in matches} - {None}) == 1 and all(matches):
+            is_numbered = True
             for ids in people:
                 if found := NUMBERED.match(ids.pop(kind, "")):
                     ids["participant"] = found["number"]
+    return is_numbered
 
 
 def forget_shared(people: Collection[Person]) -> None:
@@ -260,8 +280,8 @@ def _read_person(kinds: Mapping[int, str], row: Sequence[str]) -> Person:
     group = cells.get("group", "")
     groups = [group, *group.split(", ")] if group else []
     short_name = _name(cells, ("first", "last"))
-    submission = _lateness(cells), cells.get("status", ""), cells.get("modified", "")
-    return Person("", _name(cells, NAMES), ids, short_name, groups, *submission)
+    details = (cells.get(kind, "") for kind in ("status", "modified", "lateness", "section"))
+    return Person("", _name(cells, NAMES), ids, short_name, groups, _lateness(cells), *details)
 
 
 def _name(cells: Mapping[str, str], kinds: Collection[str]) -> str:

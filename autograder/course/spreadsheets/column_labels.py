@@ -97,6 +97,11 @@ GRADE = _labels(
     "grade|bewertung|note|calificación|qualificació|cualificación|kalifikazioa|nota|avaliação|"
     "valutazione|voto|cijfer|beoordeling|оценка|成绩|成績|評点|성적"
 )
+# These labels do not help to find the header, because a title may be `Section: A`.
+SECTION = _labels(
+    "section|sections|section name|abschnitt|sektion|sección|secció|seção|secção|turma|sezione|sectie|"
+    "раздел|секция|班级|班別|セクション|섹션|분반"
+)
 # The row with each column's maximum, in Canvas and Google Classroom.
 POINTS_POSSIBLE = _labels(
     "points possible|points|mögliche punkte|punkte|points possibles|puntos posibles|puntos|"
