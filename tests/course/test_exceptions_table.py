@@ -8,7 +8,7 @@ from datetime import date, datetime
 import pytest
 
 from autograder.course.settings.course_toml import SettingsError, parse_settings
-from autograder.course.settings.exceptions_table import unnamed_tables
+from autograder.course.settings.unnamed_tables import unnamed_tables
 
 HEADER = "student,lab,extension,submitted_at,adjustment,reason\n"
 COURSE = 'timezone = "Europe/Berlin"\n[labs.lock]\ndue = 2026-11-01\nextensions.bo = "1 day"\n'
@@ -62,6 +62,25 @@ def test_workbook_dates_on_every_sheet(tmp_path, options):
     [
         (None, "cannot be read"),
         ("student,lab,extention", "column 'extention'"),
+        *(
+            (f"student,lab,name,{label}\nal,lock,Al,2", "has the column")
+            for label in (
+                "Extensions",
+                "new due date",
+                "days",
+                "approved",
+                "number of days",
+                "Frist",
+            )
+        ),
+        ("student,lab,extension,notes\nal,lock,,two more days", "no extension"),
+        ("student,lab,name,extension\nal,lock,2 days", "no effect in the column"),
+        ('student,lab,name,extension\nal,lock,"Al\ncy,lock,Cy,1 day', "unclosed"),
+        ("student,lab,reason,adjustment,notes\nal,lock,Why,2,5", "one number"),
+        *(
+            (f"{HEADER}al,lock,{text}", "expected")
+            for text in ("1.5 weeks", "-1 week", "1 day 2 days", "1 week 2", "1 month")
+        ),
         (HEADER + "al,lokc,1 day", "al,lokc.*no lab"),
         (HEADER + "bo,lock,2 days", "bo,lock.*contradicts"),
         (HEADER + "al,lock,11/06/2026", "ambiguous"),
@@ -75,6 +94,27 @@ def test_workbook_dates_on_every_sheet(tmp_path, options):
 def test_errors(tmp_path, text, message):
     with pytest.raises(SettingsError, match=message):
         read(tmp_path, text)
+
+
+def test_extra_columns_have_no_effect(tmp_path):
+    text = "Full name,student,E-Mail,lab,extension,Notes,Approved by,Note: days left\n"
+    text += "Al Li,al,al@u.example,lock,2 days,asked for 5 days,Jo,3\nCy Wu,cy,cy@u.example"
+    assert read(tmp_path, text) == in_toml('extensions.al = "2 days"')
+
+
+@pytest.mark.parametrize(
+    ("duration", "end"),
+    [
+        ("1 week", "2026-11-08 23:59"),
+        ("1 Week 2 days", "2026-11-10 23:59"),
+        ("90 minutes", "2026-11-02 01:29"),
+        ("22 weeks, 1 day and 2 hours", "2027-04-06 01:59"),  # the clocks change in between
+    ],
+)
+def test_durations(tmp_path, duration, end):
+    expected = in_toml(f'extensions.al = "{end}"')
+    assert read(tmp_path, f'{HEADER}al,lock,"{duration}"') == expected
+    assert in_toml(f'extensions.al = "{duration}"') == expected
 
 
 def test_damaged_table_raises_only_settings_error(tmp_path):

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 import re
+from collections import Counter
 from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from typing import NamedTuple
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
@@ -17,7 +18,8 @@ _YEARS = range(2000, 2200)
 _TIME = re.compile(
     r"(\d{4}-\d\d-\d\d)(?:[ T]+(\d\d:\d\d(?::\d\d(?:\.\d+)?)?) *(Z|UTC|[+-]\d\d:?\d\d)?)?", re.ASCII
 )
-_DURATION = re.compile(r"(\d{1,4}) *(hour|day)s?", re.ASCII)
+_AMOUNT = re.compile(r"(\d{1,4}) ?(week|day|hour|minute)s?", re.ASCII)
+_DURATION = re.compile(rf"{_AMOUNT.pattern}(?:,? (?:and )?{_AMOUNT.pattern})*", re.ASCII)
 _PENALTY = re.compile(r"(\d{1,5}(?:\.\d{1,5})?) *(%|points?)(?: +per +(hour|day))?", re.ASCII)
 
 
@@ -65,12 +67,11 @@ def _localize(local: datetime, zone: tzinfo) -> datetime:
 
 def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> datetime:
     """Return the deadline for an extension, which is a time or a duration. Raises `ValueError`."""
-    match = _DURATION.fullmatch(value.strip().lower()) if isinstance(value, str) else None
-    if match and match[2] == "hour":
-        return due + int(match[1]) * HOUR
-    if match:
-        zone = zone or due.tzinfo or UTC
-        return _localize(_wall_clock(due, zone) + int(match[1]) * DAY, zone)
+    if amounts := _parse_duration(str(value)):
+        if days := 7 * amounts["week"] + amounts["day"]:
+            zone = zone or due.tzinfo or UTC
+            due = _localize(_wall_clock(due, zone) + days * DAY, zone)
+        return due + timedelta(hours=amounts["hour"], minutes=amounts["minute"])
     if not isinstance(value, date) and not _TIME.fullmatch(str(value).strip()):
         raise ValueError(
             f'expected "2 days", "36 hours" or a time such as "2026-11-09 23:59", not {value!r:.60}'
@@ -79,6 +80,14 @@ def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> dateti
     if extended < due:
         raise ValueError(f"{format_time(extended, zone)} is before the due date")
     return extended
+
+
+def _parse_duration(text: str) -> Counter[str] | None:
+    """Return the amounts by unit in a text such as "1 week 2 days", if no unit is repeated."""
+    text = " ".join(text.lower().split())
+    parts = _AMOUNT.findall(text)
+    amounts = Counter({unit: int(number) for number, unit in parts})
+    return amounts if _DURATION.fullmatch(text) and len(amounts) == len(parts) else None
 
 
 def _wall_clock(moment: datetime, zone: tzinfo | None) -> datetime:

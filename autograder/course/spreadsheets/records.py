@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
@@ -17,12 +17,15 @@ def column_name(label: str) -> str:
 
 
 def read_records(
-    file: Path, required: Sequence[str], optional: Sequence[str] | None = None
+    file: Path,
+    required: Sequence[str],
+    optional: Sequence[str] | None = None,
+    is_extra: Callable[[str], bool] = lambda name: False,
 ) -> Iterator[Record]:
     """Yield the rows below the header of the first sheet that has the required columns.
 
     With `optional`, no entry may be overlooked: every sheet with a header is read, and any other
-    column is an error, as is an entry that has no header above it.
+    column is an error unless it `is_extra`, as is an entry that has no header above it.
 
     Raises:
         TableError: If the file is unreadable, or its header or the shape of a row is wrong.
@@ -36,7 +39,7 @@ def read_records(
             if all(labels.count(name) == 1 for name in required):
                 header, found = labels, True
                 if optional:
-                    _check_labels(place, labels, [*required, *optional])
+                    _check_labels(place, labels, [*required, *optional], is_extra)
             elif header:
                 unnamed = [cell for name, cell in zip(header, row, strict=False) if not name]
                 if any(row[len(header) :]) or (optional and any(unnamed)):  # such as 2,5 unquoted
@@ -50,9 +53,14 @@ def read_records(
         raise TableError(f"{file} needs {needs}.")
 
 
-def _check_labels(place: str, labels: list[str], known: list[str]) -> None:
+def _check_labels(
+    place: str, labels: list[str], known: list[str], is_extra: Callable[[str], bool]
+) -> None:
     for label in filter(None, labels):
-        if label not in known:
-            raise TableError(f"{place} has the column {label!r}. Expected {', '.join(known)}.")
+        if label not in known and not is_extra(label):
+            raise TableError(
+                f"{place} has the column {label!r}. Expected {', '.join(known)}. "
+                f"If it should have no effect, name it 'note: {label}'."
+            )
         if labels.count(label) > 1:
             raise TableError(f"{place} has the column {label!r} twice.")
