@@ -1,7 +1,8 @@
-"""The `autograder confirm-time` command, which keeps the time of a changed submission."""
+"""The `autograder confirm-time` command, with which the instructor resolves a doubt."""
 
 from __future__ import annotations
 
+import os
 from datetime import datetime
 from pathlib import Path
 
@@ -12,28 +13,57 @@ from autograder.course.errors import CourseError
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import settings_of
 from autograder.course.settings.deadlines import format_time
+from autograder.course.submissions import collection_times
+from autograder.course.submissions.import_log import updating_log
 from autograder.course.submissions.receipts import confirm_time, read_arrival, record_entry
+from autograder.sanitize import MAX_EVIDENCE, line
 
 
 @click.command("confirm-time")
 @click.argument("student")
 @assignment_options
 def confirm_time_command(student: str, name: str, results: Path, course: Path | None) -> None:
-    """Keep the time of STUDENT's submission although the code has changed.
+    """Confirm that STUDENT's submission and its time are right as they are.
 
-    An upload's time and submitted_at belong to one version of the code, so a later change holds the
-    grade back. Use this command if the time is still right, for example because you repaired a file.
+    If the code has changed, for example because you repaired a file, it keeps the time of its upload or
+    its submitted_at. Otherwise the command dismisses the doubts that hold the grade, and lists them.
+    If there are none, it records that the student has submitted nothing else up to now.
     """
     with reporting_errors():
         settings = settings_of(name, results, course)
         arrivals = Arrivals(settings, settings.assignment(name), results)
-        found, entered = arrivals.located.get(student), arrivals.policy.entered(name, student)
-        if not found:
-            raise CourseError(f"{student} has no submission for {name}.")
-        record_entry(found.directory, arrivals.lab, entered, force=True, others=found.others)
-        confirm_time(found.directory, arrivals.lab)
-        time = entered or read_arrival(found.directory, arrivals.lab, settings.zone)
-    when = (
-        format_time(time, settings.zone) if isinstance(time, datetime) else "the time of its upload"
-    )
-    click.echo(f"{found.directory} counts as submitted at {when}. Grade again.")
+        message = _keep_time(arrivals, student) or _dismiss(arrivals, student)
+    click.echo(line(f"{message} Grade again.", MAX_EVIDENCE))
+
+
+def _keep_time(arrivals: Arrivals, student: str) -> str:
+    """Tie a submission's time to its present code. Return a message, or "" if nothing changed."""
+    if not (found := arrivals.located.get(student)):
+        return ""
+    lab, zone = arrivals.lab, arrivals.settings.zone
+    entered = arrivals.policy.entered(lab.assignment, student)
+    before = read_arrival(found.directory, lab, zone, entered, found.others)
+    record_entry(found.directory, lab, entered, force=True, others=found.others)
+    confirm_time(found.directory, lab)
+    after = read_arrival(found.directory, lab, zone, entered, found.others)
+    time = entered or after
+    when = format_time(time, zone) if isinstance(time, datetime) else "the time of its upload"
+    return f"{found.directory} counts as submitted at {when}." if after != before else ""
+
+
+def _dismiss(arrivals: Arrivals, student: str) -> str:
+    """Dismiss a student's doubts, or else record that no upload is missing. Return a message."""
+    evidence, doubts, name = arrivals.evidence, arrivals.doubts, arrivals.lab.assignment
+    batches = [
+        batch for batch in evidence.batches if batch.is_dir() and student in os.listdir(batch)
+    ]
+    if not (batches or student in evidence.students or evidence.seen(student)):
+        raise CourseError(f"{student} has no submission for {name}.")
+    holds = list(dict.fromkeys(doubts.of(student) + doubts.of(student, would_be_zero=True)))
+    with updating_log((batches or evidence.batches)[0], arrivals.lab) as log:
+        if holds:
+            keys = [doubts.key(student, each) for each in holds]
+            log.update(student, confirmed=log.of(student).confirmed + keys)
+            return f"Dismissed for {student}: {'; '.join(each.reason for each in holds)}."
+        log.update(student, confirmed_at=collection_times.now())
+        return f"Recorded that {student} has submitted nothing else for {name} up to now."

@@ -29,7 +29,6 @@ from autograder.course.errors import CourseError
 from autograder.course.files import portable_path
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import adjusted_students, open_term
-from autograder.course.grades.ledger import last_reported
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.tables import Tables
 from autograder.course.runner.batch import Grader, grade_all
@@ -149,14 +148,14 @@ def grade_class_command(
 
 def _record_batch(arrivals: Arrivals, students: list[Student], console: Console) -> list[Student]:
     """Record the facts about a batch, and return the directories to grade for its students."""
-    name, batch = arrivals.lab.assignment, arrivals.batches[0]
+    batch = arrivals.batches[0]
     notices = []
     try:
         arrivals.add(batch)
     except OSError as error:
         notices.append(f"Later changes in {batch} will go unnoticed: {error}.")
     notices += arrivals.record()
-    chosen = list(arrivals.to_grade(students, last_reported(arrivals.results / name)))
+    chosen = list(arrivals.to_grade(students))
     notices += [
         f"{each.shown}: the submission in {each.folder} counts."
         for each in chosen

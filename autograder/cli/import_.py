@@ -15,16 +15,20 @@ from autograder.cli.options import ASSIGNMENT, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
 from autograder.course.grades.arrivals import Arrivals
+from autograder.course.grades.doubts import UNASSIGNED
+from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Policy
+from autograder.course.grades.time_bounds import platform_deadlines
 from autograder.course.lms.download import DownloadError, Entry, opened
+from autograder.course.lms.findings_writer import short_path
 from autograder.course.lms.importing import Imported, import_downloads
 from autograder.course.lms.report import IMPORTED, LEFT_OUT, QUESTION, Level
 from autograder.course.lms.roster import Person, folder_name, read_roster
+from autograder.course.lms.statuses import status_of
 from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import SettingsError, find_settings
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.submissions.batches import batches_of
-from autograder.course.submissions.collection_times import record_collection
 from autograder.course.submissions.timestamps import exact_time
 from autograder.sanitize import MAX_SENTENCE, line
 
@@ -84,15 +88,15 @@ def import_command(
         deadline = due and _deadline(due, settings.zone)
         arrivals = Arrivals(settings, assignment, results)
         if Policy(settings, lab).rules.submitted_at:  # these times are for the code in every batch
-            for failure in arrivals.record():
+            for failure in arrivals.update_receipts():
                 click.echo(line(failure, MAX_SENTENCE))
         with opened(downloads, own=[into, owners, results, *filter(None, [roster])]) as files:
             done = import_downloads(
-                files, assignment, people, answers, into, results / lab, deadline, settings
+                files, assignment, people, answers, into, results / lab, deadline, settings, roster
             )
         if into not in batches_of(results, lab):
             arrivals.add(into)
-        _record_time(into, lab, downloads)
+        problems = list(_problems(Arrivals(settings, assignment, results, [into]), done.withdrawn))
     except (TableError, DownloadError, SettingsError, CourseError) as error:
         raise InputError(line(str(error), MAX_SENTENCE)) from None
     except OSError as error:
@@ -103,22 +107,34 @@ def import_command(
     )
     if due and not due.tzinfo and not settings.zone:
         messages.append("--due is in this computer's time zone, because no timezone is set.")
-    messages += [*_summary(done, into, due), *_absent(done, people, into, lab), *_warnings(done)]
+    messages += [*_summary(done, into, due), *_absent(done, people, into, lab), *_notes(done)]
+    messages += _listed("Check these; each holds a grade until it is resolved:", problems)
     for message in [*messages, *_questions(done, owners, lab)]:
         click.echo(line(message, sys.maxsize))
-    worst = max([each.level for each in done.outcomes] + [level for level, _ in done.notes])
-    if worst is Level.DAMAGED:
+    if any(each.level is Level.DAMAGED for each in done.outcomes):
         sys.exit(UNUSABLE)
-    if worst is Level.CHECK or done.assignment.questions or done.assignment.unconfirmed:
+    if problems or done.assignment.questions or done.assignment.unconfirmed:
         sys.exit(NEEDS_ATTENTION)
 
 
-def _record_time(into: Path, lab: str, downloads: Sequence[Path]) -> None:
-    try:
-        record_collection(into, lab, downloads)
-    except OSError as error:  # the file is beside `into`, where an import needs no other access
-        notice = f"The time of this import was not recorded beside {into}: {error.strerror}."
-        click.echo(line(notice, MAX_SENTENCE))
+def _problems(arrivals: Arrivals, withdrawn: Sequence[str]) -> Iterator[str]:
+    """Yield the open problems. They are read back from disk, so none is printed but not stored."""
+    evidence, doubts = arrivals.evidence, arrivals.doubts
+    for student in withdrawn:
+        yield f"{student}: {max(each.withdrawn for each in evidence.findings(student))}"
+    for path, each in evidence.unowned.items():
+        if each.problem:
+            yield f"{path} was {LEFT_OUT}: {each.problem}"
+    name, extended = evidence.lab.assignment, platform_deadlines(evidence)
+    policy = Policy(arrivals.settings, name, platform_deadlines={name: extended})
+    for student in evidence.students:
+        holds = [hold for hold in doubts.of(student) if hold.reason != UNASSIGNED]  # asked below
+        if student in extended:
+            times, hold = arrivals.times(student, Ledger()), policy.missing_extension(name, student)
+            best = 100 if name in times else 0
+            grade = policy.apply(student, best, 100, times, now=evidence.known_until(student))
+            holds += [hold] if hold.reason in grade.pending else []
+        yield from (f"{student}: {hold.reason}. {hold.remedy}." for hold in holds)
 
 
 def _deadline(due: datetime, zone: tzinfo | None) -> datetime:
@@ -146,7 +162,9 @@ def _summary(done: Imported, into: Path, due: datetime | None) -> Iterator[str]:
     teams = defaultdict(list)
     for student, own in attempts:
         teams[own[-1].place].append(student)
-    shared = [f"{_path(place)}: {', '.join(team)}" for place, team in teams.items() if team[1:]]
+    shared = [
+        f"{short_path(place)}: {', '.join(team)}" for place, team in teams.items() if team[1:]
+    ]
     yield from _listed("Teams, with a copy for each member:", shared)
     if done.late:
         yield f"Late ({len(done.late)}), before any penalty or grace hours:"
@@ -154,7 +172,7 @@ def _summary(done: Imported, into: Path, due: datetime | None) -> Iterator[str]:
     unknown = [
         f"{name}: {each.unreadable}" for name, each in done.receipts.items() if each.unreadable
     ]
-    title = "Unusable times, which hold the grade. Correct them and import again, or enter submitted_at:"
+    title = "Unusable times, which can hold a grade. Correct them and import again, or enter submitted_at:"
     yield from _listed(title, unknown)
     if due and (undated := sum(not each.date for each in done.receipts.values())):
         yield f"--due was not checked for {counted(undated, 'student')}: the download has no time."
@@ -166,7 +184,8 @@ def _absent(done: Imported, people: Sequence[Person], into: Path, lab: str) -> I
     for person in people:
         student = folder_name(person.key)
         if student not in done.assignment.attempts and person.key not in candidates:
-            title = "No submission found" if done.assignment.questions else "No submission"
+            is_sure = not (done.assignment.questions or status_of(person).has_work)
+            title = "No submission" if is_sure else "No submission found"
             if (into / student / lab).is_dir():
                 title = f"Not in this download, but already in {into}"
             lists[title].append(person.shown)
@@ -174,30 +193,28 @@ def _absent(done: Imported, people: Sequence[Person], into: Path, lab: str) -> I
         yield from (f"{title} ({len(names)}): {'; '.join(names)}" for title, names in lists.items())
 
 
-def _warnings(done: Imported) -> Iterator[str]:
-    messages = [*done.notes]
+def _notes(done: Imported) -> Iterator[str]:
+    notes = [*done.notes]
     for each in done.outcomes:
-        if each.level > Level.ROUTINE:
+        if each.level is Level.NOTE:
             student = f"{each.student}: " if each.student else ""
-            text = f"{student}{_path(each.entry.path)} was {each.result}: {each.reason}"
-            messages.append((each.level, text))
-    yield from _listed("Notes:", [text for level, text in messages if level is Level.NOTE])
-    yield from _listed(
-        "Check these before grading:", [t for level, t in messages if level > Level.NOTE]
-    )
+            notes.append(f"{student}{short_path(each.entry.path)} was {each.result}: {each.reason}")
+    yield from _listed("Notes:", notes)
 
 
 def _questions(done: Imported, owners: Path, lab: str) -> Iterator[str]:
     if unconfirmed := done.assignment.unconfirmed:
         title = f"Old answers from {owners} were used, but they may be from another lab:"
-        yield from _listed(title, [f"{_path(at)}: {answer}" for at, answer in unconfirmed.items()])
+        yield from _listed(
+            title, [f"{short_path(at)}: {answer}" for at, answer in unconfirmed.items()]
+        )
         yield (
             f"In the lab column of {owners}, enter the lab that each answer was given for ({lab} to "
             "confirm it). Then run the same command again."
         )
     if questions := done.assignment.questions:
         lines = [
-            f"{_path(each.submission.place)}: {each.why}"
+            f"{short_path(each.submission.place)}: {each.why}"
             + (f" ({' or '.join(each.candidates)})" if each.candidates else "")
             for each in questions
         ]
@@ -214,7 +231,3 @@ def _listed(title: str, items: Sequence[str]) -> Iterator[str]:
         yield from (f"  {line(item, MAX_SENTENCE)}" for item in items[:_MAX_LINES])
     if len(items) > _MAX_LINES:
         yield f"  and {len(items) - _MAX_LINES:,} more"
-
-
-def _path(path: str) -> str:
-    return path if len(path) <= _MAX_PATH else f"{path[: _MAX_PATH - 30]}…{path[-29:]}"

@@ -25,8 +25,11 @@ from autograder.course.grades.final_grades import (
 from autograder.course.grades.policy import Policy
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
+from autograder.course.lms.roster import people_in
 from autograder.course.settings.course_toml import SettingsError
 from autograder.course.spreadsheets.csv_table import Table, TableError, read_table
+from autograder.course.submissions.batches import batches_of
+from autograder.course.submissions.import_log import read_log
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
 FILE = click.Path(path_type=Path, exists=True, dir_okay=False)
@@ -85,10 +88,14 @@ def marks_command(
     assert lab is not None  # `ASSIGNMENT` has checked the name
     with input_errors(CourseError, SettingsError, TableError, OSError):
         settings = settings_of(name, results, course, database)
-        grades, origin = final_grades(lab, results, database, source, settings)
-        warnings = check_policy(settings, lab, results, database, source)
         table = read_table(file)
-    unassigned = files_without_owner(results / name / FILE_NAME)
+        people = people_in(table.rows).values()
+        grades, origin = final_grades(lab, results, database, source, settings, people)
+        warnings = check_policy(settings, lab, results, database, source)
+        logs = [read_log(batch, lab) for batch in batches_of(results, name)]
+    unassigned = [path for log in logs for path, each in log.unowned.items() if not each.problem]
+    if not any(log.downloads for log in logs):  # earlier releases kept no log
+        unassigned = files_without_owner(results / name / FILE_NAME)
     try:
         planned = plan(table.rows, grades, lab, column, out_of)
     except TableError as error:
@@ -127,6 +134,11 @@ def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry
     _echo(
         f"{outcome}." + (f" {counted(same, 'cell')} already had the right grade." if same else "")
     )
+    _echo(*_listed("Zeros", [_why_zero(change) for change in changes if not change.grade.points]))
+
+
+def _why_zero(change: Change) -> str:
+    return f"{change.student}: {change.grade.note or 'no test passed'}"
 
 
 def _echo(*lines: str) -> None:

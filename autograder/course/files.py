@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TextIO
+from typing import Any, TextIO, TypeVar
 
 import msgspec
 
@@ -19,6 +19,7 @@ from labs.node.disk import flush
 
 _MAX_FILE_BYTES = 64 << 20  # the size limit for a file written by the grading subprocess
 TEMP_PREFIX = ".new-"  # marks files that are still being written
+T = TypeVar("T")
 
 
 @contextmanager
@@ -60,6 +61,18 @@ def write_json(file: Path, value: object) -> None:
     """Replace a file atomically with the JSON encoding of a value."""
     with atomic_write(file) as opened:
         opened.write(msgspec.json.encode(value).decode())
+
+
+def read_json(file: Path, kind: type[T], remedy: str) -> T:
+    """Decode a file, which is empty if it is absent. Raises `CourseError` if it is damaged."""
+    try:
+        return msgspec.json.decode(file.read_bytes(), type=kind)
+    except (FileNotFoundError, NotADirectoryError):
+        return kind()
+    except OSError as error:
+        raise CourseError(f"{file} cannot be read: {error.strerror}.") from None
+    except (ValueError, RecursionError):
+        raise CourseError(f"{file} is damaged: delete it, and {remedy}.") from None
 
 
 @contextmanager

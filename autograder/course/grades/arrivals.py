@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
-from datetime import datetime
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
 
@@ -13,11 +12,15 @@ from msgspec.structs import replace
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import EMPTY_SUBMISSION_HASH
-from autograder.course.grades.ledger import Ledger, read_ledger
-from autograder.course.grades.nbgrader_scores import VERDICTS
+from autograder.course.files import EMPTY_SUBMISSION_HASH, portable_path
+from autograder.course.grades.doubts import Doubts
+from autograder.course.grades.evidence import Evidence
+from autograder.course.grades.last_seen import Seen, read_last_seen, write_last_seen
+from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Policy, load_policy
+from autograder.course.grades.time_bounds import arrival, platform_deadlines
 from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.settings.deadlines import HOUR, hours_late
 from autograder.course.submissions.batches import (
     Located,
     add_batch,
@@ -26,16 +29,15 @@ from autograder.course.submissions.batches import (
     listed_batches,
     locate,
 )
-from autograder.course.submissions.collection_times import last_collected
+from autograder.course.submissions.findings import DISTANT_PAST
 from autograder.course.submissions.receipts import (
-    Arrival,
     Times,
     UnknownTime,
-    read_arrival,
     read_receipt,
     record_entry,
     write_receipt,
 )
+from autograder.course.submissions.status import Status
 from autograder.course.submissions.students import Student
 
 
@@ -47,6 +49,7 @@ class Arrivals:
         results: The directory with all assignments' results and import reports.
         batches: Directories of submissions in addition to those that `results` was graded from.
         layout: If nbgrader grades, the function that lists its submissions of an assignment.
+        statuses: The students' statuses in the gradebook that is being filled in.
     """
 
     settings: CourseSettings
@@ -54,6 +57,7 @@ class Arrivals:
     results: Path
     batches: Sequence[Path] = ()
     layout: Callable[[Lab], dict[str, Located]] | None = None
+    statuses: Mapping[str, Status] = field(default_factory=dict)
 
     @property
     def course(self) -> Path:
@@ -65,24 +69,25 @@ class Arrivals:
         name = self.lab.assignment
         policy = load_policy(self.settings, name, self.results) or Policy(self.settings, name)
         flagged = {
-            lab.assignment: {
-                each
-                for each in policy.flagged.get(lab.assignment, ())
-                if not _has_own_flag(located.get(each), lab)
-            }
-            for lab, located in {self.lab: self.located, **self._earlier}.items()
+            name: {s for s in policy.flagged.get(name, ()) if each.receipt(s).late is None}
+            for name, each in self._all.items()
         }
-        return dataclasses.replace(policy, flagged=flagged)
+        return dataclasses.replace(
+            policy,
+            flagged=flagged,
+            platform_deadlines={name: platform_deadlines(each) for name, each in self._all.items()},
+            enrolled=self.evidence.enrolled.keys(),
+        )
 
     @cached_property
     def located(self) -> dict[str, Located]:
         """The submission that counts for each student who has one."""
+        batches = self._batches(self.lab) or [self.course / "submitted"]
         own_batches = (
             listed_batches(self.results, self.lab.assignment)
             or [*self.batches]
             or [self.course / "submitted"]
         )
-        batches = self._batches(self.lab) or own_batches
         found = locate(batches, self.lab, self.settings.zone, own_batches, not self.layout)
         if self.layout:  # loose files that are not this lab's code belong to other assignments
             found = {
@@ -100,46 +105,78 @@ class Arrivals:
         return self.layout(self.lab) if self.layout else {}
 
     @cached_property
-    def collected(self) -> datetime:
-        """The time of the last import or collection. A missing submission may have arrived since."""
-        return last_collected(self._batches(self.lab), self.lab.assignment)
+    def evidence(self) -> Evidence:
+        batches = self._batches(self.lab) or [self.course / "submitted"]
+        batches += {each.student.folder.parent for each in self.in_nbgrader.values()}
+        seen = read_last_seen(self.results, self.lab.assignment)
+        return Evidence(self.settings, self.lab, batches, self.located, seen, self.statuses)
+
+    @cached_property
+    def doubts(self) -> Doubts:
+        return Doubts(self.evidence)
 
     def times(self, student: str, reported: Ledger) -> Times:
         """Return the times of a student's submissions of this and the earlier assignments."""
-        found = self.located.get(student)
-        times = {self.lab.assignment: self._arrival(found, self.lab)} if found else {}
-        return times | self.earlier_times(student, reported)
-
-    def earlier_times(self, student: str, reported: Ledger) -> Times:
-        """Return a student's earlier times. A deleted assignment's time comes from `reported`."""
-        times: Times = {}
-        for name, arrivals in self._by_assignment.items():
-            if arrivals is not None:
-                times |= {name: arrivals[student]} if student in arrivals else {}
-            elif name in reported.times.get(student, {}):
-                times[name] = reported.times[student][name]
-            else:
-                reason = f"the grace hours used for {name} are unknown"
-                remedy = (
-                    f"Run `autograder import --lab {name}` on its download, or remove its due date"
-                )
-                times[name] = UnknownTime(reason, remedy)
+        times = self.earlier_times(student, reported)
+        if student in self.located:
+            return {self.lab.assignment: arrival(self.evidence, student)} | times
         return times
 
-    def to_grade(self, students: Sequence[Student], reported: Ledger) -> Iterator[Student]:
+    def earlier_times(self, student: str, reported: Ledger) -> Times:
+        """Return a student's earlier times. Only `reported` may have those of an earlier release."""
+        times: Times = {}
+        for doubts in self._earlier:
+            evidence, name = doubts.evidence, doubts.evidence.lab.assignment
+            is_collected = evidence.located or evidence.last_seen is not None
+            if not is_collected and name in reported.times.get(student, {}):
+                times[name] = reported.times[student][name]
+            elif remedy := self._grace_remedy(doubts, student):
+                times[name] = UnknownTime(
+                    f"the grace hours used for {name} are unknown", remedy, bool(is_collected)
+                )
+            elif student in evidence.located:
+                times[name] = arrival(evidence, student)
+            elif seen := evidence.seen(student):
+                times[name] = seen.time
+        return times
+
+    def _grace_remedy(self, doubts: Doubts, student: str) -> str:
+        """Return the instructor's step if an earlier assignment's submission is in doubt, or ""."""
+        evidence, name = doubts.evidence, doubts.evidence.lab.assignment
+        found, rules = evidence.located.get(student), evidence.rules
+        is_absent = not (found or evidence.seen(student))
+        if not evidence.located and evidence.last_seen is None:
+            return f"Run `autograder import --lab {name}` on its download, or remove its due date"
+        if found and found.rival:
+            return f"Remove {found.directory} or {found.rival}"
+        if holds := doubts.of(student, is_absent):
+            return f"In {name}, {'. '.join(doubts.with_dismissal(holds[0]))}"
+        if is_absent and rules.due:
+            end = (
+                rules.extensions.get(student, rules.due) + self.settings.grace_hours_per_term * HOUR
+            )
+            known = evidence.known_until(student)
+            if known > DISTANT_PAST and not hours_late(known, end):
+                return f"Import or collect {name} again once its grace hours have ended"
+        return ""
+
+    def to_grade(
+        self, students: Sequence[Student], reported: Ledger | None = None
+    ) -> Iterator[Student]:
         """Yield a batch's students, each with the directory of the submission that counts.
 
         An empty directory never replaces the grade from another batch that has since been deleted.
         """
         for student in students:
-            found, batch = self.located.get(student.label), reported.batches.get(student.label)
+            found, seen = self.located.get(student.label), self.evidence.seen(student.label)
+            verdict = self.results / self.lab.assignment / "students" / f"{student.file_name}.json"
             if found:
                 yield (
                     found.student
                     if found.student.name == student.name and not found.rival
                     else student
                 )
-            elif not batch or (self.course / batch).resolve() == student.folder.parent.resolve():
+            elif not (seen and verdict.exists()) or self._is_removed(student.label, seen):
                 yield student
 
     def add(self, batch: Path) -> None:
@@ -150,10 +187,19 @@ class Arrivals:
             add_batch(folder / "elsewhere", self.lab.assignment, batch)
 
     def record(self) -> Iterator[str]:
+        """Store the facts that later changes to the batches could destroy, and yield failures."""
+        yield from self.update_receipts()
+        try:
+            for doubts in self.doubts, *(each for each in self._earlier if each.evidence.located):
+                write_last_seen(self.results, doubts.evidence.lab.assignment, self._seen(doubts))
+        except OSError as error:
+            yield f"The submissions' times were not recorded beside {self.results}: {error}."
+
+    def update_receipts(self) -> Iterator[str]:
         """Add `submitted_at` and the late flags of old imports to the receipts, and yield failures."""
-        for lab, located in {self.lab: self.located, **self._earlier}.items():
-            flagged = self.policy.flagged[lab.assignment]
-            for name, found in located.items():
+        for assignment, evidence in self._all.items():
+            lab, flagged = evidence.lab, self.policy.flagged[assignment]
+            for name, found in evidence.located.items():
                 try:
                     receipt = read_receipt(found.directory, lab)
                     if name in flagged:
@@ -172,41 +218,40 @@ class Arrivals:
         return own + others if others != usual else own  # a common batch shows the same class
 
     @cached_property
-    def _earlier(self) -> dict[Lab, dict[str, Located]]:
+    def _earlier(self) -> list[Doubts]:
         usual = [self.course / "submitted", Path(self.settings.folder, "submitted")]
         nearby, zone = usual + self._batches(self.lab), self.settings.zone
-        earlier = {}
+        earlier = []
         for name in Policy(self.settings, self.lab.assignment).earlier_assignments():
             lab = self.settings.assignment(name)
             flat = listed_batches(self.results, name, exclusive=True)
-            earlier[lab] = self.layout(lab) if self.layout else {}
             graded = all_batches([self.course, Path(self.settings.folder)], name)
-            earlier[lab] |= locate(nearby + self._batches(lab) + graded, lab, zone, flat)
+            batches = nearby + self._batches(lab) + graded
+            located = (self.layout(lab) if self.layout else {}) | locate(batches, lab, zone, flat)
+            seen = read_last_seen(self.results, name)
+            earlier.append(Doubts(Evidence(self.settings, lab, batches, located, seen)))
         return earlier
 
-    @cached_property
-    def _by_assignment(self) -> dict[str, dict[str, Arrival] | None]:
-        """The times by earlier assignment and student, or None if it has not been collected."""
-        times: dict[str, dict[str, Arrival] | None] = {}
-        for lab, located in self._earlier.items():
-            name = lab.assignment
-            ledger = read_ledger(self.results / name) or read_ledger(self.course / VERDICTS / name)
-            stored = ledger.times if ledger else {}
-            known = {student: own[name] for student, own in stored.items() if name in own}
-            known |= {student: self._arrival(found, lab) for student, found in located.items()}
-            times[name] = known if known or ledger else None
-        return times
+    @property
+    def _all(self) -> dict[str, Evidence]:
+        return {d.evidence.lab.assignment: d.evidence for d in (self.doubts, *self._earlier)}
 
-    def _arrival(self, found: Located, lab: Lab) -> Arrival:
-        if found.rival and lab != self.lab:
-            remedy = f"Remove {found.directory} or {found.rival}"
-            return UnknownTime(f"there are two submissions of {lab.assignment}", remedy, True)
-        entered = self.policy.entered(lab.assignment, found.student.label)
-        return read_arrival(found.directory, lab, self.settings.zone, entered, found.others)
+    def _seen(self, doubts: Doubts) -> dict[str, Seen]:
+        """Describe an assignment's present submissions, and keep those that were archived."""
+        evidence = doubts.evidence
+        seen = {
+            name: each
+            for name, each in (evidence.last_seen or {}).items()
+            if doubts is not self.doubts or not self._is_removed(name, each)
+        }
+        for name, found in evidence.located.items():
+            batch = portable_path(found.student.folder.parent, self.course)
+            copied = evidence.copied.get(name, ("", DISTANT_PAST))
+            seen[name] = Seen(batch, arrival(evidence, name), doubts.of(name), *copied)
+        return seen
 
-
-def _has_own_flag(found: Located | None, lab: Lab) -> bool:
-    try:
-        return found is not None and read_receipt(found.directory, lab).late is not None
-    except CourseError:  # `read_arrival` reports it
-        return False
+    def _is_removed(self, student: str, seen: Seen) -> bool:
+        """Return whether a submission that is gone was taken out of the class, and not archived."""
+        batch = (self.course / seen.batch).resolve()
+        is_emptied = batch in map(Path.resolve, self.batches) and (batch / student).is_dir()
+        return is_emptied or bool(self.evidence.withdrawal(student))

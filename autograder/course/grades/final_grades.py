@@ -7,7 +7,7 @@ nbgrader's score is the grade, provided that the two agree on the tests.
 from __future__ import annotations
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -18,13 +18,16 @@ from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, Scores, read_scores
-from autograder.course.grades.policy import load_policy
+from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.term import Term
 from autograder.course.grades.verdicts import JSON_FILE, Points, read_rows
 from autograder.course.lms.gradebook import FinalGrade
+from autograder.course.lms.roster import Person, folder_name
+from autograder.course.lms.statuses import status_of
 from autograder.course.settings.course_toml import CourseSettings, find_settings
 from autograder.course.settings.nbgrader_dates import query_file
-from autograder.course.submissions.batches import listed_batches, locate
+from autograder.course.submissions.batches import batches_of, listed_batches, locate
+from autograder.course.submissions.import_log import read_log
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
 from autograder.sanitize import MAX_SENTENCE, line
 
@@ -108,6 +111,7 @@ def final_grades(
     database: Path | None,
     source: str | None,
     settings: CourseSettings | None = None,
+    people: Iterable[Person] = (),
 ) -> tuple[list[FinalGrade], str]:
     """Return every student's grade, and a sentence that names the source.
 
@@ -117,6 +121,7 @@ def final_grades(
         database: nbgrader's database, if there is one.
         source: `GRADE_CLASS` or `NBGRADER` to read only that one, or None to compare both.
         settings: The settings; by default those with which the class was graded.
+        people: The rows of the gradebook, whose statuses may contradict a grade.
 
     Raises:
         CourseError: The grades are missing, damaged or have changed, or the sources disagree.
@@ -129,7 +134,7 @@ def final_grades(
     )
     if theirs.scores and theirs.scores.students:
         _require_agreement(rows, theirs.scores, lab)
-        grades = list(_entries(theirs))
+        grades = list(_entries(theirs, people))
         agreed = f", which agrees with {file} on the tests" if rows else ""
         return grades, f"The grades are from nbgrader's {database}{agreed}."
     if source == NBGRADER:
@@ -145,30 +150,33 @@ def final_grades(
         raise CourseError(f"There is no {file}: grade the class first.")
     if not ours.points:
         raise CourseError(f"The verdicts of {file} are gone: run {ours.remedies.command()}.")
-    return list(_entries(ours)), f"The grades are from grade-class, in {file.parent}."
+    return list(_entries(ours, people)), f"The grades are from grade-class, in {file.parent}."
 
 
 def check_policy(
     settings: CourseSettings, lab: Lab, results: Path, database: Path | None, source: str | None
 ) -> list[str]:
     """Return the warnings about the course's policy, such as an unknown student's extension."""
-    policy = load_policy(settings, lab.assignment, results)
+    policy = load_policy(settings, lab.assignment, results) or Policy(settings, lab.assignment)
     students = {*last_reported(results / lab.assignment).statements}
     if database and source != GRADE_CLASS:
         students.update(read_scores(database, lab.assignment).students)
-    return policy.warnings(students) if policy else []
+    for batch in batches_of(results, lab.assignment):
+        students.update(name for name, each in read_log(batch, lab).students.items() if each.listed)
+    return policy.warnings(students)
 
 
-def _entries(term: Term) -> Iterator[FinalGrade]:
+def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
     """Yield the current grades, with a note on each that is not simply the points of the tests."""
+    statuses = {folder_name(person.key): status_of(person) for person in people}
+    term = replace(term, arrivals=replace(term.arrivals, statuses=statuses))
     ledger = current_grades(term)
     for name, grade in ledger.statements.items():
         score = term.scores.students.get(name, Score()) if term.scores else Score()
         if ledger.has_policy or term.reported.has_policy:
             score = replace(score, penalty=0)
-        notes = (
-            [] if term.lab.assignment in ledger.times.get(name, {}) else ["nothing was submitted"]
-        )
+        is_absent = term.lab.assignment not in ledger.times.get(name, {})
+        notes = ["nothing was submitted"] if is_absent else []
         if (
             name not in term.arrivals.located
             and (points := term.points.get(name))
@@ -183,7 +191,9 @@ def _entries(term: Term) -> Iterator[FinalGrade]:
         if grade.points != grade.earned:
             notes.append(" ".join([f"{grade.earned:g} points earned.", *grade.steps]))
         pending, note = " ".join(grade.holds()), "; ".join(notes)
-        yield FinalGrade(name, grade.points, grade.max_points, pending, note, score.stale_cells > 0)
+        yield FinalGrade(
+            name, grade.points, grade.max_points, pending, note, score.stale_cells > 0, is_absent
+        )
 
 
 def _listed(items: list[str]) -> str:

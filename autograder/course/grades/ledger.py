@@ -21,7 +21,7 @@ class Ledger(msgspec.Struct):
 
     Attributes:
         statements: The grades by student.
-        times: The submission times by student. They are read only if the submission is gone.
+        times: The submission times by student. See `read_last_seen`.
         warnings: Problems with the settings that concern no graded student.
         origins: The inputs of each student's points, which explain a later change.
         batches: The directory in which each student's submission was found.

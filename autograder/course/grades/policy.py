@@ -2,14 +2,17 @@
 
 `grade-class`, nbgrader and Gradescope all use `Policy.apply`, so they agree. It deducts the late
 penalty, blends in the check-off, and adds the adjustment, in that order. It runs no test.
+
+An unknown time is an interval. A later time never lowers a penalty, so the grade is computed for the
+best and the worst case, and is final if the two agree.
 """
 
 from __future__ import annotations
 
 import difflib
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from datetime import datetime, tzinfo
+from datetime import datetime, timedelta, tzinfo
 from itertools import zip_longest
 from pathlib import Path
 from typing import NamedTuple
@@ -28,7 +31,9 @@ from autograder.course.settings.deadlines import (
     parse_penalty,
 )
 from autograder.course.settings.policy import BY_STUDENT, PolicySettings
-from autograder.course.submissions.receipts import ENTER_TIME, Times, UnknownTime, marked_late
+from autograder.course.settings.unnamed_tables import unnamed_tables
+from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST
+from autograder.course.submissions.receipts import Times, UnknownTime, absent_time, marked_late
 
 _MAX_UNKNOWN = 20  # names to list; finding a similar name compares it with every student's
 
@@ -74,12 +79,14 @@ class Statement(msgspec.Struct, frozen=True):
         ]
 
 
-class _UnknownTimeError(Exception):
-    """A submission's time is needed, but unknown."""
+class _Timing(NamedTuple):
+    """One possible time of a submission, and one possible deadline with its free grace hours."""
 
-    def __init__(self, time: UnknownTime) -> None:
-        super().__init__(time.reason)
-        self.hold = Hold(time.reason, f"{time.remedy}, and grade again")
+    time: datetime
+    deadline: datetime
+
+
+_Case = dict[str, _Timing]  # by assignment, for those that were submitted
 
 
 @dataclass(frozen=True)
@@ -89,12 +96,16 @@ class Policy:
     Attributes:
         checkoff: The check-off scores by student.
         flagged: By assignment, the students whose submission their platform marked as late.
+        platform_deadlines: By assignment and student, later deadlines that only the platform has.
+        enrolled: The students on the imported rosters.
     """
 
     settings: CourseSettings
     assignment: str
     checkoff: Mapping[str, float] = field(default_factory=dict)
     flagged: Mapping[str, Collection[str]] = field(default_factory=dict)
+    platform_deadlines: Mapping[str, Mapping[str, datetime]] = field(default_factory=dict)
+    enrolled: Collection[str] = ()
 
     @property
     def rules(self) -> PolicySettings:
@@ -123,7 +134,8 @@ class Policy:
         return named | {name: key for key in BY_STUDENT for name in getattr(self.rules, key)}
 
     def describe_unknown(self, students: Collection[str]) -> list[str]:
-        """Return a warning for each name in the rules that is not one of `students`."""
+        """Return a warning for each name in the rules that is neither enrolled nor in `students`."""
+        students = {*students, *self.enrolled}
         unknown = [each for each in self.named_students().items() if each[0] not in students]
         warnings = [
             f"{key} of {self.assignment} names {name!r}, who has no submission."
@@ -143,7 +155,7 @@ class Policy:
         missing = (
             [f"checkoff_scores: {file} does not exist yet."] if file and not file.exists() else []
         )
-        return self.describe_unknown(students) + missing
+        return self.describe_unknown(students) + missing + unnamed_tables(self.settings)
 
     def entered(self, assignment: str, student: str) -> datetime | None:
         """Return a student's `submitted_at`, if there is one."""
@@ -160,26 +172,16 @@ class Policy:
     ) -> Statement:
         """Return the grade of a student who earned some points and submitted at `times`.
 
-        `holds` are the doubts about the points. A missing submission is also held while it could
-        still arrive without a penalty, as of `now`.
+        `holds` are the doubts about the points. All uploads until `now` are known. A zero is held
+        if work could have arrived after that without a penalty.
         """
         rules, points, pending = self.rules, earned, list(holds)
         steps: list[str] = []
         has_submitted = self.assignment in times
         if rules.due and has_submitted:
-            try:
-                points -= self._late_deduction(student, earned, times, steps)
-            except _UnknownTimeError as unknown:
-                if self.penalty:
-                    pending.append(unknown.hold)
-                else:
-                    steps.append(f"Lateness was not checked, because {unknown}.")
-        elif (
-            rules.due and now and not hours_late(now, end := self._last_free_moment(student, times))
-        ):
-            when = format_time(end, self.zone)
-            reason = f"nothing was submitted so far, and a submission is on time until {when}"
-            pending.append(Hold(reason, "Import or collect again after that time, and grade again"))
+            points -= self._late_deduction(student, earned, times, steps, pending)
+        if now and not (earned or pending):
+            pending += self._unproven_zero(student, times, now)
         if rules.checkoff_weight and student in self.checkoff:
             share, score = rules.checkoff_weight / 100, self.checkoff[student]
             blended = round((1 - share) * points + share * max_points * score / 100, 2)
@@ -199,51 +201,126 @@ class Policy:
         points = round(max(0.0, points), 2) if rules.has_policy else earned
         return Statement(earned, points, max_points, steps, reasons, remedies)
 
+    def platform_deadline(self, assignment: str, student: str) -> datetime:
+        """Return a student's deadline on the platform, or `DISTANT_PAST` if it has no later one."""
+        return self.platform_deadlines.get(assignment, {}).get(student, DISTANT_PAST)
+
+    def missing_extension(self, assignment: str, student: str) -> Hold:
+        """Return the hold for a grade that depends on the student's deadline on the platform."""
+        deadline = self.platform_deadline(assignment, student)
+        when = f", {format_time(deadline, self.zone)}," if deadline < DISTANT_FUTURE else ""
+        return Hold(
+            f"the platform has a later deadline for {assignment}{when} than the settings",
+            "Enter it as an extension, or correct the platform and import again",
+        )
+
+    def _unproven_zero(self, student: str, times: Times, now: datetime) -> Iterator[Hold]:
+        extended = self.platform_deadline(self.assignment, student)
+        end = self._last_free_moment(student, times) if self.rules.due else extended
+        if end == DISTANT_PAST or hours_late(now, end):
+            return
+        if extended > DISTANT_PAST and self.rules.due:
+            yield self.missing_extension(self.assignment, student)
+            return
+        state = "no test passes" if self.assignment in times else "nothing was submitted"
+        yield Hold(
+            f"{state} so far, and a submission is on time until {format_time(end, self.zone)}",
+            collect_again(self.assignment),
+        )
+
     def _last_free_moment(self, student: str, times: Times) -> datetime:
         due, grace = self._deadline(self.assignment, student)
-        try:
-            return due + (grace + self._grace_hours_left(student, times)) * HOUR
-        except _UnknownTimeError:
-            return due + (grace + self.settings.grace_hours_per_term) * HOUR
+        best, _ = self._cases(student, times)
+        due = max(due, self.platform_deadline(self.assignment, student))
+        return due + (grace + self._grace_hours_left(best)) * HOUR
 
-    def _late_deduction(self, student: str, earned: float, times: Times, steps: list[str]) -> float:
-        """Return the points that lateness costs, and add the reasons to `steps`."""
+    def _late_deduction(
+        self, student: str, earned: float, times: Times, steps: list[str], holds: list[Hold]
+    ) -> float:
+        """Return the points that lateness costs. Add the reasons to `steps`, or else to `holds`."""
+        best, worst = self._cases(student, times)
+        (least, first), (most, second) = self._cost(earned, best), self._cost(earned, worst)
+        if least != most:
+            holds += self._decisive_unknowns(student, earned, times)
+            return 0
         due, grace = self._deadline(self.assignment, student)
-        submitted = self._time(self.assignment, student, times)
+        earliest, latest = best[self.assignment].time, worst[self.assignment].time
         extended = " with your extension" if student in self.rules.extensions else ""
         deadline = f"The deadline{extended} was {format_time(due, self.zone)}"
-        if submitted is None or not hours_late(submitted, due):
+        time = self._time(self.assignment, student, times)
+        if not hours_late(latest, due):
             steps.append(f"{deadline}, and your submission counts as on time.")
             return 0
-        when = format_time(submitted, self.zone or due.tzinfo)
-        steps.append(f"{deadline}, and you submitted at {when}.")
+        if isinstance(time, UnknownTime) and not self.penalty:
+            steps.append(f"Lateness was not checked, because {time.reason}.")
+            return 0
+        when = f"you submitted at {format_time(latest, self.zone or due.tzinfo)}"
+        if earliest != latest:
+            when = "the exact time of your submission does not affect the grade"
+        steps.append(f"{deadline}, and {when}.")
         if grace:
             steps.append(f"The grace period is {counted(grace, 'hour')}.")
-        due += grace * HOUR
+        steps += [step for step in first if step in second]
+        if most and first[-1] != second[-1]:
+            steps.append(f"Late penalty of {self.penalty}: {most:g} points were deducted.")
+        return most
+
+    def _decisive_unknowns(self, student: str, earned: float, times: Times) -> list[Hold]:
+        """Return a hold for each unknown that changes the penalty, going from best case to worst."""
+        (case, worst), holds = self._cases(student, times), []
+        for name, timing in worst.items():
+            for step in case[name]._replace(time=timing.time), timing:
+                before, is_time = self._cost(earned, case)[0], step.time != case[name].time
+                case[name], time = step, self._time(name, student, times)
+                if self._cost(earned, case)[0] == before:
+                    continue
+                if is_time and isinstance(time, UnknownTime):
+                    holds.append(Hold(time.reason, f"{time.remedy}, and grade again"))
+                else:
+                    holds.append(self.missing_extension(name, student))
+        return holds
+
+    def _cost(self, earned: float, case: _Case) -> tuple[float, list[str]]:
+        """Return the late penalty for exact times, and its explanation."""
+        (submitted, due), steps = case[self.assignment], []
         if self.settings.grace_hours_per_term and (needed := hours_late(submitted, due)):
-            left = self._grace_hours_left(student, times)
+            left = self._grace_hours_left(case)
             used = min(left, needed)
             steps.append(
                 f"This used {used} of the term's grace hours, and you have {left - used} left."
             )
             due += used * HOUR
         if not (self.penalty and hours_late(submitted, due)):
-            return 0
+            return 0, steps
         penalty = parse_penalty(self.penalty)
         periods = {"hour": hours_late(submitted, due), "day": days_late(submitted, due, self.zone)}
         count = periods.get(penalty.period, 1)
         deduction = round(penalty.deduction(earned, count), 2)
         length = f" for {counted(count, penalty.period)}" if penalty.period else ""
         steps.append(f"Late penalty of {self.penalty}{length}: {deduction:g} points were deducted.")
-        return deduction
+        return deduction, steps
 
-    def _grace_hours_left(self, student: str, times: Times) -> int:
-        left = self.settings.grace_hours_per_term
-        for name in self.earlier_assignments():
-            if name in times and (submitted := self._time(name, student, times)):
-                due, grace = self._deadline(name, student)
-                left = max(0, left - hours_late(submitted, due + grace * HOUR))
-        return left
+    def _grace_hours_left(self, case: _Case) -> int:
+        used = sum(hours_late(*timing) for name, timing in case.items() if name != self.assignment)
+        return max(0, self.settings.grace_hours_per_term - used)
+
+    def _cases(self, student: str, times: Times) -> tuple[_Case, _Case]:
+        """Return the times and deadlines that are best for a student, and those that are worst."""
+        best, worst = {}, {}
+        for name in filter(times.__contains__, [self.assignment, *self.earlier_assignments()]):
+            due, grace = self._deadline(name, student)
+            earliest, latest = self._bounds(name, self._time(name, student, times))
+            extended = max(due, self.platform_deadline(name, student))
+            best[name] = _Timing(earliest, extended + grace * HOUR)
+            worst[name] = _Timing(latest, due + grace * HOUR)
+        return best, worst
+
+    def _bounds(self, assignment: str, time: datetime | UnknownTime) -> tuple[datetime, datetime]:
+        if isinstance(time, datetime):
+            return time, time
+        due, latest = self.settings.policies()[assignment].due, time.latest or DISTANT_FUTURE
+        earliest = due + timedelta(minutes=1) if due and time.is_late else time.earliest
+        return min(earliest or DISTANT_PAST, latest), latest
 
     def _deadline(self, assignment: str, student: str) -> tuple[datetime, int]:
         """Return a student's deadline for an assignment that has one, and its free grace hours."""
@@ -252,21 +329,23 @@ class Policy:
         grace = self.settings.grace_hours if rules.grace_hours is None else rules.grace_hours
         return rules.extensions.get(student, rules.due), grace
 
-    def _time(self, assignment: str, student: str, times: Times) -> datetime | None:
-        """Return the time of a submission, or None if it is absent but counts as on time."""
-        time, entered = times[assignment], self.entered(assignment, student)
-        if isinstance(time, UnknownTime):
-            if time.overrides_entry or not entered:
-                raise _UnknownTimeError(time)
-            return entered
-        if entered or time:
+    def _time(self, assignment: str, student: str, times: Times) -> datetime | UnknownTime:
+        """Return the time of a submission. It is `DISTANT_PAST` if it is assumed to be on time."""
+        time = times[assignment] or absent_time(assignment)
+        entered = self.entered(assignment, student)
+        if isinstance(time, datetime) or (entered and not time.overrides_entry):
             return entered or time
-        if student in self.flagged.get(assignment, ()):
-            raise _UnknownTimeError(marked_late(assignment))
-        if self.settings.assume_on_time:
-            return None
-        reason = f"the time of the {assignment} submission is unknown"
-        raise _UnknownTimeError(UnknownTime(reason, f"{ENTER_TIME} or set assume_on_time"))
+        if time.is_absent and student in self.flagged.get(assignment, ()):
+            return marked_late(assignment)
+        return DISTANT_PAST if time.is_absent and self.settings.assume_on_time else time
+
+
+def collect_again(assignment: str) -> str:
+    """Return the remedy for a grade that an upload before the student's deadline could change."""
+    return (
+        "After that time, import a new zip of the whole class or collect again, or confirm that "
+        f"nothing else arrived with `autograder confirm-time --lab {assignment} STUDENT`"
+    )
 
 
 def load_policy(settings: CourseSettings, assignment: str, results: Path) -> Policy | None:

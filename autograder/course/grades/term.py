@@ -18,14 +18,16 @@ from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files, portable_
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import Score, Scores
-from autograder.course.grades.policy import Hold, Statement
+from autograder.course.grades.policy import Hold, Statement, collect_again
 from autograder.course.grades.remedies import Remedies
 from autograder.course.grades.verdicts import Origin, Points, read_points
 from autograder.course.lms import report
 from autograder.course.lms.gradebook import FinalGrade, held_back
 from autograder.course.runner.result_store import RunSettings, run_settings
+from autograder.course.settings.deadlines import format_time, hours_late
+from autograder.course.submissions import collection_times
 from autograder.course.submissions.batches import Located
-from autograder.course.submissions.receipts import Times
+from autograder.course.submissions.receipts import Times, UnknownTime
 from autograder.course.submissions.students import collect_with_dependencies
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX, describe_unreadable
 from autograder.grading.provenance import suite_version
@@ -75,7 +77,9 @@ class Term:
         policy, located = self.arrivals.policy, self.arrivals.located
         ledger = Ledger(has_policy=policy.rules.has_policy)
         graded = self.scores.students if self.scores else self.points
-        for name in dict.fromkeys([*graded, *located]):
+        known = {*graded, *located}
+        doubted = [n for n in self.arrivals.evidence.students if n not in known and self._doubts(n)]
+        for name in dict.fromkeys([*graded, *located, *doubted]):
             times = ledger.times[name] = self._times(name)
             ledger.statements[name] = self.grade(name)
             if found := located.get(name):
@@ -83,7 +87,7 @@ class Term:
                     found.student.folder.parent, self.arrivals.course
                 )
             elif policy.assignment in times:
-                ledger.batches[name] = self.reported.batches.get(name, _SUBMITTED)
+                ledger.batches[name] = portable_path(self._last_batch(name), self.arrivals.course)
             if points := self.points.get(name):
                 ledger.origins[name] = _origin(points, self._score(name))
         ledger.warnings = policy.warnings(ledger.statements)
@@ -96,6 +100,8 @@ class Term:
             earned, most = self._earned(score or Score()), self.scores.max_points
         elif points and not self.scores:
             earned, most = points.points, points.max_points
+        elif name not in self.arrivals.located and (doubts := self._doubts(name)):
+            return Statement(0, 0, 0, [], [d.reason for d in doubts], [d.remedy for d in doubts])
         else:
             reason = (
                 "the verdict is unusable"
@@ -105,7 +111,34 @@ class Term:
             return Statement(0, 0, 0, [], [reason], [self.remedies.regrade(name)])
         holds = self.outdated(name) or list(self._unfinished(name, score))
         times, policy = self._times(name), self.arrivals.policy
-        return policy.apply(name, earned, most, times, holds, self.arrivals.collected)
+        holds += self._doubts(name, would_be_zero=policy.assignment not in times)
+        if 0 < earned < most and not holds:
+            holds += self._unfinished_work(name, times)
+        known_until = None if earned else self.arrivals.evidence.known_until(name)
+        return policy.apply(name, earned, most, times, holds, known_until)
+
+    def _doubts(self, name: str, would_be_zero: bool = False) -> list[Hold]:
+        doubts = self.arrivals.doubts
+        return [doubts.with_dismissal(each) for each in doubts.of(name, would_be_zero)]
+
+    def _unfinished_work(self, name: str, times: Times) -> Iterator[Hold]:
+        """Yield a hold if an assignment is due, but a student's code was collected too early.
+
+        An upload after the ordinary due date is taken as the one for which an extension was granted.
+        """
+        evidence, policy = self.arrivals.evidence, self.arrivals.policy
+        due, download = evidence.rules.due, evidence.last_download(name)
+        if not (due and download) or collection_times.now() < due:
+            return
+        own = evidence.rules.extensions.get(name, due)
+        deadline = max(own, policy.platform_deadline(policy.assignment, name))
+        time = policy.entered(policy.assignment, name) or times.get(policy.assignment)
+        is_late = time.is_late if isinstance(time, UnknownTime) else time and hours_late(time, due)
+        if not is_late and max(download.latest, evidence.known_until(name)) < deadline:
+            reason = (
+                f"the code was collected before the deadline, {format_time(deadline, policy.zone)}"
+            )
+            yield Hold(reason, collect_again(policy.assignment))
 
     def outdated(self, name: str) -> list[Hold]:
         """Return a hold if a student's verdict is not for the current files and settings."""
@@ -136,8 +169,8 @@ class Term:
         if not is_comparable or points.hand_in == self._digest(found):
             return None
         name = found.student.label
-        batch, run = self.reported.batch(name, self.arrivals.course), self.remedies.regrade(name)
-        if name in self.reported.batches and not batch.is_dir():
+        batch, run = self._last_batch(name), self.remedies.regrade(name)
+        if self.arrivals.evidence.seen(name) and not batch.is_dir():
             remedy = f"Restore it, or grade it under its new name. To use {found.directory}: {run}"
             return Hold(f"the graded code was in {batch}, which is gone", remedy)
         return Hold("the submission has changed since it was graded", run)
@@ -148,6 +181,8 @@ class Term:
         grade = FinalGrade(name, points.points, points.max_points)
         if reason := held_back(grade, self.lab, self.arrivals.results, self._has_questions).pending:
             return Hold(reason, f"Check whose.csv, import again, and run {command}")
+        if points.has_files and self.arrivals.evidence.withdrawal(name):
+            return Hold("the graded files belong to another student", self.remedies.regrade(name))
         if points.has_files and self._was_emptied(name):
             return Hold("the graded files are gone", f"Restore them, or run {command}")
         return None
@@ -179,13 +214,18 @@ class Term:
                 yield Hold("nbgrader and course.toml both have a late policy", run)
 
     def _times(self, name: str) -> Times:
-        """Return a student's times. If the graded files are gone, the reported time still counts."""
+        """Return a student's times. If the graded files are gone, their recorded time still counts."""
         times, points = self.arrivals.times(name, self.reported), self.points.get(name)
         was_submitted = points.hand_in != EMPTY_SUBMISSION_HASH if points else self._score(name)
         if was_submitted:
-            assignment = self.lab.assignment
-            times.setdefault(assignment, self.reported.times.get(name, {}).get(assignment))
+            seen = self.arrivals.evidence.seen(name)
+            lost = UnknownTime("the submission is gone, and its time was not recorded")
+            times.setdefault(self.lab.assignment, seen.time if seen else lost)
         return times
+
+    def _last_batch(self, name: str) -> Path:
+        seen = self.arrivals.evidence.seen(name)
+        return self.arrivals.course / (seen.batch if seen else _SUBMITTED)
 
     def _score(self, name: str) -> Score | None:
         return self.scores.students.get(name) if self.scores else None
@@ -211,7 +251,7 @@ class Term:
 
     def _was_emptied(self, name: str) -> bool:
         """Return whether grading again would find nothing. A deleted batch keeps its grades."""
-        student = self.reported.batch(name, self.arrivals.course) / name
+        student = self._last_batch(name) / name
         directory = student if student.parent.name == _SUBMITTED else student / self.lab.assignment
         return not self.arrivals.layout and os.path.isdir(directory)
 
@@ -235,8 +275,10 @@ class Term:
 
     @cached_property
     def _has_questions(self) -> bool:
+        """Whether an import by an earlier release, which kept no log, has left questions open."""
         file = self.arrivals.results / self.lab.assignment / report.FILE_NAME
-        return bool(report.files_without_owner(file))
+        has_log = any(log.downloads for log in self.arrivals.evidence.logs.values())
+        return not has_log and bool(report.files_without_owner(file))
 
 
 def _origin(points: Points, score: Score | None) -> Origin:

@@ -40,12 +40,14 @@ class Entry:
     Attributes:
         parts: The path's components. For a directory, the last one is an empty string.
         skipped: The reason why it cannot be imported, or an empty string.
+        packed: The time in a zip's entry, from the year to the second.
     """
 
     parts: PathParts
     size: int = 0
     open: Callable[[], IO[bytes]] = BytesIO
     skipped: str = ""
+    packed: tuple[int, int, int, int, int, int] | None = None
 
     @property
     def path(self) -> str:
@@ -160,7 +162,7 @@ def _in_zip(file: Path, stack: ExitStack) -> Iterator[Entry]:
         elif stat.S_ISLNK(info.external_attr >> 16):
             yield Entry(parts, skipped=_LINK)
         else:
-            yield Entry(parts, info.file_size, partial(archive.open, info))
+            yield Entry(parts, info.file_size, partial(archive.open, info), packed=info.date_time)
 
 
 def _is_hidden(name: str) -> bool:

@@ -21,7 +21,8 @@ def group(
 ) -> tuple[list[Submission], Skipped]:
     """Return the submissions in the downloads, and the entries that belong to none.
 
-    `has_answer` returns whether the instructor has named the owner of a single file.
+    `has_answer` returns whether the instructor has named the owner of a single file. A submission
+    has no files if only the platform's metadata mentions it.
     """
     submissions: list[Submission] = []
     skipped: Skipped = []
@@ -29,7 +30,7 @@ def group(
         for submission in _group_one(download, roster, has_answer, skipped):
             submission.download = number
             skipped += submission.extras
-            submissions += [submission] if submission.files else []
+            submissions.append(submission)
     _make_places_unique(submissions, downloads)
     return submissions, skipped
 

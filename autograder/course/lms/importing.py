@@ -9,11 +9,20 @@ from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.course.lms.download import Download, DownloadError
+from autograder.course.lms.findings_writer import FindingsWriter
 from autograder.course.lms.grouping import Skipped, group
 from autograder.course.lms.ownership import Assigner, Assignment
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.receipt_writer import Recorder
-from autograder.course.lms.report import FILE_NAME, LEFT_OUT, QUESTION, Level, Outcome, Report
+from autograder.course.lms.report import (
+    FILE_NAME,
+    LEFT_OUT,
+    QUESTION,
+    Level,
+    Outcome,
+    Report,
+    files_without_owner,
+)
 from autograder.course.lms.roster import Person
 from autograder.course.lms.roster_matching import Roster
 from autograder.course.lms.submission_writer import Writer
@@ -31,17 +40,20 @@ class Imported:
     Attributes:
         outcomes: At least one outcome for every entry of the downloads.
         late: The evidence that a submission was late, by student.
-        notes: Messages about directories that already existed, and about times.
+        notes: Messages about directories that already existed, and about times. Problems are not
+            among them, because they reach the instructor only through the import log.
         receipts: The receipts that were written, by student.
+        withdrawn: The students who had received files by mistake.
     """
 
     platforms: list[str]
     assignment: Assignment
     outcomes: list[Outcome]
     late: dict[str, str]
-    notes: list[tuple[Level, str]]
+    notes: list[str]
     report: Path
     receipts: dict[str, Receipt]
+    withdrawn: list[str]
 
 
 def import_downloads(
@@ -53,6 +65,7 @@ def import_downloads(
     results: Path,
     due: datetime | None,
     settings: CourseSettings | None = None,
+    roster_file: Path | None = None,
 ) -> Imported:
     """Import the downloads, and write the questions and the report. `results` is the lab's directory.
 
@@ -61,7 +74,8 @@ def import_downloads(
         CourseError: A receipt is damaged. Nothing was changed.
     """
     roster = Roster(people)
-    submissions, skipped = group(downloads, roster, answers.has_answer)
+    mentioned, skipped = group(downloads, roster, answers.has_answer)
+    submissions = [each for each in mentioned if each.files]
     if not submissions:
         reasons = "".join(f" {entry.path}: {reason}." for entry, reason in skipped[:3])
         raise DownloadError(f"{downloads[0].source} contains no submissions.{reasons}")
@@ -70,12 +84,15 @@ def import_downloads(
         submission.moment = parse_date(submission.date, settings.zone)
     report = Report(results / FILE_NAME, into, lab.assignment)
     assignment = Assigner(roster, answers, report, into, lab.assignment).assign(submissions)
-    recorder = Recorder(lab, settings, people, report, due)
+    findings = FindingsWriter(into, lab, downloads, assignment)
+    recorder = Recorder(lab, settings, people, report, due, findings.times)
     targets = {student: into / student / lab.assignment for student in sorted(assignment.attempts)}
     recorder.check(targets.values())
     writer = Writer(into, lab, results, recorder)
-    for student in _misassigned(report, submissions, assignment):
-        writer.withdraw(student)
+    withdrawn = list(_misassigned(report, submissions, assignment))
+    findings.begin(withdrawn)
+    for student in withdrawn:
+        findings.withdraw(student, writer.withdraw(student))
     outcomes = []
     for student, attempts in sorted(assignment.attempts.items()):
         outcomes += writer.write(student, attempts)
@@ -84,10 +101,17 @@ def import_downloads(
     answers.save(assignment.questions, add_lab_column=bool(assignment.unconfirmed))
     sources = {entry: download.source for download in downloads for entry in download.entries}
     report.write(outcomes, flags, sources, writer.rewritten)
+    findings.add_roster(people, submissions, roster_file)
+    findings.add_files(outcomes, recorder.receipts, writer.doubts)
+    findings.add_empty([each for each in mentioned if not each.files], roster)
+    findings.add_unowned(outcomes, files_without_owner(report.file))
+    findings.finish()
     platforms = list(dict.fromkeys(submission.platform for submission in submissions))
     late = recorder.overdue | {student: flag for student, flag in flags.items() if flag}
     notes = [*recorder.notes(), *writer.notes]
-    return Imported(platforms, assignment, outcomes, late, notes, report.file, recorder.receipts)
+    return Imported(
+        platforms, assignment, outcomes, late, notes, report.file, recorder.receipts, withdrawn
+    )
 
 
 def _misassigned(

@@ -1,5 +1,4 @@
 """Parsing of the Status cell in Moodle's worksheet: a state, and remarks that each follow ` - `."""
-# ruff: noqa: RUF001  (Cyrillic letters are intended)
 
 from __future__ import annotations
 

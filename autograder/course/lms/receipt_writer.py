@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import tempfile
-from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
@@ -11,16 +10,19 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.catalog import Lab
+from autograder.course.lms.download_times import DownloadTimes, is_after
 from autograder.course.lms.merging import merge
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.platform_times import moodle_date
-from autograder.course.lms.report import Level, Report
+from autograder.course.lms.report import Report
 from autograder.course.lms.roster import Person, folder_name
+from autograder.course.lms.statuses import status_of
 from autograder.course.lms.upload_history import OLD_WORKSHEET, History
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.deadlines import hours_late
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.spreadsheets.column_labels import normalize_name
+from autograder.course.submissions.findings import Findings, is_older
 from autograder.course.submissions.receipts import (
     Receipt,
     Version,
@@ -34,6 +36,7 @@ from autograder.course.submissions.timestamps import (
     TIMESTAMP,
     exact_time,
     lacks_zone,
+    parse_date,
     read_time,
     timestamp_text,
 )
@@ -42,11 +45,7 @@ _TIME_FORMAT = "%Y-%m-%d %H:%M:%S.%f UTC"
 _INTERRUPTED = "the import was interrupted; run it again"
 _AFTER_DUE = " after --due"
 _UNCHANGED = "A later upload changed no code, so the earlier time and late flag count"
-_EXCUSED = (
-    "On time in Moodle, but late according to course.toml. Extensions in Moodle do not count until "
-    "you copy them to the settings"
-)
-_OTHER_WORKSHEET = "The worksheet's time was not used, because its participant number differs"
+_OTHER_WORKSHEET = "the worksheet is for another assignment, because its participant number differs"
 _NO_WORKSHEET = (
     "Moodle's download has no times. For a late policy, import again with this assignment's grading "
     "worksheet as --roster, not the gradebook."
@@ -63,6 +62,7 @@ class Recorder:
         people: Sequence[Person],
         report: Report,
         due: datetime | None,
+        times: DownloadTimes,
     ) -> None:
         self.receipts: dict[str, Receipt] = {}
         self.overdue: dict[str, str] = {}  # by student, the delay according to course.toml
@@ -73,7 +73,8 @@ class Recorder:
         self._has_times = any(person.modified.strip("'-") for person in people)
         self._report = report
         self._due = due
-        self._noted: dict[str, list[str]] = defaultdict(list)
+        self._times = times
+        self._repeated: list[str] = []
         self._needs_zone = False
         self._needs_worksheet = False
 
@@ -82,17 +83,19 @@ class Recorder:
         for target in targets:
             read_receipt(target, self._lab)
 
-    def notes(self) -> Iterator[tuple[Level, str]]:
+    def notes(self) -> Iterator[str]:
         """Yield messages about how the times were chosen."""
         if self._needs_zone and not self._zone:
-            yield (
-                Level.NOTE,
-                "Times were read in this computer's time zone. Set timezone in course.toml.",
-            )
+            yield "Times were read in this computer's time zone. Set timezone in course.toml."
         if self._needs_worksheet and not self._has_times:
-            yield Level.NOTE, _NO_WORKSHEET
-        for note, students in self._noted.items():
-            yield Level.CHECK if note == _EXCUSED else Level.NOTE, f"{note}: {', '.join(students)}"
+            yield _NO_WORKSHEET
+        if self._repeated:
+            yield f"{_UNCHANGED}: {', '.join(self._repeated)}"
+
+    def is_old_download(self, target: Path, attempt: Submission) -> bool:
+        """Return whether a submission was already imported from a newer download than this one."""
+        seen = (read_receipt(target, self._lab).findings or Findings()).sighting
+        return is_older(self._times.of(attempt).latest, seen.last.earliest if seen else None)
 
     def is_complete(self, target: Path) -> bool:
         """Return whether no import of a submission was left unfinished."""
@@ -186,10 +189,8 @@ class Recorder:
         deadline = self._policy.extensions.get(student, self._policy.due)
         if arrived and deadline and hours_late(arrived, deadline):
             self.overdue[student] = f"{arrived - deadline} after the deadline"
-            if first.source == "Moodle" and first.late == "":
-                self._noted[_EXCUSED].append(student)
         if unchanged(receipt.versions)[1:]:
-            self._noted[_UNCHANGED].append(student)
+            self._repeated.append(student)
 
     def _after_due(self, arrived: datetime | None, old_flag: str | None) -> str:
         if arrived and self._due:
@@ -205,11 +206,10 @@ class Recorder:
         who = latest.owners[0]
         is_team = normalize_name(who["name"]) in map(normalize_name, person.groups)
         if not is_team and len({who["participant"], person.ids.get("participant", "")} - {""}) > 1:
-            if self._has_times:
-                self._noted[_OTHER_WORKSHEET].append(student)
-            return version
+            return replace(version, date=_OTHER_WORKSHEET) if self._has_times else version
         date = moodle_date(person.modified.strip("'-"))
-        if not date and (self._has_times or person.status.startswith("No submission")):
+        lacks_upload = not date and (self._has_times or status_of(person).has_work is False)
+        if lacks_upload or is_after(parse_date(date, self._zone), self._times.of(latest)):
             return replace(version, date=OLD_WORKSHEET)
         return replace(version, date=date, late=person.late if person.status else version.late)
 

@@ -18,6 +18,7 @@ from autograder.course.lms.merging import lacking, left_out, may_be_code, merge,
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.receipt_writer import Recorder
 from autograder.course.lms.report import Level, Outcome
+from autograder.course.submissions.findings import Doubt
 from autograder.course.submissions.receipts import receipt_file
 from autograder.course.submissions.students import file_name
 from autograder.course.submissions.timestamps import TIMESTAMP
@@ -31,6 +32,7 @@ class Writer:
         results: The lab's results. Its `replaced/` receives files that would otherwise be lost.
         rewritten: The students whose directories were written or moved away.
         notes: Messages about directories that already existed.
+        doubts: The problems with those directories, by student.
     """
 
     into: Path
@@ -38,7 +40,8 @@ class Writer:
     results: Path
     recorder: Recorder
     rewritten: set[str] = field(default_factory=set)
-    notes: list[tuple[Level, str]] = field(default_factory=list)
+    notes: list[str] = field(default_factory=list)
+    doubts: dict[str, Doubt] = field(default_factory=dict)
 
     def write(self, student: str, attempts: Sequence[Submission]) -> list[Outcome]:
         """Write a student's latest attempt, plus the files of earlier attempts that it does not replace."""
@@ -58,8 +61,8 @@ class Writer:
             for each in outcomes
         ]
 
-    def withdraw(self, student: str) -> None:
-        """Move away the files that an earlier import gave to the wrong student."""
+    def withdraw(self, student: str) -> str:
+        """Move away the files that an earlier import gave to the wrong student. Return a message."""
         backup, target = self._back_up(student), self.into / student / self.lab.assignment
         if (receipt := receipt_file(target, self.lab)).exists():
             shutil.move(receipt, backup.with_name(backup.name + receipt.name))
@@ -71,12 +74,11 @@ class Writer:
         for suffix in (".json", ".html"):
             if (record := self.results / "students" / f"{stem}{suffix}").exists():
                 record.rename(backup.with_suffix(suffix))
-        message = (
-            f"{student}: an earlier import assigned files that no longer match this student. They "
+        return (
+            "an earlier import assigned files that no longer match this student. They "
             f"were moved to {backup}. Grade again, and remove any grade for them from nbgrader or "
             "your gradebook."
         )
-        self.notes.append((Level.CHECK, message))
 
     def _accept(
         self, student: str, attempts: Sequence[Submission], new: Path, outcomes: list[Outcome]
@@ -100,14 +102,15 @@ class Writer:
             if not is_addition:
                 self.recorder.record(target, history)
             reason, level = f"{student} already has a later submission, which is kept", Level.NOTE
-            if not attempts[-1].moment:  # a student can resubmit an old file
+            # A student can resubmit an old file.
+            if not (attempts[-1].moment or self.recorder.is_old_download(target, attempts[-1])):
                 reason, level = f"{reason}; remove {target} to replace it", Level.CHECK
             return [left_out(each, reason, level) for each in outcomes]
         del history.versions[at + 1 :]
         self.recorder.record(target, history, new, lambda: self._install(student, new, target))
         if is_addition:
             message = f"{student}: the new upload has no code, so the previous code is kept."
-            self.notes.append((Level.NOTE, message))
+            self.notes.append(message)
         else:
             self.rewritten.add(student)
         return outcomes
@@ -115,10 +118,11 @@ class Writer:
     def _install(self, student: str, new: Path, target: Path) -> None:
         if target.exists() and not _is_contained(target, new):
             lost = lacking(solved_files(target, self.lab), solved_files(new, self.lab), self.lab)
-            message = f"{student}: the previous files were moved to {self._back_up(student)}."
+            backup = self._back_up(student)
+            self.notes.append(f"{student}: the previous files were moved to {backup}.")
             if lost:
-                message += f" The new submission lacks {', '.join(lost)}, which they include."
-            self.notes.append((Level.CHECK if lost else Level.NOTE, message))
+                reason = f"the new submission lacks {', '.join(lost)}, which the previous one had"
+                self.doubts[student] = Doubt(reason, f"Copy that code from {backup}", missing=lost)
         elif target.exists():
             os.rename(target, new.with_name(".old"))
         shutil.move(new, target)

@@ -2,6 +2,6 @@
 
 A submission's time is that of the first upload since which the work has been unchanged.
 `since_last_change` applies that rule to imports, nbgrader's exchange, separate batches and Gradescope.
-An arrival is a time, absent (`None`) or an `UnknownTime`, and only an absent one may be assumed to be
-on time. A missing submission becomes a 0 only if its batch was collected after the student's deadline.
+An arrival is a time, absent (`None`) or an `UnknownTime`, which is an interval. A receipt describes the
+uploads, and the import log has the findings about every student, including those without files.
 """

@@ -9,11 +9,8 @@ from datetime import datetime, tzinfo
 from pathlib import Path
 from typing import NamedTuple
 
-import msgspec
-
 from autograder.catalog import Lab
-from autograder.course.errors import CourseError
-from autograder.course.files import hash_files, portable_path, write_json
+from autograder.course.files import hash_files, portable_path, read_json, write_json
 from autograder.course.submissions.receipts import (
     read_arrival,
     read_receipt,
@@ -48,13 +45,7 @@ def _list_file(results: Path) -> Path:
 
 
 def _read_list(results: Path) -> dict[str, list[str]]:
-    file = _list_file(results)
-    try:
-        return msgspec.json.decode(file.read_bytes(), type=dict[str, list[str]])
-    except FileNotFoundError:
-        return {}
-    except (OSError, ValueError):
-        raise CourseError(f"{file} is damaged: delete it, and grade each batch again.") from None
+    return read_json(_list_file(results), dict[str, list[str]], "grade each batch again")
 
 
 def listed_batches(results: Path, assignment: str, exclusive: bool = False) -> list[Path]:

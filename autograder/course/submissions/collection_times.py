@@ -1,21 +1,19 @@
-"""The times up to which a batch is complete, which tell "not collected yet" from "never submitted".
+"""The times at which a whole class was collected, by assignment, as in `.submitted.collected.json`.
 
-They are kept by assignment beside the batch, as in `.submitted.collected.json`.
+`nbgrader collect` records them, and so did `import` in earlier releases.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
+from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Annotated
 
-import msgspec
+from autograder.course.files import read_json, write_json
+from autograder.course.submissions.findings import DISTANT_PAST, Moment, is_older
 
-from autograder.course.errors import CourseError
-from autograder.course.files import write_json
-
-_Times = dict[str, Annotated[datetime, msgspec.Meta(tz=True)]]
+_Times = dict[str, Moment]
 
 
 def now() -> datetime:
@@ -23,19 +21,25 @@ def now() -> datetime:
     return datetime.now(UTC)
 
 
-def record_collection(batch: Path, assignment: str, downloads: Iterable[Path] = ()) -> None:
-    """Record the time at which the newest zip among `downloads` was saved, or else the present."""
-    saved = [
-        datetime.fromtimestamp(each.stat().st_mtime, UTC) for each in downloads if each.is_file()
-    ]
-    times, time = _read(batch), min(now(), max(saved, default=now()))
+def modified_at(paths: Iterable[Path]) -> datetime:
+    """Return the time of the last change to some files. A time in the future proves nothing."""
+    present, times = now(), [DISTANT_PAST]
+    for path in paths:
+        with suppress(OSError, ValueError, OverflowError):
+            times.append(datetime.fromtimestamp(path.stat().st_mtime, UTC))
+    return min(present, max(time for time in times if not is_older(present, time)))
+
+
+def record_collection(batch: Path, assignment: str, downloads: Sequence[Path] = ()) -> None:
+    """Record that a batch is complete up to the present, or to the time of some saved files."""
+    times, time = _read(batch), modified_at(downloads) if downloads else now()
     times[assignment] = max(time, times.get(assignment, time))
     write_json(_file(batch), times)
 
 
 def last_collected(batches: Iterable[Path], assignment: str) -> datetime:
-    """Return the latest recorded time. Batches that are filled by other means count as current."""
-    return max(filter(None, (_read(each).get(assignment) for each in batches)), default=now())
+    """Return the latest recorded time, or `DISTANT_PAST`."""
+    return max([DISTANT_PAST, *(_read(each).get(assignment, DISTANT_PAST) for each in batches)])
 
 
 def _file(batch: Path) -> Path:
@@ -44,9 +48,4 @@ def _file(batch: Path) -> Path:
 
 
 def _read(batch: Path) -> _Times:
-    try:
-        return msgspec.json.decode(_file(batch).read_bytes(), type=_Times)
-    except (FileNotFoundError, NotADirectoryError):
-        return {}
-    except (OSError, ValueError):
-        raise CourseError(f"{_file(batch)} is damaged: delete it, and import again.") from None
+    return read_json(_file(batch), _Times, "import or collect again")

@@ -10,7 +10,7 @@ import os
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, tzinfo
 from pathlib import Path
-from typing import Annotated, TypeVar
+from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -20,11 +20,14 @@ from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write, hash_files
 from autograder.course.submission_files import Submission
 from autograder.course.submission_files.directory import ReadError, read_file
+from autograder.course.submissions.findings import Findings, Moment
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import (
     TIMESTAMP,
+    exact_time,
     lacks_zone,
     parse_timestamp,
+    possible_times,
     timestamp_text,
 )
 from autograder.grading.fingerprints import is_handout_version
@@ -78,16 +81,18 @@ class Receipt(msgspec.Struct, frozen=True):
         entered: The student's `submitted_at` setting.
         entered_for: The digest of the code at the moment when that setting was first seen.
         confirmed: The digest of edited code, for which the instructor has kept the recorded time.
+        findings: A copy of the student's entry in the import log, which moves with the directory.
     """
 
     versions: list[Version] = []
     unreadable: str = ""
     late: str | None = None
     timestamp: str | None = None
-    entered: Annotated[datetime, msgspec.Meta(tz=True)] | None = None
+    entered: Moment | None = None
     entered_for: str = ""
     confirmed: str = ""
     format: int = FORMAT
+    findings: Findings | None = None
 
     @property
     def date(self) -> str:
@@ -101,16 +106,24 @@ def unchanged(versions: Sequence[Version]) -> Sequence[Version]:
 
 
 class UnknownTime(msgspec.Struct, frozen=True):
-    """A time that may be late, so that `assume_on_time` does not apply to it.
+    """An interval of possible times. It holds a grade if its two ends give different grades.
 
     Attributes:
         remedy: The instructor's next step.
         overrides_entry: Whether the time is unknown even though `submitted_at` is set.
+        earliest: The lower bound, if there is one.
+        latest: The upper bound, if there is one.
+        is_late: Whether the platform has marked the upload as later than the due date.
+        is_absent: Whether nothing suggests lateness, so that `assume_on_time` applies.
     """
 
     reason: str
     remedy: str = ENTER_TIME
     overrides_entry: bool = False
+    earliest: Moment | None = None
+    latest: Moment | None = None
+    is_late: bool = False
+    is_absent: bool = False
 
 
 Arrival = datetime | UnknownTime | None  # None means that nobody recorded a time
@@ -206,7 +219,13 @@ def _tied_code(receipts: Iterable[Receipt], entered: datetime | None) -> str | N
 
 def marked_late(assignment: str) -> UnknownTime:
     """Return the time of a submission that has only a platform's late flag."""
-    return UnknownTime(f"the {assignment} submission is marked late, but has no time")
+    return UnknownTime(f"the {assignment} submission is marked late, but has no time", is_late=True)
+
+
+def absent_time(assignment: str) -> UnknownTime:
+    """Return the time of a submission for which nobody recorded one."""
+    reason = f"the time of the {assignment} submission is unknown"
+    return UnknownTime(reason, f"{ENTER_TIME} or set assume_on_time", is_absent=True)
 
 
 def read_arrival(
@@ -244,8 +263,14 @@ def read_arrival(
         try:
             return parse_timestamp(text, zone)
         except ValueError as error:
-            return UnknownTime(f"{origin} of {name} is unreadable ({error})")
+            reason = f"{origin} of {name} is unreadable ({error})"
+            return UnknownTime(reason, ENTER_TIME, False, *possible_times(text, zone))
     if receipt.unreadable:
         remedy = f"{ENTER_TIME}, or remove {directory} and import a new download"
-        return UnknownTime(f"the time of {name} is unusable ({receipt.unreadable:.100})", remedy)
+        reason = f"the time of {name} is unusable ({receipt.unreadable:.100})"
+        date = unchanged(receipt.versions)[0].date if receipt.versions else ""
+        is_ambiguous = date and not exact_time(date, zone)
+        return UnknownTime(
+            reason, remedy, False, *possible_times(date if is_ambiguous else "", zone)
+        )
     return marked_late(lab.assignment) if receipt.late else None

@@ -28,3 +28,8 @@ class Status(msgspec.Struct, frozen=True, omit_defaults=True):
     extension: str = ""
     delay: tuple[int, int] | None = None
     participant: str = ""
+
+    def adds_to(self, other: Status) -> bool:
+        """Return whether this status shows an upload or an extension that another one lacks."""
+        pairs = (self.modified, other.modified), (self.extension, other.extension)
+        return bool(self.has_work and not other.has_work) or any(new > old for new, old in pairs)

@@ -10,7 +10,7 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from pathlib import Path
 from zoneinfo import ZoneInfo, available_timezones
 
-from autograder.course.settings.deadlines import DAY, parse_time, parse_zone
+from autograder.course.settings.deadlines import DAY, HOUR, parse_time, parse_zone
 from autograder.course.submission_files.directory import ReadError, read_file
 
 TIMESTAMP = "timestamp.txt"
@@ -83,6 +83,22 @@ def exact_time(date: str, zone: tzinfo | None) -> datetime | None:
     """Parse a time as `parse_date` does, but return None if a clock change skips or repeats it."""
     moment = parse_date(date, zone)
     return moment if moment == parse_date(date, zone, fold=1) else None
+
+
+def in_any_zone(clock: datetime) -> tuple[datetime, datetime]:
+    """Return the first and the last moment at which a clock somewhere shows this time."""
+    return clock.replace(tzinfo=UTC) - 14 * HOUR, clock.replace(tzinfo=UTC) + 12 * HOUR
+
+
+def possible_times(text: str, zone: tzinfo | None) -> tuple[datetime | None, datetime | None]:
+    """Return the bounds of a time whose zone is unclear, or that a clock change makes ambiguous."""
+    match = _WITH_ZONE.fullmatch(text.strip())
+    if not lacks_zone(clock := match[1] if match else text):
+        return None, None
+    if match or not zone:
+        return in_any_zone(datetime.fromisoformat(clock))
+    readings = [moment for fold in (0, 1) if (moment := parse_date(clock, zone, fold))]
+    return min(readings, default=None), max(readings, default=None)
 
 
 def lacks_zone(date: str) -> bool:

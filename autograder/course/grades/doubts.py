@@ -1,0 +1,195 @@
+"""The doubts about whether a student's directory has the work that the student submitted.
+
+They come from stored findings alone. `import` prints them and grading holds on them, so the two
+cannot disagree.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime
+from functools import cached_property
+from pathlib import Path
+
+from autograder.course.errors import CourseError
+from autograder.course.grades.evidence import Evidence
+from autograder.course.grades.policy import Hold
+from autograder.course.lms.download_times import is_after
+from autograder.course.lms.findings_writer import IMPORT_AGAIN
+from autograder.course.lms.merging import lacking, solved_files
+from autograder.course.runner.cached_jobs import hash_inputs
+from autograder.course.settings.deadlines import DAY, format_time
+from autograder.course.settings.policy import PolicySettings
+from autograder.course.submissions.batches import Located
+from autograder.course.submissions.findings import Doubt, Findings
+from autograder.course.submissions.receipts import read_receipt, unchanged, work_digest
+from autograder.course.submissions.timestamps import parse_date
+
+UNASSIGNED = "may own a file that import has not assigned"
+_ANSWER = "Answer in whose.csv, and import again"
+_MAX_WAIVER = 7 * DAY  # before the due date, for the `submitted_at` of a late upload
+
+
+@dataclass(frozen=True)
+class Doubts:
+    """The checks of one assignment's findings against its submissions."""
+
+    evidence: Evidence
+
+    def of(self, student: str, would_be_zero: bool = False) -> list[Hold]:
+        """Return a student's open doubts. A zero for a missing submission has additional checks."""
+        found, seen = self.evidence.located.get(student), self.evidence.seen(student)
+        holds = [*self._stored(student)]
+        if found:
+            holds += [*self._about_files(student, found), *self._about_entry(student)]
+        elif seen and not would_be_zero:  # the batch was archived
+            holds += seen.doubts
+        elif not holds:
+            holds += list(self._about_absence(student, would_be_zero))[:1]
+        confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
+        holds = list(dict.fromkeys(holds))
+        return [each for each in holds if not confirmed or self.key(student, each) not in confirmed]
+
+    def key(self, student: str, hold: Hold) -> str:
+        """Return the digest under which a dismissed doubt is stored. Other code revives the doubt."""
+        return hash_inputs([hold.reason, self.evidence.digest(student)])
+
+    def with_dismissal(self, hold: Hold) -> Hold:
+        """Add the command that dismisses a doubt to its remedy."""
+        command = f"`autograder confirm-time --lab {self.evidence.lab.assignment} STUDENT`"
+        return Hold(hold.reason, f"{hold.remedy}. If nothing is wrong, run {command}")
+
+    def _stored(self, student: str) -> Iterator[Hold]:
+        for batch, log in self.evidence.logs.items():
+            if student in log.unfinished:
+                yield Hold("the last import was interrupted", "Run it again")
+            for doubt in log.of(student).doubts:
+                if self._is_open(doubt, student, batch):
+                    yield Hold(doubt.reason, doubt.remedy)
+        if student in self._candidates:
+            yield Hold(UNASSIGNED, _ANSWER)
+
+    def _is_open(self, doubt: Doubt, student: str, batch: Path) -> bool:
+        lab, found = self.evidence.lab, self.evidence.located.get(student)
+        directory = batch / student / lab.assignment
+        if found and found.student.folder.parent.resolve() == batch.resolve():
+            directory = found.directory
+        elif found:
+            other = self.evidence.sighting(student)
+            if other and doubt.since and other.last.latest >= doubt.since:
+                return False  # a newer download went into another batch
+        if doubt.missing:
+            return bool(found and lacking(doubt.missing, solved_files(found.directory, lab), lab))
+        return doubt.files == work_digest(directory, lab)
+
+    def _about_files(self, student: str, found: Located) -> Iterator[Hold]:
+        evidence, status = self.evidence, self.evidence.status(student)
+        try:
+            versions = read_receipt(found.directory, evidence.lab).versions
+        except CourseError as error:
+            yield Hold("the submission's receipt is unreadable", str(error))
+            return
+        for other in self._shared_uploads(student, found):
+            remedy = "Remove the student's directory for the wrong one, and import its own download"
+            yield Hold(f"the same upload was also imported for {other}", remedy)
+        if status.doubt:
+            yield Hold(status.doubt, "Check the submission on the platform, and import again")
+        if not (versions and versions[-1].source in ("Moodle", "Gradescope")):
+            return
+        zone, download = evidence.settings.zone, evidence.last_download(student)
+        modified = parse_date(status.modified, zone)
+        known = max(filter(None, (parse_date(each.date, zone) for each in versions)), default=None)
+        is_newer = modified and known and modified > known and not found.others
+        if modified and (is_newer or (download and is_after(modified, download))):
+            when = format_time(modified, zone)
+            yield Hold(f"the platform has an upload of {when} that was not imported", IMPORT_AGAIN)
+        elif status.has_work is False and student not in evidence.rules.submitted_at:
+            reason = f"there are files, but the platform's status is {status.text!r}"
+            yield Hold(reason, f"Import a new worksheet, or remove {found.directory}")
+
+    def _shared_uploads(self, student: str, found: Located) -> Iterator[str]:
+        """Yield the other assignments that have this upload. Labs that are due together may share."""
+        lab, due = self.evidence.lab, self.evidence.rules.due
+        same = unchanged(self.evidence.receipt(student).versions)
+        own = {(v.source, v.upload, v.date) for v in same if v.upload or parse_date(v.date, None)}
+        for directory in sorted(found.student.folder.iterdir()) if own else ():
+            rules = self._policies.get(directory.name)
+            if rules is None or directory.name == lab.assignment:
+                continue
+            other = self.evidence.settings.assignment(directory.name)
+            if rules.due == due and (due or other.name != lab.name):
+                continue
+            with suppress(CourseError):
+                versions = read_receipt(directory, other).versions
+                is_earlier = rules.due and due and rules.due < due
+                if any(
+                    same[0].files in (each.files, work_digest(directory, lab))
+                    for each in (versions if is_earlier else unchanged(versions))
+                    if each.source and (each.source, each.upload, each.date) in own
+                ):
+                    yield directory.name
+
+    def _about_entry(self, student: str) -> Iterator[Hold]:
+        """Yield a doubt if `submitted_at` is so far from the upload that it may be mistyped."""
+        evidence, due = self.evidence, self.evidence.rules.due
+        if not (due and (entered := evidence.rules.submitted_at.get(student))):
+            return
+        receipt, download = evidence.receipt(student), evidence.last_download(student)
+        uploaded: datetime | None = parse_date(receipt.date, evidence.settings.zone)
+        subject = f"submitted_at is {format_time(entered, evidence.settings.zone)}"
+        if entered < due - _MAX_WAIVER and (receipt.late or (uploaded and uploaded > due)):
+            yield Hold(f"{subject}, but the upload was late", "Correct it")
+        is_imported = receipt.versions and receipt.versions[-1].files == evidence.digest(student)
+        if is_imported and download and entered > max(due, download.latest + DAY):
+            yield Hold(f"{subject}, but the code was downloaded before that", "Correct it")
+
+    def _about_absence(self, student: str, would_be_zero: bool) -> Iterator[Hold]:
+        """Yield everything that contradicts the conclusion that a student submitted nothing."""
+        evidence, status = self.evidence, self.evidence.status(student)
+        has_unusable_files = any(
+            e.sighting and not e.sighting.files for e in evidence.findings(student)
+        )
+        if (status.has_work and not has_unusable_files) or (status.doubt and would_be_zero):
+            reason = f"no files were imported, but the platform's status is {status.text!r}"
+            yield Hold(reason, IMPORT_AGAIN)
+        if not would_be_zero:
+            return
+        if seen := evidence.seen(student):
+            yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
+        if any(each.sighting and each.sighting.files for each in evidence.findings(student)):
+            yield Hold("the imported files are gone", "Import them again")
+        for path, each in list(evidence.unowned.items())[:1]:
+            yield Hold(UNASSIGNED, f"Import a readable {path}" if each.problem else _ANSWER)
+        if self._is_log_lost:
+            yield Hold("the record of the imports is gone", "Import the last download again")
+        elif evidence.enrolled and evidence.main_platform and student not in evidence.enrolled:
+            yield Hold(
+                "no imported roster lists the student", "Import with the whole class's roster"
+            )
+        section = evidence.enrolled.get(student, Findings()).section
+        if status.has_work is None and section in self._empty_sections:
+            yield Hold(f"no download had anyone from the section {section}", IMPORT_AGAIN)
+
+    @cached_property
+    def _policies(self) -> dict[str, PolicySettings]:
+        return self.evidence.settings.policies()
+
+    @cached_property
+    def _candidates(self) -> set[str]:
+        return {name for each in self.evidence.unowned.values() for name in each.candidates}
+
+    @cached_property
+    def _is_log_lost(self) -> bool:
+        logs = self.evidence.logs.values()
+        was_imported = any(each.sighting for log in logs for each in log.students.values())
+        return was_imported and not any(log.downloads for log in logs)
+
+    @cached_property
+    def _empty_sections(self) -> set[str]:
+        enrolled, located = self.evidence.enrolled, self.evidence.located
+        sizes = Counter(each.section for each in enrolled.values() if each.section)
+        present = {e.section for name, e in enrolled.items() if e.sighting or name in located}
+        return {section for section, size in sizes.items() if size > 1} - present

@@ -1,0 +1,183 @@
+"""The stored findings about one assignment, and the time up to which they cover each student."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from datetime import datetime
+from functools import cached_property
+from pathlib import Path
+
+from autograder.catalog import Lab
+from autograder.course.errors import CourseError
+from autograder.course.grades.last_seen import LastSeen, Seen
+from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.settings.policy import PolicySettings
+from autograder.course.submissions.batches import Located
+from autograder.course.submissions.collection_times import last_collected, modified_at
+from autograder.course.submissions.findings import DISTANT_PAST, Findings, Interval, Sighting
+from autograder.course.submissions.import_log import ImportLog, Unowned, read_log
+from autograder.course.submissions.receipts import Receipt, read_receipt, work_digest
+from autograder.course.submissions.status import Status
+
+_BY_HAND = ""  # the platform of files that no command collected
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """The findings in all of an assignment's batches.
+
+    Attributes:
+        located: The submission that counts for each student who has one.
+        last_seen: The submissions at the last grading, or None if there was none.
+        statuses: The statuses in the gradebook that is being filled in, which may be newer.
+    """
+
+    settings: CourseSettings
+    lab: Lab
+    batches: Sequence[Path]
+    located: Mapping[str, Located]
+    last_seen: LastSeen | None
+    statuses: Mapping[str, Status] = field(default_factory=dict)
+
+    @cached_property
+    def rules(self) -> PolicySettings:
+        return self.settings.policies().get(self.lab.assignment, PolicySettings())
+
+    @cached_property
+    def logs(self) -> dict[Path, ImportLog]:
+        """The import log of each batch."""
+        distinct = {batch.resolve(): batch for batch in self.batches}.values()
+        return {batch: read_log(batch, self.lab) for batch in distinct}
+
+    @cached_property
+    def students(self) -> list[str]:
+        """Everyone about whom something is known."""
+        logged = (name for log in self.logs.values() for name in (*log.students, *log.unfinished))
+        return sorted({*self.located, *self.statuses, *logged})
+
+    @cached_property
+    def enrolled(self) -> dict[str, Findings]:
+        """The students on any roster, each with the findings that have the newest one."""
+        listed = [each for log in self.logs.values() for each in log.students.items()]
+        listed.sort(key=lambda each: each[1].listed or DISTANT_PAST)
+        return {name: findings for name, findings in listed if findings.listed}
+
+    @cached_property
+    def unowned(self) -> dict[str, Unowned]:
+        return {path: each for log in self.logs.values() for path, each in log.unowned.items()}
+
+    def findings(self, student: str) -> list[Findings]:
+        """Return a student's findings from each batch."""
+        return [log.of(student) for log in self.logs.values()] or [Findings()]
+
+    def seen(self, student: str) -> Seen | None:
+        return (self.last_seen or {}).get(student)
+
+    def receipt(self, student: str) -> Receipt:
+        """Return the receipt of the submission that counts, or an empty one."""
+        return self._receipts.get(student, Receipt())
+
+    def sighting(self, student: str) -> Sighting | None:
+        """Return the downloads from which the submission that counts was imported."""
+        return (self.receipt(student).findings or Findings()).sighting
+
+    def digest(self, student: str) -> str:
+        """Return the digest of a student's code, or "" if there is none."""
+        found = self.located.get(student)
+        return work_digest(found.directory, self.lab) if found else ""
+
+    def status(self, student: str) -> Status:
+        """Return the platform's latest description of a student's submission."""
+        stored = max(self.findings(student), key=lambda each: each.status_at or DISTANT_PAST).status
+        other = self.statuses.get(student, stored)
+        return other if other.adds_to(stored) else stored
+
+    def withdrawal(self, student: str) -> str:
+        """Return a message if a student has had no files since someone else's were taken away."""
+        return max("" if each.sighting else each.withdrawn for each in self.findings(student))
+
+    def last_download(self, student: str) -> Interval | None:
+        """Return the time of the newest download or collection that had a student's files."""
+        time = None
+        for each in self.findings(student):
+            time = each.sighting.last.newer(time) if each.sighting else time
+        if self._collected > DISTANT_PAST and self._platforms.get(student):
+            return Interval(self._collected, self._collected).newer(time)
+        return time
+
+    def known_until(self, student: str) -> datetime:
+        """Return the time up to which every upload of a student is known."""
+        listed = self.enrolled.get(student, Findings()).listed
+        own = self.last_download(student)
+        times = [self._collected, own.earliest if own else None, self._complete_until[listed]]
+        for each in self.findings(student):
+            times += [each.confirmed_at, each.status_at if each.status.has_work is False else None]
+        return max(filter(None, times))
+
+    @cached_property
+    def copied(self) -> dict[str, tuple[str, datetime]]:
+        """The digest of each submission that was copied in by hand, and the time of that copy."""
+        copied = {name: (each.files, each.copied) for name, each in (self.last_seen or {}).items()}
+        for name, found in self.located.items():
+            if self._platforms[name] == _BY_HAND:
+                digest, (old, time) = self.digest(name), copied.get(name, ("", DISTANT_PAST))
+                if digest != old or time == DISTANT_PAST:
+                    paths = [found.directory, *found.directory.glob("[!.]*")]
+                    copied[name] = digest, modified_at(paths)
+        return copied
+
+    @cached_property
+    def main_platform(self) -> str:
+        """The source of most submissions. In a tie, a platform outranks files that came by email."""
+        counts = Counter(self._platforms.values())
+        return max(counts, key=lambda name: (counts[name], name[:1].isupper()), default=_BY_HAND)
+
+    @cached_property
+    def _complete_until(self) -> dict[datetime | None, datetime]:
+        """The time up to which nobody's upload is missing, for the students of each roster.
+
+        A download that lacks a known submission is partial, so the oldest submission's download
+        counts. Students who have left the roster since are ignored.
+        """
+        rosters = {None, *(each.listed for each in self.enrolled.values())}
+        if self.main_platform == _BY_HAND:
+            newest = max([DISTANT_PAST, *(time for _, time in self.copied.values())])
+            return dict.fromkeys(rosters, newest)
+        downloads = {
+            (self.enrolled.get(name, Findings()).listed, self.last_download(name))
+            for name, platform in self._platforms.items()
+            if platform == self.main_platform
+        }
+        complete = {}
+        for roster in rosters:
+            relevant = (time for at, time in downloads if not (at and roster) or at >= roster)
+            times = [time.earliest if time else DISTANT_PAST for time in relevant]
+            oldest = min(times, default=DISTANT_PAST)
+            complete[roster] = min(oldest, roster or oldest)
+        return complete
+
+    @cached_property
+    def _platforms(self) -> dict[str, str]:
+        """The source of each submission, including those that have been archived."""
+        platforms = {}
+        for name in self.students:
+            own = [each.sighting.platform for each in self.findings(name) if each.sighting]
+            if name in self.located or (own and self.seen(name)):
+                sources = [each.source for each in self.receipt(name).versions]
+                platforms[name] = next(filter(None, own + sources[::-1]), _BY_HAND)
+        return platforms
+
+    @cached_property
+    def _collected(self) -> datetime:
+        return last_collected(self.batches, self.lab.assignment)
+
+    @cached_property
+    def _receipts(self) -> dict[str, Receipt]:
+        receipts = {}
+        for name, found in self.located.items():
+            with suppress(CourseError):  # `Doubts` reports it
+                receipts[name] = read_receipt(found.directory, self.lab)
+        return receipts

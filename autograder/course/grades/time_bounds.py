@@ -1,0 +1,94 @@
+"""The bounds that downloads and worksheets put on a submission's time and on a student's deadline."""
+
+from __future__ import annotations
+
+from datetime import datetime, timedelta
+
+from msgspec.structs import replace
+
+from autograder.course.grades.evidence import Evidence
+from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST, is_older
+from autograder.course.submissions.receipts import (
+    ENTER_TIME,
+    Arrival,
+    UnknownTime,
+    absent_time,
+    read_arrival,
+    unchanged,
+)
+from autograder.course.submissions.timestamps import (
+    lacks_zone,
+    parse_date,
+    possible_times,
+    timestamp_text,
+)
+
+_ROUNDING = timedelta(minutes=1)  # of a worksheet's times
+
+
+def arrival(evidence: Evidence, student: str) -> Arrival:
+    """Return the time of a student's submission, or the narrowest interval that contains it."""
+    found, lab, zone = evidence.located[student], evidence.lab, evidence.settings.zone
+    receipt, seen = evidence.receipt(student), evidence.sighting(student)
+    entered = evidence.rules.submitted_at.get(student)
+    time = read_arrival(found.directory, lab, zone, entered, found.others)
+    if timestamp_text(found.directory) not in (None, receipt.timestamp):
+        return time  # the instructor wrote it
+    if isinstance(time, datetime):
+        return _checked(time, evidence, student)
+    if not seen or evidence.digest(student) not in (seen.files, receipt.confirmed):
+        return time
+    time = time or _undated(evidence, student, seen.lacked_at or DISTANT_PAST)
+    return replace(time, latest=min(time.latest or DISTANT_FUTURE, seen.first.latest))
+
+
+def _checked(time: datetime, evidence: Evidence, student: str) -> Arrival:
+    """Return a platform's time, unless its zone was guessed or it may be an earlier upload's."""
+    receipt, name = evidence.receipt(student), f"the {evidence.lab.assignment} submission"
+    if not evidence.settings.zone and lacks_zone(receipt.date):
+        bounds = possible_times(receipt.date, None)
+        return UnknownTime(f"the time of {name} has no zone", "Set timezone", False, *bounds)
+    seen = evidence.sighting(student)
+    described = receipt.findings.status_at if receipt.findings else None
+    if seen and seen.platform == "Moodle" and is_older(described, seen.first.earliest):
+        reason = f"the worksheet is older than the download of {name}"
+        return UnknownTime(reason, "Import a new worksheet", False, time, seen.first.latest)
+    return time
+
+
+def _undated(evidence: Evidence, student: str, lacked_at: datetime) -> UnknownTime:
+    """Return the time of code that has neither a time nor a late flag.
+
+    If a download from the deadline lacked the code, it cannot be assumed to be on time. Nor is it
+    certainly late, because that download may have had the wrong branch, for example.
+    """
+    name, receipt = evidence.lab.assignment, evidence.receipt(student)
+    deadline = evidence.rules.extensions.get(student, evidence.rules.due)
+    is_vouched_for = any(each.late == "" for each in unchanged(receipt.versions))
+    if is_vouched_for or not deadline or is_older(lacked_at, deadline):
+        return absent_time(name)
+    reason = f"the {name} submission has no time, and has changed since a download at the deadline"
+    return UnknownTime(reason, ENTER_TIME)
+
+
+def platform_deadlines(evidence: Evidence) -> dict[str, datetime]:
+    """Return the students whose deadline on the platform is later than in the settings."""
+    return {name: time for name in evidence.students if (time := _deadline(evidence, name))}
+
+
+def _deadline(evidence: Evidence, student: str) -> datetime | None:
+    """Return the latest deadline that a student's status allows, if the settings have an earlier one.
+
+    Moodle states an extension. An override shows only in the delay that it reports for an upload.
+    """
+    status, rules, zone = evidence.status(student), evidence.rules, evidence.settings.zone
+    own = rules.extensions.get(student, rules.due) or DISTANT_PAST
+    if status.extension:
+        unreadable = own if student in rules.extensions else DISTANT_FUTURE
+        stated = parse_date(status.extension, zone) or unreadable
+        return stated if stated > own else None
+    modified = parse_date(status.modified, zone)
+    if not (rules.due and modified and status.delay) or student in rules.submitted_at:
+        return None
+    latest, earliest = (modified - timedelta(seconds=each) for each in status.delay)
+    return latest if earliest > own + _ROUNDING else None

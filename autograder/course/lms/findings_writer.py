@@ -1,0 +1,211 @@
+"""Recording of everything that an import has found, about students with and without files."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from datetime import datetime
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from autograder.catalog import Lab
+from autograder.course.lms.download import Download, Entry
+from autograder.course.lms.download_times import DownloadTimes
+from autograder.course.lms.merging import may_be_code
+from autograder.course.lms.ownership import Assignment
+from autograder.course.lms.platform_naming import Submission
+from autograder.course.lms.report import Level, Outcome
+from autograder.course.lms.roster import Person, folder_name
+from autograder.course.lms.roster_matching import Roster
+from autograder.course.lms.statuses import status_of
+from autograder.course.spreadsheets.cells import escape_cell
+from autograder.course.submissions.collection_times import last_collected, modified_at
+from autograder.course.submissions.findings import Doubt, Sighting, is_older
+from autograder.course.submissions.import_log import Unowned, read_log, write_log
+from autograder.course.submissions.receipts import Receipt, unchanged, work_digest
+from autograder.sanitize import MAX_SENTENCE, line
+
+IMPORT_AGAIN = "Import a new, complete download"
+_MAX_PATH = 160  # characters
+_MAX_DOUBTS = 20  # for one student; import.csv lists every file
+
+
+class FindingsWriter:
+    """An update of a batch's import log. Between `begin` and `finish`, the grades are held."""
+
+    def __init__(
+        self, into: Path, lab: Lab, downloads: Sequence[Download], assignment: Assignment
+    ) -> None:
+        self._into, self._lab, self._assignment = into, lab, assignment
+        self._log = read_log(into, lab)
+        self.times = DownloadTimes(downloads, self._log.downloads, into)
+        self._time = max(each.latest for each in self.times.whole)
+        self._digests: dict[str, str] = {}
+        self._changing = {*assignment.attempts}
+        self._existing = {each for each in self._changing if self._directory(each).is_dir()}
+        seen = filter(None, (self._log.of(each).sighting for each in self._existing))
+        # The time of the last download with some of these students.
+        self._previous = max((each.last.latest for each in seen), default=None)
+
+    def begin(self, withdrawn: Collection[str]) -> None:
+        """Record the students whose directories are about to change."""
+        self._changing.update(withdrawn)
+        self._log.unfinished = sorted(self._changing.union(self._log.unfinished))
+        write_log(self._into, self._lab, self._log)
+
+    def finish(self) -> None:
+        """Store the findings."""
+        self._log.unfinished = sorted({*self._log.unfinished} - self._changing)
+        write_log(self._into, self._lab, self._log)
+
+    def withdraw(self, student: str, message: str) -> None:
+        """Forget the files that a student had received by mistake."""
+        self._log.update(student, sighting=None, doubts=[], withdrawn=line(message, MAX_SENTENCE))
+
+    def add_roster(
+        self, people: Sequence[Person], submissions: Sequence[Submission], file: Path | None
+    ) -> None:
+        """Record who is enrolled, and each status unless it comes from an outdated worksheet."""
+        taken = max(self.times.of(each).earliest for each in submissions)
+        time = min(self._time, modified_at([file])) if file else self._time
+        by_name = {folder_name(person.key): person for person in people}
+        for student in by_name or [name for name, old in self._log.students.items() if old.listed]:
+            self._log.update(student, listed=max(taken, self._log.of(student).listed or taken))
+        for student, person in by_name.items():
+            old, status = self._log.of(student), status_of(person)
+            self._log.update(student, section=person.section)
+            is_current = (status.text or status.modified) and not is_older(time, old.status_at)
+            if is_current or status.adds_to(old.status):
+                self._log.update(student, status=status, status_at=time)
+
+    def add_files(
+        self,
+        outcomes: Sequence[Outcome],
+        receipts: Mapping[str, Receipt],
+        lost: Mapping[str, Doubt],
+    ) -> None:
+        """Record the download's students, with a doubt for every outcome that needs a check."""
+        by_student = defaultdict(list)
+        for each in outcomes:
+            by_student[each.student].append(each)
+        for student, attempts in self._assignment.attempts.items():
+            own, old = by_student[student], self._log.of(student).sighting
+            doubts = [*self._doubts(student, own), *([lost[student]] if student in lost else [])]
+            self._replace_doubts(student, doubts, own)
+            if student in receipts:
+                new = self._sighting(student, attempts, receipts[student])
+                self._log.update(student, sighting=new)
+                if old and student in self._existing and old.files != new.files:
+                    self._check_order(student, attempts[-1], old)
+
+    def add_empty(self, submissions: Sequence[Submission], roster: Roster) -> None:
+        """Record the submissions that the platform lists, but whose files the download lacks."""
+        for each in submissions:
+            reason = f"{each.platform} lists {short_path(each.place)}, but its files are missing"
+            for key in (key for who in each.owners for key in roster.match(who).owners):
+                if each.doubts or folder_name(key) not in self._assignment.attempts:
+                    self._add(folder_name(key), Doubt(reason, IMPORT_AGAIN, since=self._time))
+
+    def add_unowned(self, outcomes: Sequence[Outcome], questions: Collection[str]) -> None:
+        """Record the files that were given to nobody. `questions` includes those of earlier imports."""
+        old, owners = self._log.unowned, defaultdict(set)
+        asked = {path: old.get(path, Unowned()) for path in questions}
+        for question in self._assignment.questions:
+            candidates = Unowned(sorted(map(folder_name, question.candidates)))
+            asked |= {escape_cell(each.path): candidates for each in question.submission.entries}
+        self._log.unowned = asked | {
+            path: each
+            for path, each in old.items()
+            if each.problem and (not self._previous or is_older(self._time, each.since))
+        }
+        for each in outcomes:
+            if each.student and each.submission:
+                owners[each.entry.parts[: len(each.submission.location) + 1]].add(each.student)
+        for each in outcomes:
+            if each.level >= Level.CHECK and not each.student:
+                parents = (each.entry.parts[:depth] for depth in range(1, len(each.entry.parts)))
+                students = next((owners[path] for path in parents if path in owners), set())
+                for student in students:
+                    self._add(student, replace(self._doubt(student, each), since=self._time))
+                if not students:
+                    unowned = Unowned([], each.reason, self._time)
+                    self._log.unowned[short_path(each.entry.path)] = unowned
+
+    def _doubts(self, student: str, outcomes: Sequence[Outcome]) -> Iterator[Doubt]:
+        yield from (self._doubt(student, each) for each in outcomes if each.level >= Level.CHECK)
+        for attempt in self._assignment.attempts[student]:
+            yield from (Doubt(line(each, MAX_SENTENCE), IMPORT_AGAIN) for each in attempt.doubts)
+            if attempt.place in self._assignment.unconfirmed:
+                reason = "the answer that assigns these files may be from another lab"
+                yield Doubt(reason, "Enter its lab in whose.csv, and import again")
+        if not self._directory(student).is_dir() and all(e.level < Level.CHECK for e in outcomes):
+            yield from (self._doubt(student, each) for each in outcomes[:1])
+
+    def _doubt(self, student: str, outcome: Outcome) -> Doubt:
+        reason = f"{short_path(outcome.entry.path)} was {outcome.result}: {outcome.reason}"
+        repair = f"Correct the files in {self._into.name}/{student}/{self._lab.assignment}"
+        remedy = IMPORT_AGAIN if outcome.level is Level.DAMAGED else repair
+        return Doubt(line(reason, MAX_SENTENCE), remedy, entry=_identity(outcome.entry))
+
+    def _replace_doubts(self, student: str, new: list[Doubt], outcomes: Sequence[Outcome]) -> None:
+        """Replace a student's doubts, except those about which this download shows nothing."""
+        time = self.times.of(self._assignment.attempts[student][-1]).latest
+        entries = {_identity(each.entry) for each in outcomes}
+        has_code = any(may_be_code(each.entry) for each in outcomes)
+        old = [each for each in self._log.of(student).doubts if each.entry not in entries]
+        self._log.update(student, doubts=[each for each in old if each.missing or not has_code])
+        for each in old:
+            if is_older(time, each.since):
+                self._add(student, each)
+        for each in new:
+            self._add(student, replace(each, since=time))
+
+    def _check_order(self, student: str, attempt: Submission, old: Sighting) -> None:
+        time = self.times.of(attempt).latest
+        if not (attempt.moment or attempt.upload) and is_older(time, old.last.earliest):
+            reason = "an older download has replaced the code from a newer one"
+            self._add(student, Doubt(reason, "Import the newer one again", since=old.last.earliest))
+
+    def _add(self, student: str, doubt: Doubt) -> None:
+        if student not in self._digests:
+            self._digests[student] = work_digest(self._directory(student), self._lab)
+        others = [each for each in self._log.of(student).doubts if each.reason != doubt.reason]
+        kept = [each for n, each in enumerate(others) if n < _MAX_DOUBTS or each.missing]
+        self._log.update(student, doubts=[*kept, replace(doubt, files=self._digests[student])])
+
+    def _sighting(self, student: str, attempts: Sequence[Submission], receipt: Receipt) -> Sighting:
+        old, same = self._log.of(student).sighting, unchanged(receipt.versions)
+        files = same[0].files if same else work_digest(self._directory(student), self._lab)
+        upload, last = same[0].upload if same else 0, self.times.of(attempts[-1])
+        last = last.newer(old.last if old and student in self._existing else None)
+        if old and (old.files, old.upload) == (files, upload):
+            return replace(old, last=last)
+        lacked_at = self._lacked_at(student, attempts, has_changed=same != receipt.versions)
+        return Sighting(attempts[-1].platform, files, last, last, upload, lacked_at)
+
+    def _lacked_at(
+        self, student: str, attempts: Sequence[Submission], has_changed: bool
+    ) -> datetime | None:
+        """Return the time of the last download that should have had a student's new code."""
+        if has_changed and attempts[1:]:
+            return self.times.of(attempts[-2]).latest
+        if old := self._log.of(student).sighting:
+            return old.last.latest
+        if has_changed:
+            return last_collected([self._into], self._lab.assignment)
+        is_new = student not in self._existing and not self._log.unowned
+        return self._previous if is_new and is_older(self._previous, self._time) else None
+
+    def _directory(self, student: str) -> Path:
+        return self._into / student / self._lab.assignment
+
+
+def _identity(entry: Entry) -> str:
+    return f"{short_path(entry.path)} {entry.size}"
+
+
+def short_path(path: str) -> str:
+    """Return a path as one printable line, without its middle if it is long."""
+    short = path if len(path) <= _MAX_PATH else f"{path[: _MAX_PATH - 30]}…{path[-29:]}"
+    return line(short, MAX_SENTENCE)

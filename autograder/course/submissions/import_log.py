@@ -1,0 +1,104 @@
+"""The record of one assignment's imports into a batch, as in `.submitted.imports/lock.json`.
+
+It is beside the batch, where scripts do not mistake it for a student, unless only the batch is writable.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import msgspec
+from msgspec.structs import replace
+
+from autograder.catalog import Lab
+from autograder.course.errors import CourseError
+from autograder.course.files import read_json, write_json
+from autograder.course.submissions.findings import Findings, Interval, Moment
+from autograder.course.submissions.receipts import read_receipt, write_receipt
+
+
+class Unowned(msgspec.Struct, frozen=True):
+    """A file that may be a student's work, but was given to nobody.
+
+    Attributes:
+        candidates: The students who are most likely to own it.
+        problem: The reason why it cannot be imported, or "" if `whose.csv` asks for its owner.
+        since: The time of its download.
+    """
+
+    candidates: list[str] = []
+    problem: str = ""
+    since: Moment | None = None
+
+
+class Dated(msgspec.Struct, frozen=True):
+    """The time of a download. It was last seen with the file times `saved`, in a course at `place`."""
+
+    time: Interval
+    saved: Interval
+    place: str
+
+
+class ImportLog(msgspec.Struct):
+    """The findings of all imports. The field names are stored as JSON keys.
+
+    Attributes:
+        students: The findings by directory name, also for students who have no directory.
+        unowned: Files by their path in the download.
+        downloads: Times by the digest of a download's names and sizes.
+        unfinished: The students whose import began, but has not ended.
+    """
+
+    students: dict[str, Findings] = {}
+    unowned: dict[str, Unowned] = {}
+    downloads: dict[str, Dated] = {}
+    unfinished: list[str] = []
+
+    def of(self, student: str) -> Findings:
+        """Return a student's findings, which may be empty."""
+        return self.students.get(student, Findings())
+
+    def update(self, student: str, **changes: object) -> None:
+        """Replace some fields of a student's findings."""
+        self.students[student] = replace(self.of(student), **changes)
+
+
+def log_directory(batch: Path) -> Path:
+    """Return the directory for the records of a batch's imports."""
+    real = batch.resolve()
+    beside, inside = real.parent / f".{real.name}.imports", real / ".imports"
+    is_writable = not real.parent.exists() or os.access(real.parent, os.W_OK)
+    return beside if beside.exists() or (is_writable and not inside.exists()) else inside
+
+
+def read_log(batch: Path, lab: Lab) -> ImportLog:
+    """Read a log, and the copies in the batch's receipts. Raises `CourseError` if it is damaged."""
+    log = read_json(log_directory(batch) / f"{lab.assignment}.json", ImportLog, "import again")
+    for directory in batch.glob(f"[!.]*/{lab.assignment}"):
+        with suppress(CourseError):  # an unreadable receipt holds the grade
+            if findings := read_receipt(directory, lab).findings:
+                log.students[directory.parent.name] = findings
+    return log
+
+
+def write_log(batch: Path, lab: Lab, log: ImportLog) -> None:
+    """Store a log, and copy each student's findings into the receipt if there is one."""
+    for student, findings in log.students.items():
+        directory = batch / student / lab.assignment
+        with suppress(CourseError):
+            receipt = read_receipt(directory, lab)
+            if receipt.late is not None and receipt.findings != findings:
+                write_receipt(directory, lab, replace(receipt, findings=findings))
+    log_directory(batch).mkdir(parents=True, exist_ok=True)
+    write_json(log_directory(batch) / f"{lab.assignment}.json", log)
+
+
+@contextmanager
+def updating_log(batch: Path, lab: Lab) -> Iterator[ImportLog]:
+    """Yield a log, and store it if the block succeeds."""
+    log = read_log(batch, lab)
+    yield log
+    write_log(batch, lab, log)
