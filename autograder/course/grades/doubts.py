@@ -103,10 +103,11 @@ class Doubts:
         modified = parse_date(status.modified, zone)
         known = max(filter(None, (parse_date(each.date, zone) for each in versions)), default=None)
         is_newer = modified and known and modified > known and not found.others
+        is_removed = status.has_work is False and versions[-1].source == "Moodle"
         if modified and (is_newer or (download and is_after(modified, download))):
             when = format_time(modified, zone)
             yield Hold(f"the platform has an upload of {when} that was not imported", IMPORT_AGAIN)
-        elif status.has_work is False and student not in evidence.rules.submitted_at:
+        elif is_removed and student not in evidence.rules.submitted_at:
             reason = f"there are files, but the platform's status is {status.text!r}"
             yield Hold(reason, f"Import a new worksheet, or remove {found.directory}")
 
