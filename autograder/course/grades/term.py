@@ -181,6 +181,8 @@ class Term:
         grade = FinalGrade(name, points.points, points.max_points)
         if reason := held_back(grade, self.lab, self.arrivals.results, self._has_questions).pending:
             return Hold(reason, f"Check whose.csv, import again, and run {command}")
+        if self._is_uncollected:
+            return Hold("nobody has a submission", f"Import the download, and run {command}")
         if points.has_files and self.arrivals.evidence.withdrawal(name):
             return Hold("the graded files belong to another student", self.remedies.regrade(name))
         if points.has_files and self._was_emptied(name):
@@ -263,6 +265,13 @@ class Term:
             and not output.is_dir()
             and self._digest(found) != EMPTY_SUBMISSION_HASH
         )
+
+    @cached_property
+    def _is_uncollected(self) -> bool:
+        is_empty = all(
+            each and each.hand_in == EMPTY_SUBMISSION_HASH for each in self.points.values()
+        )
+        return is_empty and len(self.points) > 1 and not self.arrivals.located
 
     @cached_property
     def _class_points(self) -> dict[str, Points | None]:

@@ -163,7 +163,8 @@ MATCHES = {
 @pytest.mark.parametrize(("path", "roster", "student"), MATCHES.values(), ids=MATCHES)
 def test_consistent_evidence_needs_no_question(path: str, roster: str, student: str) -> None:
     result = run_import({path: "a"}, roster)
-    assert result.exit_code == 0, result.output
+    lacks_files = "Submitted" in roster  # of the other students
+    assert (result.exit_code, Path("whose.csv").exists()) == (3 * lacks_files, False), result.output
     assert [file.partition("/")[0] for file in imported()] == [student]
 
 

@@ -353,7 +353,7 @@ def test_no_path_escapes_the_directory() -> None:
     bring_in("odd.zip")
     inside = {path for path in Path().rglob("*") if path.is_file() and path.name != "odd.zip"}
     assert inside
-    inside = [path for path in inside if path.name != ".submitted.collected.json"]
+    inside = [path for path in inside if path.parent.name != ".submitted.imports"]
     assert all("submitted" in path.parts or path.suffix == ".csv" for path in inside)
     assert not any(path.is_file() for path in Path("..").glob("*lock.py"))
 

@@ -21,7 +21,7 @@ from autograder.course.lms.platform_times import (
 )
 from autograder.course.submissions.receipts import UnknownTime, read_arrival, read_receipt
 from autograder.course.submissions.timestamps import exact_time
-from tests.course.lms.imports import answer, imported, rows_of, run_import, students
+from tests.course.lms.imports import answer, bring_in, imported, rows_of, run_import, students
 
 LOCK, TARGET, HELD = LABS["lock"], Path("submitted/alee/lock"), "held"
 ROSTER = "Student,ID,SIS Login ID\nAnna Lee,101,alee\nBo Kim,102,bkim\n"
@@ -63,7 +63,7 @@ def play(*steps: Step) -> str | None:
         receipt = read_receipt(TARGET, LOCK)
         assert {row["late"] for row in rows_of("results/lock/import.csv")} == {receipt.late}
         shutil.rmtree("results")
-        run_import(*step)
+        bring_in("download.zip", "--roster", "roster.csv")
         assert read_receipt(TARGET, LOCK) == receipt
     return arrival()
 
@@ -148,8 +148,8 @@ def test_the_time_in_another_assignments_worksheet_is_not_used() -> None:
     step = moodle(A, *EARLY, number=8)
     assert run_import(*step).exit_code == 3
     answer({"Anna Lee_7": "alee"})
-    assert "its participant number differs: alee" in run_import(*step).output
-    assert (play(step), imported()) == (None, {"alee/lock.py": A})
+    assert "its participant number differs" in run_import(*step).output
+    assert (play(step), imported()) == (HELD, {"alee/lock.py": A})
 
 
 def test_a_moodle_import_without_times_asks_for_the_worksheet():
@@ -162,9 +162,9 @@ def test_a_moodle_import_without_times_asks_for_the_worksheet():
 def test_an_extension_in_moodle_must_be_copied_to_the_settings() -> None:
     step = moodle(A, LATE[0], "Submitted for grading - Extension granted until: Friday")
     for more, code in ("", 3), ('extensions.alee = "4 days"', 0):
-        configure(more=more)
+        configure(more=f'late_penalty = "50%"\n{more}')
         done = run_import(*step)
-        assert (done.exit_code, "On time in Moodle" in done.output) == (code, bool(code))
+        assert (done.exit_code, "a later deadline" in done.output) == (code, bool(code))
 
 
 def test_students_are_late_by_the_deadline_in_the_settings() -> None:
@@ -172,13 +172,11 @@ def test_students_are_late_by_the_deadline_in_the_settings() -> None:
     assert "alee: 12:01:00 after the deadline" in run_import(*blackboard(A, 12)).output
 
 
-def test_an_import_succeeds_if_its_time_cannot_be_recorded(monkeypatch) -> None:
-    def deny(file: Path, value: object) -> None:
-        raise PermissionError(13, "Permission denied", str(file))
-
-    monkeypatch.setattr("autograder.course.submissions.collection_times.write_json", deny)
-    done = run_import(*canvas(A, 9))
-    assert (done.exit_code, "time of this import was not recorded" in done.output) == (0, True)
+def test_an_import_needs_no_access_beside_the_batch(monkeypatch) -> None:
+    monkeypatch.setattr(os, "access", lambda path, mode: Path(path) != Path.cwd())
+    assert run_import(*canvas(A, 9)).exit_code == 0
+    assert Path("submitted/.imports/lock.json").exists()
+    assert not Path(".submitted.imports").exists()
 
 
 def test_a_corrected_zone_applies_to_earlier_uploads() -> None:
@@ -242,7 +240,7 @@ def test_a_damaged_receipt_stops_the_import() -> None:
     assert (run_import(*canvas(B, 12)).exit_code, imported()) == (2, {"alee/lock.py": A})
 
 
-@pytest.mark.parametrize("step", range(5))
+@pytest.mark.parametrize("step", range(9))
 @pytest.mark.parametrize(("platform", "late"), [(blackboard, "12 12:00"), (canvas, HELD)])
 def test_an_interruption_never_hides_lateness(
     platform: Callable[..., Step], late: str, step: int
