@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from autograder.catalog import Lab
+from autograder.course.lms.worksheet import time_column
 from autograder.course.spreadsheets.column_labels import (
     GRADE,
     IDS,
     NAMES,
     POINTS_POSSIBLE,
+    SCALE,
     kind_of,
     normalize_name,
     unaccented_name,
@@ -25,7 +27,9 @@ _MAXIMUM = re.compile(r"(?:MaxPoints|Total Pts): ?([\d.,]+)", re.I)  # Brightspa
 _NO_POINTS = re.compile(
     r"Total Pts: (?:up to|0 Text)"  # Blackboard
     r"|(?:Numer|Denomin)ator\Z"  # Brightspace
-    r"|\AFeedback: |\((?:percent|porcent|pourcent|prozent|letter|letra|lettre)\w*\)\Z",  # Moodle
+    r"|\AFeedback: |\((?:percent|porcent|pourcent|prozent|letter|l?letra|lettre|"  # Moodle
+    r"ehuneko|nota alfab|graduatoria |процент|буква|百分比|分数段|パーセン|文字|백분율|문자)\w*\)\Z"
+    r"|\AAufgabe:.*\(Note\)\Z",
     re.IGNORECASE,
 )
 _DETAILS = re.compile(r"<[^<>]*>\Z")  # Brightspace: these attributes include the column's category
@@ -33,7 +37,7 @@ _DETAILS = re.compile(r"<[^<>]*>\Z")  # Brightspace: these attributes include th
 _DECORATION = re.compile(
     r"\(\d+\)\Z|\[Total Pts:.*|Points Grade\b.*|\(\d+ \w+\)\Z"
     r"|\A(?:assignment|aufgabe|devoir|tarea|tarefa|compito|opdracht|задание|作业|課題|과제) ?:"
-    r"|\((?:real|punkte|brut|reale|значение)\)\Z",
+    r"|\((?:real|punkte|brut|reale|erreala|punteggio|reëel|значение|分数|実データ|실점수)\)\Z",
     re.IGNORECASE,
 )
 _FILLER = re.compile(r"(?:lab|labs|assignment|homework|hw|project|grade|points|score)?\d*\Z")
@@ -52,6 +56,8 @@ class Column:
         maximum: Its maximum, if the gradebook states one.
         is_guess: Whether its title differs from both the requested title and the lab's name.
         rivals: The titles of the other columns that could hold grades.
+        scale: The only values that Moodle accepts, if the assignment is graded on a scale.
+        problem: The reason why the value of a full score must be given, or an empty string.
     """
 
     index: int
@@ -59,6 +65,8 @@ class Column:
     maximum: float | None
     is_guess: bool
     rivals: Sequence[str]
+    scale: Sequence[str] = ()
+    problem: str = ""
 
 
 def find_column(
@@ -99,8 +107,13 @@ def find_column(
             f"The column {titles[at]!r} identifies the students, so it cannot hold grades."
         )
     rivals = [titles[n] for n in graded if n != at and _looks_graded(titles[n])]
-    maximum = _maximum(titles, [rows[n] for n in students], maxima, at)
-    return Column(at, rows[header][at], maximum, is_guess, rivals)
+    if any(re.match("Manual Posting.", cell) for cell in _cells(others, at)):
+        raise TableError(
+            f"Canvas hides the scores in {titles[at]!r}, because grading is anonymous. "
+            "Turn that off, and export the gradebook again."
+        )
+    column = Column(at, rows[header][at], None, is_guess, rivals)
+    return _with_maximum(column, titles, [rows[n] for n in students], maxima)
 
 
 def _requested(titles: Sequence[str], requested: str) -> tuple[list[int], bool]:
@@ -145,19 +158,37 @@ def _is_maximum_row(row: Sequence[str]) -> bool:
     return labeled or any(re.fullmatch(r"\(\D+\)", cell) for cell in row)
 
 
-def _maximum(titles: Sequence[str], students: Rows, maxima: Sequence[str], at: int) -> float | None:
+def _with_maximum(
+    column: Column, titles: Sequence[str], students: Rows, maxima: Sequence[str]
+) -> Column:
+    at = column.index
     if found := _MAXIMUM.search(titles[at]):
-        return _positive(found[1])
+        return replace(column, maximum=_positive(found[1]))
     if at < len(maxima):
-        return _positive(maxima[at])
+        return replace(column, maximum=_positive(maxima[at]))
     if unaccented_name(titles[at].partition("(")[0]) not in GRADE:
-        return None
-    # A worksheet for one assignment repeats the maximum in every row.
-    beside = next((n for n, title in enumerate(titles) if kind_of(title) == "maximum"), None)
-    if beside is None and any(kind_of(title) == "participant" for title in titles):
-        beside = at + 1
-    values = {row[beside] for row in students if beside is not None and beside < len(row)}
-    return _positive(values.pop()) if len(values) == 1 else None
+        return column
+    # A worksheet for one assignment repeats the maximum or the scale in every row.
+    stated = _cells(students, at + 1)
+    if unaccented_name("".join(titles[at + 1 : at + 2])) in SCALE:
+        scale = [value.strip() for cell in stated for value in cell.splitlines()]
+        return replace(column, scale=scale, problem="is graded on a scale, not in points")
+    kinds = list(map(kind_of, titles))
+    if "maximum" in kinds:
+        stated = _cells(students, kinds.index("maximum"))
+    elif "participant" not in kinds or not any(map(NUMBER.match, stated)):
+        return column
+    # Moodle may write three decimals, but it never groups thousands.
+    values = set(map(_positive if time_column(titles) is None else parse_number, stated))
+    if len(values) > 1 or None in values:
+        shown = " or ".join(map(repr, stated[:3]))
+        return replace(column, problem=f"has an unclear maximum, {shown}")
+    return replace(column, maximum=next(iter(values), None) or None)
+
+
+def _cells(rows: Sequence[Sequence[str]], at: int) -> list[str]:
+    """Return the distinct values in a column, except for the empty one."""
+    return sorted({row[at] for row in rows if at < len(row) and row[at]})
 
 
 def _positive(text: str) -> float | None:

@@ -20,11 +20,12 @@ from autograder.course.files import atomic_write
 from autograder.course.lms.columns import NUMBER, THOUSANDS, Column, find_column, parse_number
 from autograder.course.lms.roster import Person, header_of, people_in
 from autograder.course.lms.roster_matching import Roster
+from autograder.course.lms.statuses import status_of
 from autograder.course.spreadsheets.csv_table import Rows, TableError
 
 _EXCUSED = "ex", "n/a"  # Canvas: excused, and not assigned
-# Moodle writes a dash, and Blackboard the state of an attempt that has no grade yet.
-_EMPTY = "", "-", "needs grading", "needs marking", "in progress"
+_ATTEMPTED = "needs grading", "needs marking", "in progress"  # Blackboard
+_EMPTY = "", "-", "'-", *_ATTEMPTED  # Moodle writes a dash, which it may escape
 
 
 @dataclass(frozen=True)
@@ -96,12 +97,18 @@ def plan(
     """Compute the changes to the gradebook without applying them.
 
     Raises:
-        TableError: No column or several columns fit, or a guessed column already has other values.
+        TableError: No column or several columns fit, a guessed column already has other values, or
+            the column's maximum is unusable.
     """
     people = people_in(rows)
     if not people:
         raise TableError("It lists no students: export the gradebook with usernames or emails.")
     column = find_column(rows, header_of(rows), people, lab, requested)
+    if column.problem and not out_of:
+        raise TableError(
+            f"{column.title!r} {column.problem}. Export a gradebook with the maximum points, "
+            "or give the value of a full score with --out-of."
+        )
     result = Plan(column, out_of or column.maximum or max(each.max_points for each in grades))
     owned = _match(grades, list(dict.fromkeys(people.values())), result)
     sign = _decimal_sign(rows)
@@ -117,7 +124,11 @@ def plan(
         elif grade:
             value = grade.points * result.out_of / (grade.max_points or 1)
             text = f"{value:.2f}".rstrip("0").rstrip(".").replace(".", sign)
-            result.changes.append(Change(row, person.shown, cells[row], text, grade))
+            change = Change(row, person.shown, cells[row], text, grade)
+            if not change.is_same and (obstacle := _obstacle(change, person, column)):
+                result.pending.append(f"{person.shown}: {obstacle}")
+            else:
+                result.changes.append(change)
     ours = {change.row for change in result.changes if change.is_same}
     filled = [n for n, cell in cells.items() if cell.casefold() not in (*_EMPTY, *_EXCUSED)]
     if column.is_guess and (others := [n for n in filled if n not in ours]):
@@ -127,6 +138,22 @@ def plan(
             f"such as {cells[others[0]]} for {people[others[0]].shown}. Name the column with --column."
         )
     return result
+
+
+def _obstacle(change: Change, person: Person, column: Column) -> str:
+    """Return the reason why the student's own row rules out the new grade, or an empty string."""
+    is_attempted = change.old.casefold().startswith(_ATTEMPTED)
+    if change.grade.is_absent and (is_attempted or status_of(person).has_work):
+        shown = change.old if is_attempted else person.status or person.modified
+        return (
+            f"no submission was graded, but the gradebook has {shown!r}; "
+            f"import a new download, or enter {change.new} in the cell"
+        )
+    if person.is_locked:
+        return f"Moodle would ignore {change.new}; unlock the grade, and export the worksheet again"
+    if column.scale and change.new not in column.scale:
+        return f"Moodle would ignore {change.new}, which is not on the assignment's scale"
+    return ""
 
 
 def held_back(grade: FinalGrade, lab: Lab, results: Path, has_questions: bool) -> FinalGrade:
@@ -197,12 +224,19 @@ def _decimal_sign(rows: Rows) -> str:
 
 def save(file: Path, data: bytes) -> Path:
     """Replace a file's content after copying it to a new backup, and return the backup's path."""
-    backup, real = _new_backup(file), file.resolve()
-    mode = real.stat().st_mode
-    for path, content in ((backup, real.read_bytes()), (real, data)):
-        with atomic_write(path) as opened:
-            opened.buffer.write(content)
-        path.chmod(mode)
+    real = file.resolve()
+    old, mode = real.read_bytes(), real.stat().st_mode
+    backup = _new_backup(file)
+    try:
+        for path, content in ((backup, old), (real, data)):
+            with atomic_write(path) as opened:
+                opened.buffer.write(content)
+            path.chmod(mode)
+    except BaseException:
+        with suppress(OSError):
+            if real.read_bytes() == old:
+                backup.unlink()
+        raise
     return backup
 
 

@@ -16,14 +16,14 @@ from autograder.course.submission_files.directory import PathParts
 from autograder.course.submissions.timestamps import parse_date
 
 CANVAS = re.compile(
-    r"(?:anon(?P<anonymous_late>_LATE)?_(?P<anonymous>[^_]+)"
+    r"(?:(?:(?P<anonymous_late>LATE_anon|anon_LATE)|anon)_(?P<anonymous>[^_]+)"
     r"|(?P<name>.*?)(?P<late>_LATE|_late)?_(?P<number>\d+))"
     r"_(?:(?P<upload>\d{1,30})_(?P<file>.+)|(?P<text>(?:text|link)\.html))\Z",
     re.DOTALL,
 )
 MOODLE = re.compile(
     r"(?:(?P<login>[^_]+)_submission_)?(?P<name>.*?)_?(?:_(?P<number>\d+))?"
-    r"_assignsubmission_(?P<kind>[a-z]+)(?:_(?P<file>.*))?\Z",
+    r"_assignsubmission_(?P<kind>[a-z][a-z0-9]*)(?:_(?P<file>.*))?\Z",
     re.DOTALL,
 )
 BLACKBOARD = re.compile(
@@ -36,7 +36,7 @@ BRIGHTSPACE = re.compile(
 )
 GRADESCOPE = re.compile(r"submission_\d+\Z")
 METADATA = "submission_metadata.yml"
-FIELD = re.compile(r"\s*(?P<next>- )?:(?P<name>\w+): ?(?P<value>.*)\Z")
+FIELD = re.compile(r"(?P<indent>\s*)(?P<next>- )?:(?P<name>\w+): ?(?P<value>.*)\Z")
 _MAX_METADATA_BYTES = 256 << 20
 
 
@@ -143,19 +143,23 @@ def _submitters(text: str, location: PathParts) -> Iterator[Submission]:
 
     The file is parsed line by line, because it is not always valid YAML.
     """
+    has_dates = ":created_at:" in text
     for block in re.split(r"^(?=submission_\d+:)", text, flags=re.MULTILINE)[1:]:
         first, *lines = block.splitlines()
         owners: list[Who] = []
-        date = ""
-        for found in filter(None, map(FIELD.match, lines)):
+        date = key = ""
+        fields = list(filter(None, map(FIELD.match, lines)))
+        for found in fields:
             value = parse_yaml_scalar(found["value"])
-            if found["name"] in ("name", "sid", "email"):  # in any order
+            # Earlier attempts and the output of tests are indented further, and may have the same keys.
+            if found["indent"] == fields[0]["indent"] and not found["next"]:
+                key = found["name"]
+                date = gradescope_date(value) if key == "created_at" else date
+            elif key == "submitters" and found["name"] in ("name", "sid", "email"):  # in any order
                 who = {} if found["next"] or not owners else owners.pop()
                 owners.append({**who, found["name"]: value})
-            elif found["name"] == "created_at" and not date:
-                date = gradescope_date(value)
-            elif found["name"] == "history":  # earlier attempts, with dates of their own
-                break
+        if has_dates and not date:
+            date = f"{METADATA} has no time for it"
         place = first.rstrip(": ")
         sender = " ".join(sorted(who.get("email") or who.get("sid") or place for who in owners))
         yield Submission(place, location, sender or place, owners, date=date)
@@ -202,9 +206,10 @@ def moodle(entries: Sequence[Entry]) -> list[Submission]:
 def blackboard(entries: Sequence[Entry]) -> list[Submission]:
     """Find the submissions in a Blackboard download: `<assignment>_<login>_attempt_<date>_<file>`.
 
-    A `.txt` receipt names the student.
+    A `.txt` receipt names the student and lists the files.
     """
     found = _Found()
+    listed: dict[Submission, int] = {}
     for entry in entries:
         if not (name := BLACKBOARD.match(entry.parts[-1])):
             continue
@@ -216,9 +221,14 @@ def blackboard(entries: Sequence[Entry]) -> list[Submission]:
             submission.files.append(((name["file"],), entry))
             continue
         submission.extras.append((entry, "Blackboard's receipt"))
-        first_line = read_metadata(entry)[:1_000].partition("\n")[0]
+        receipt = read_metadata(entry)
+        listed[submission] = receipt.count(f"_attempt_{name['date']}_")
+        first_line = receipt[:1_000].partition("\n")[0]
         if match := re.match(r"[^:]*:(.*)\(([^()]+)\)\s*$", first_line):
             submission.owners = [{"name": match[1].strip(), "login": match[2]}]
+    for submission, count in listed.items():
+        if count > len(submission.files):  # the names may differ, because their encodings do
+            submission.doubts.append("Blackboard's receipt lists a file that the download lacks")
     return list(found.values())
 
 

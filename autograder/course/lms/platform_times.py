@@ -25,11 +25,12 @@ _MOODLE_TIME = re.compile(
     re.IGNORECASE,
 )
 _HALF_DAY = re.compile(r"(?<![a-z])(?:a|(p))\.?\s?m\b(?! \d+[. ])|上午|午前|오전|(下午|午後|오후)")
-# Month name prefixes in English, German, French, Spanish, Portuguese, Italian, Dutch and Russian.
+# Month name prefixes in English, German, French, Spanish, Catalan, Galician, Portuguese, Italian, Dutch
+# and Russian.
 MONTHS = (
-    "jan|ene|gen|янв", "feb|fev|фев", "mar(?!r)|mrz|maa|mrt|мар", "apr|avr|abr|апр",
-    "may|mai|mag|mei|ма[ия]", "jun|juin|giu|июн", "jul|juil|lug|июл", "aug|aou|ago|авг",
-    "sep|set|сен", "oct|okt|out|ott|окт", "nov|ноя", "dec|dez|dic|дек",
+    "[jx]an|ene|gen|янв", "feb|fev|фев", "mar(?!r)|mrz|maa|mrt|мар", "apr|avr|abr|апр",
+    "may|mai|mag|mei|ма[ия]", "[jx]un|juin|giu|июн", "[jx]ul|juil|lug|июл", "aug|aou|ago|авг",
+    "sep|set|сен", "oct|okt|out|ott|окт", "nov|ноя", "de[csz]|dic|дек",
 )  # fmt: skip
 
 

@@ -13,13 +13,15 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from autograder.course.lms.moodle_status import late_remark
 from autograder.course.lms.worksheet import time_column
 from autograder.course.spreadsheets.column_labels import (
     IDS,
     LATE,
     NAMES,
+    NO,
     POINTS_POSSIBLE,
-    SECTION,
+    SECONDARY,
     kind_of,
     normalize_id,
     normalize_name,
@@ -29,6 +31,7 @@ from autograder.course.spreadsheets.csv_table import Rows, TableError, read_tabl
 
 CANVAS = {"student", "sisloginid"}  # its gradebook has at least one of these columns
 GRADESCOPE = {"submissionid", "latenesshms"}  # the same for its scores file
+MOODLE = {"identifier", "lastmodifiedsubmission"}  # and for its worksheet in English
 TITLES = 20  # the maximum number of lines above the header
 TEST_STUDENTS = {"student, test", "test student"}  # added by Canvas
 # Matches `Participant 812300` in any language, often without the space: Teilnehmer/in812300,
@@ -58,6 +61,9 @@ class Person:
         modified: The submission's time, for which Moodle writes `-` if there is none.
         lateness: Gradescope's delay, as in `26:05:00`.
         section: The student's sections, in the roster's words.
+        due: The student's due date, which Moodle lists if anyone has an override.
+        is_locked: Whether Moodle ignores a new grade for the student.
+        is_english: Whether the roster is Moodle's worksheet in English.
         platform: "Moodle" or "Gradescope" if the roster describes one assignment's submissions.
     """
 
@@ -71,6 +77,9 @@ class Person:
     modified: str = ""
     lateness: str = ""
     section: str = ""
+    due: str = ""
+    is_locked: bool = False
+    is_english: bool = False
     platform: str = ""
 
     @property
@@ -108,7 +117,7 @@ def people_in(rows: Rows) -> dict[int, Person]:
     if (column := time_column(header)) is not None:
         kinds[column] = "modified"
     labels = [unaccented_name(label[:_MAX_CELL]) for label in header]
-    kinds |= {n: "section" for n, label in enumerate(labels) if label in SECTION}
+    kinds |= {n: SECONDARY[label] for n, label in enumerate(labels) if label in SECONDARY}
     is_gradescope = "status" in labels and not GRADESCOPE.isdisjoint(labels)
     if is_gradescope and "submissiontime" in labels:
         kinds[labels.index("submissiontime")] = "modified"
@@ -118,9 +127,12 @@ def people_in(rows: Rows) -> dict[int, Person]:
         if n > at and not _is_label_row(row, header, kinds)
     }
     is_numbered = detect_participant_ids([person.ids for person in found.values()])
-    if is_gradescope or is_numbered or column is not None:
-        for person in found.values():
-            person.platform = "Gradescope" if is_gradescope else "Moodle"
+    for person in found.values():
+        if is_gradescope:
+            person.platform = "Gradescope"
+        elif column is not None or is_numbered:
+            person.platform, person.is_english = "Moodle", not MOODLE.isdisjoint(labels)
+            person.late = person.status if late_remark(person.status) else ""
     identified = {normalize_name(person.name) for person in found.values() if person.ids}
     # Among rows with identifiers, a row with only a name is usually a remark. It is kept if it could be
     # confused with a namesake, or in a GitHub roster, where a student may have no account yet.
@@ -280,8 +292,20 @@ def _read_person(kinds: Mapping[int, str], row: Sequence[str]) -> Person:
     group = cells.get("group", "")
     groups = [group, *group.split(", ")] if group else []
     short_name = _name(cells, ("first", "last"))
-    details = (cells.get(kind, "") for kind in ("status", "modified", "lateness", "section"))
-    return Person("", _name(cells, NAMES), ids, short_name, groups, _lateness(cells), *details)
+    return Person(
+        "",
+        _name(cells, NAMES),
+        ids,
+        short_name,
+        groups,
+        late=_lateness(cells),
+        status=cells.get("status", ""),
+        modified=cells.get("modified", ""),
+        lateness=cells.get("lateness", ""),
+        section=cells.get("section", ""),
+        due=cells.get("due", ""),
+        is_locked=unaccented_name(cells.get("changeable", "")) in NO,
+    )
 
 
 def _name(cells: Mapping[str, str], kinds: Collection[str]) -> str:

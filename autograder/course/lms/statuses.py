@@ -17,8 +17,9 @@ _GRADESCOPE_HAS_WORK = {"graded": True, "ungraded": True, "missing": False}
 def status_of(person: Person) -> Status:
     """Return the facts in a student's row, which are none if the roster is only a class list."""
     if person.platform == "Moodle":
-        status = parse_status(person.status, moodle_date(person.modified.strip("'-")))
-        return replace(status, participant=person.ids.get("participant", ""))
+        status = parse_status(person.status, person.modified, person.is_english)
+        extension = status.extension or moodle_date(person.due.strip("'-"))
+        return replace(status, extension=extension, participant=person.ids.get("participant", ""))
     return _gradescope(person) if person.platform == "Gradescope" else Status()
 
 
@@ -29,4 +30,6 @@ def _gradescope(person: Person) -> Status:
     if has_work and (found := re.fullmatch(r"(\d+):(\d\d):(\d\d)", person.lateness)):
         seconds = 3600 * int(found[1]) + 60 * int(found[2]) + int(found[3])
         delay = seconds, seconds
+    elif has_work and person.lateness.strip("0:") and not person.modified:
+        doubt = f"Gradescope's lateness {person.lateness!r} is unreadable"
     return Status(person.status, has_work, doubt, gradescope_date(person.modified), delay=delay)

@@ -7,22 +7,19 @@ import re
 from collections.abc import Sequence
 from datetime import datetime, timedelta
 
-from autograder.course.settings.deadlines import DAY, HOUR
+from autograder.course.lms.moodle_status import parse_status
+from autograder.course.settings.deadlines import HOUR
 
 _MINUTE = timedelta(minutes=1)
+_TOLERANCE = 10 * _MINUTE  # less than any shift between two time zones
 _MAX_SHIFT = 26 * HOUR  # between two time zones
 _LABEL = re.compile(
     r"(?:last modified|zuletzt geändert|dernière modif|[úu]ltima (?:modif|atual)|darrera modif|"
-    r"laatst gewijzigd|последнее изменение|最[后後]修改|最終更新|최종|마지막).*[(（]"
+    r"laatst gewijzigd|последнее изменение|(?:最[后後]|上次)修改|最終更新|최종|마지막).*[(（]"
     r"(?:submiss|abgabe|travail|remise|entrega|env[ií]o|tramesa|consegna|inzending|ответ|"
     r"学生|學生|作[业業]|提[交出]|제출)",
     re.IGNORECASE,
 )
-_UNITS = {
-    DAY: "day|tag|jour|d[ií][ae]|giorn|dag|д|天|日|일",
-    HOUR: "h|stunde|or[ae]|uur|uren|ч|小[时時]|時間|시간",
-    _MINUTE: "min|мин|分|분",
-}
 
 
 def time_column(header: Sequence[str]) -> int | None:
@@ -43,10 +40,8 @@ def contradicts(late: str, moment: datetime, deadline: datetime) -> bool:
     delay = moment - deadline
     if not late:
         return _MINUTE <= delay <= _MAX_SHIFT
-    stated = {
-        unit: int(found[1]) * unit
-        for unit, words in _UNITS.items()
-        if (found := re.search(rf"(\d{{1,3}}) ?(?:{words})", late.lower()))
-    }
-    error = abs(delay - sum(stated.values(), timedelta()))
-    return delay <= -_MINUTE or min(stated, default=_MAX_SHIFT) + _MINUTE < error <= _MAX_SHIFT
+    error = timedelta()
+    if stated := parse_status(late).delay:
+        least, most = (timedelta(seconds=seconds) for seconds in stated)
+        error = max(least - delay, delay - most)
+    return delay <= -_MINUTE or _TOLERANCE < error <= _MAX_SHIFT

@@ -59,13 +59,27 @@ NAMES: Mapping[str, str] = {
 }
 _DETAILS: Mapping[str, str] = {
     "group": "group|groups|group name|team|team name|gruppe|gruppen|groupe|groupes|équipe|grupo|"
-    "grupos|equipo|grup|equipe|gruppo|gruppi|groep|groepen|группа|группы|команда|小组|小組|分组|群組|"
+    "grupos|equipo|grup|taldea|equipe|gruppo|gruppi|groep|groepen|группа|группы|команда|小组|小組|分组|群組|"
     "グループ|チーム|그룹|모둠|팀",
-    "status": "status|statut|estado|estat|stato|статус|состояние|状态|狀態|ステータス|状態|상태",
+    "status": "status|statut|estado|estat|egoera|stato|статус|состояние|状态|狀態|ステータス|状態|상태",
     "lateness": "lateness (H:M:S)|lateness",  # Gradescope
     "maximum": "maximum grade|max points|bestwertung|maximale bewertung|note maximale|"
     "calificación máxima|qualificació màxima|nota máxima|voto massimo|valutazione massima|"
     "maximumcijfer|максимальная оценка|最高分|最高成绩|最大評点|최고 성적|최대 성적",
+}
+# These labels do not help to find the header, because a title may be `Section: A`.
+_SECONDARY: Mapping[str, str] = {
+    "section": "section|sections|section name|abschnitt|sektion|sección|secció|seção|secção|turma|"
+    "sezione|sectie|раздел|секция|班级|班別|セクション|섹션|분반",
+    "due": "due date|fälligkeitsdatum|abgabetermin|date limite|date de remise|fecha de entrega|"
+    "data de venciment|data límite|entregatze-data|data limite para submeter trabalhos|"
+    "data de entrega|termine consegne|uiterste inleverdatum|последний срок сдачи|到期日期|截止时间|"
+    "終了日時|마감 일시",
+    "changeable": "grade can be changed|bewertung kann geändert werden|la note peut être modifiée|"
+    "la calificación puede ser cambiada|es pot canviar la qualificació|"
+    "a cualificación pode seren cambiada|kalifikazioa alda daiteke|a nota pode ser alterada|"
+    "la valutazione può essere cambiata|het cijfer kan gewijzigd worden|оценка может быть изменена|"
+    "a cualificación pode ser cambiada|允许更改成绩|評点変更可",
 }
 
 
@@ -92,16 +106,15 @@ def _labels(words: str) -> frozenset[str]:
 _KINDS = {
     label: kind for kind, words in {**NAMES, **IDS, **_DETAILS}.items() for label in _labels(words)
 }
+SECONDARY = {label: kind for kind, words in _SECONDARY.items() for label in _labels(words)}
 # The grade column of a worksheet for a single assignment.
 GRADE = _labels(
     "grade|bewertung|note|calificación|qualificació|cualificación|kalifikazioa|nota|avaliação|"
     "valutazione|voto|cijfer|beoordeling|оценка|成绩|成績|評点|성적"
 )
-# These labels do not help to find the header, because a title may be `Section: A`.
-SECTION = _labels(
-    "section|sections|section name|abschnitt|sektion|sección|secció|seção|secção|turma|sezione|sectie|"
-    "раздел|секция|班级|班別|セクション|섹션|분반"
-)
+# Moodle's column with the permitted grades, which replaces the maximum.
+SCALE = _labels("scale|skala|barème|escala|eskala|scala|schaal|шкала|量表|評価尺度|척도")
+NO = _labels("no|nein|non|ez|não|nee|нет|否|아니오")
 # The row with each column's maximum, in Canvas and Google Classroom.
 POINTS_POSSIBLE = _labels(
     "points possible|points|mögliche punkte|punkte|points possibles|puntos posibles|puntos|"
@@ -111,7 +124,7 @@ POINTS_POSSIBLE = _labels(
 # Moodle's replacement for a name when grading is anonymous.
 PARTICIPANT = _labels(
     "participant|teilnehmer/in|participante|partecipante|deelnemer|участник|参与者|參與者|参加者|"
-    "참가자|참여자"
+    "参与人|partaidea|참가자|참여자"
 )
 # The words that Moodle adds to the status of a late submission.
 LATE = re.compile(
