@@ -17,6 +17,7 @@ from autograder.__main__ import autograder
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.course.distribution import export
 from tests.course.classes import SOLVED, environment
+from tests.course.gradescope_mock import describe, user
 from tests.course.term import COURSE, make_course, write
 
 NAME = "lock-first"
@@ -89,10 +90,8 @@ def gradescope(course: Path, student: str) -> dict:
             archive.extractall(home / "source")
         (home / "results").mkdir()
     code, time = WORK[student]
-    metadata = {
-        "created_at": time.replace(" UTC", "Z").replace(" ", "T"),
-        "users": [{"email": f"{student.upper()}@example.edu", "id": 1, "name": "A Name"}],
-    }
+    created = time.replace(" UTC", "Z").replace(" ", "T")
+    metadata = describe(created, [user(f"{student.upper()}@example.edu")])
     write(home, {"submission/lock.py": code, "submission_metadata.json": json.dumps(metadata)})
     variables = environment(AUTOGRADER_HOME=str(home), AUTOGRADER_PYTHON=sys.executable)
     subprocess.run(["bash", home / "source" / "run_autograder"], env=variables, check=True)

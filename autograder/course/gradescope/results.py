@@ -19,7 +19,8 @@ from autograder.checkers.labels import counted
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write
 from autograder.course.grades.policy import Hold, Policy, Statement
-from autograder.course.gradescope.policy import METADATA, ClassFacts, apply_policy
+from autograder.course.gradescope.metadata import METADATA, read_metadata
+from autograder.course.gradescope.policy import ClassFacts, apply_policy
 from autograder.course.runner.grade_one import GradingResult, grade_submission
 from autograder.course.settings.course_toml import (
     CourseSettings,
@@ -94,6 +95,8 @@ def build_results(
     grade = apply_weights(settings, result.grade)
     (lab,) = grade.labs
     messages = [*result.findings, *grade.problems, *_explain_undecided(result)]
+    if is_undecided(lab.tests):
+        messages.append("This score is provisional and needs review.")
     # Gradescope has no neutral status, so a test that was not attempted would look like a failure.
     listed = [test for test in lab.reported if test.counts or test.is_attempted]
     others = [test for test in lab.reported if test not in listed and test.name not in hidden]
@@ -135,12 +138,31 @@ def _explain_undecided(result: GradingResult) -> Iterator[str]:
         )
 
 
-def with_statement(results: Results, statement: Statement) -> Results:
+def finish_results(results: Results, result: GradingResult, plan: Plan, metadata: Path) -> Results:
+    """Apply the policy, mark a score that needs review, and pass the files' time to the next run."""
+    # The time is passed on without a policy too, because a later zip may have one.
+    since = read_metadata(metadata).unchanged_since(plan.lab, result.hand_in)
+    extra_data = results.extra_data | {"lab": plan.lab} | since.extra_data()
+    results = msgspec.structs.replace(results, extra_data=extra_data)
+    earned, most = results.score, sum(test.max_score for test in results.tests)
+    scored = apply_weights(plan.settings, result.grade).labs[0].tests
+    holds = [Hold("a test is undecided", "Regrade")] * is_undecided(scored)
+    if facts := plan.facts:
+        policy = Policy(plan.settings, plan.lab, facts.checkoff, facts.flagged)
+        statement = apply_policy(policy, facts, metadata, earned, most, result.hand_in, holds)
+        return with_statement(results, statement)
+    statement = Statement(earned, earned, most, pending=[each.reason for each in holds])
+    return with_statement(results, statement, "provisional score") if holds else results
+
+
+def with_statement(
+    results: Results, statement: Statement, name: str = "deadline and adjustments"
+) -> Results:
     """Add the effect of the course's policy as one more entry, so that the entries add up."""
     # The explanation reveals the total, so it appears no earlier than any test.
     order = get_args(Visibility).index
     entry = TestEntry(
-        name="deadline and adjustments" + (" (needs review)" if statement.pending else ""),
+        name=name + (" (needs review)" if statement.pending else ""),
         number=str(len(results.tests) + 1),
         score=round(statement.points - statement.earned, 2),
         max_score=0,
@@ -226,15 +248,8 @@ def run(home: Path) -> None:
     result = grade_submission(home / "submission", lab, config)
     seconds = time.monotonic() - started
     results = build_results(result, settings, config.sandbox, seconds, hidden_test_names(lab))
-    if plan.facts:
-        policy = Policy(settings, plan.lab, plan.facts.checkoff, plan.facts.flagged)
-        most = sum(test.max_score for test in results.tests)
-        scored = apply_weights(settings, result.grade).labs[0].tests
-        holds = [Hold("a test is undecided", "Regrade")] * is_undecided(scored)
-        statement = apply_policy(
-            policy, plan.facts, home / METADATA, results.score, most, result.hand_in, holds
-        )
-        results = with_statement(results, statement)
+    plan = msgspec.structs.replace(plan, settings=settings)
+    results = finish_results(results, result, plan, home / METADATA)
     with atomic_write(home / "results" / "results.json") as file:
         file.write(msgspec.json.format(msgspec.json.encode(results)).decode() + "\n")
 
