@@ -34,7 +34,9 @@ NOTEBOOKS = """
         COALESCE(SUM(CASE WHEN COALESCE(manual_score, auto_score) IS NOT NULL THEN extra_credit END), 0),
         COALESCE(submitted.late_submission_penalty, 0),
         COUNT(manual_score),
-        COUNT(CASE WHEN needs_manual_grade AND manual_score IS NULL THEN 1 END),
+        COUNT(
+            CASE WHEN (needs_manual_grade OR auto_score IS NULL) AND manual_score IS NULL THEN grade.id END
+        ),
         COUNT(CASE WHEN needs_manual_grade AND manual_score IS NOT NULL THEN 1 END)
     FROM submitted_assignment submission
     JOIN assignment ON assignment.id = submission.assignment_id

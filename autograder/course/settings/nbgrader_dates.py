@@ -67,10 +67,22 @@ def add_due_dates(labs: dict[str, Any], has_penalty: bool, query: Query) -> list
 
 def add_extensions(policies: Mapping[str, PolicySettings], query: Query) -> None:
     """Add nbgrader's extensions to newly parsed policies, for the students who have none there."""
-    for name, student, value in query(_EXTENSIONS) if policies else ():
-        if (rules := policies.get(name)) and rules.due:
+    for name, deadlines in extended_deadlines(policies, query).items():
+        for student, deadline in deadlines.items():
+            policies[name].extensions.setdefault(student, deadline)
+
+
+def extended_deadlines(
+    policies: Mapping[str, PolicySettings], query: Query
+) -> dict[str, dict[str, datetime]]:
+    """Return the ends of nbgrader's extensions by assignment and student, even if overridden."""
+    due = {name: rules.due for name, rules in policies.items() if rules.due}
+    deadlines: dict[str, dict[str, datetime]] = {}
+    for name, student, value in query(_EXTENSIONS) if due else ():
+        if name in due:
             length = value if isinstance(value, timedelta) else _time(value) - _EPOCH
-            rules.extensions.setdefault(student, rules.due + length)
+            deadlines.setdefault(name, {})[student] = due[name] + length
+    return deadlines
 
 
 def _penalized(
