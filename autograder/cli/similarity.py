@@ -40,7 +40,7 @@ def similarity_command(submitted: Path, name: str, results: Path, course: Path |
         students, skipped = list_students(submitted)
         if submitted.resolve().is_relative_to(directory.resolve()):
             raise CourseError(f"{submitted} is inside {directory}, which this command replaces.")
-        uploads = latest_uploads(results / name / FILE_NAME)
+        uploads = latest_uploads(results / name / FILE_NAME, submitted)
         accounts = {student: upload.account for student, upload in uploads.items()}
         done = export(students, lab, directory, accounts)
     exported = counted(len(students) - len(done.without_code), "submission")

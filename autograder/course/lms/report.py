@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import csv
 import enum
 from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
@@ -10,14 +9,14 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.course.files import writing_csv
+from autograder.course.files import portable_path
 from autograder.course.lms.download import Entry
+from autograder.course.lms.import_rows import HEADER as HEADER
+from autograder.course.lms.import_rows import Row, read_rows, write_rows
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.spreadsheets.cells import escape_cell
 
 FILE_NAME = "import.csv"
-HEADER: tuple[str, ...] = "file", "student", "result", "reason", "saved as"
-HEADER += "submitted", "late", "download", "account", "upload"
 IMPORTED, LEFT_OUT, QUESTION = "imported", "left out", "question"
 
 
@@ -47,21 +46,31 @@ class Report:
     """A lab's `import.csv`, initialized with the rows of earlier imports into the same directory."""
 
     def __init__(self, file: Path, into: Path, lab: str) -> None:
-        self.file = file
-        self._imported: dict[str, list[dict[str, str]]] = defaultdict(list)
-        self._questions: list[dict[str, str]] = []
-        self._late: dict[str, dict[str, str]] = {}
-        for row in _read(file):
-            student = row["student"]
-            is_here = Path(row["saved as"]).is_relative_to(into / student / lab)
-            is_deleted = is_here and not (into / student / lab).is_dir()
-            if row["late"] and row["result"] == IMPORTED and not is_deleted:
-                self._late[student] = row
-            if row["result"] == IMPORTED and is_here and not is_deleted:
-                self._imported[student].append(row)
-            elif row["result"] == QUESTION:
-                self._questions.append(row)
-        self._asked = {row["file"] for row in self._questions}
+        self.file, self._into, self._lab = file, into, lab
+        self._rows = read_rows(file, lab, into)
+        self._imported: dict[str, list[Row]] = defaultdict(list)
+        self._late: dict[str, Row] = {}
+        self._asked: set[str] = set()
+        self._rows[into] = [row for row in self._rows[into] if self._still_applies(row)]
+        for batch, rows in self._rows.items():
+            for row in rows:
+                if row["result"] == QUESTION:
+                    self._asked.add(row["file"])
+                elif row["result"] == IMPORTED:
+                    if row["late"]:
+                        self._late[row["student"]] = row
+                    if batch == into and self._is_here(row):
+                        self._imported[row["student"]].append(row)
+
+    def _is_here(self, row: Row) -> bool:
+        return Path(row["saved as"]).is_relative_to(self._into / row["student"] / self._lab)
+
+    def _still_applies(self, row: Row) -> bool:
+        if row["result"] != IMPORTED:
+            return row["result"] == QUESTION
+        if self._is_here(row):
+            return (self._into / row["student"] / self._lab).is_dir()
+        return bool(row["late"])  # for a submission without a receipt, the only record of its flag
 
     def was_asked(self, submission: Submission) -> bool:
         """Return whether the previous import asked the instructor who owns this submission."""
@@ -96,30 +105,37 @@ class Report:
         Earlier rows are kept for the files of students who are not in `rewritten`, and for other
         downloads' open questions. `late` has the flag, or "", of every student in this import.
         """
-        seen = {("download", escape_cell(str(source))) for source in set(sources.values())}
+        names = {each: portable_path(each, self._into.parent) for each in set(sources.values())}
+        seen = {("download", escape_cell(str(name))) for name in (*names, *names.values())}
         seen |= {("file", escape_cell(each.entry.path)) for each in outcomes}
         seen |= {("account", s.account) for e in outcomes if (s := e.submission) and s.account}
-        earlier = [row for rows in self._imported.values() for row in rows]
-        # For a submission without a receipt, such a row is the only record of its late flag.
-        earlier += [row for student, row in self._late.items() if student not in self._imported]
         flags = {escape_cell(student): escape_cell(flag) for student, flag in late.items()}
         saved = {(each.student, escape_cell(each.entry.path)) for each in outcomes if each.saved_as}
         replaced = set(map(escape_cell, rewritten))
-        self.file.parent.mkdir(parents=True, exist_ok=True)
-        with writing_csv(self.file) as sheet:
-            sheet.writerow(HEADER)
-            for row in earlier:
-                if row["student"] not in replaced and (row["student"], row["file"]) not in saved:
-                    sheet.writerow(
-                        (row | {"late": flags.get(row["student"], row["late"])}).values()
-                    )
-            sheet.writerows(row.values() for row in self._questions if seen.isdisjoint(row.items()))
-            for each in outcomes:
-                sent = each.submission or Submission("", (), "")
-                cells: list[object] = [each.entry.path, each.student, each.result, each.reason]
-                cells += [each.saved_as or "", sent.moment or "", late.get(each.student, "")]
-                cells += [sources[each.entry], sent.account, sent.upload or ""]
-                sheet.writerow(escape_cell(str(cell)) for cell in cells)
+
+        def is_kept(row: Row, batch: Path) -> bool:
+            if row["result"] != IMPORTED:
+                return row["result"] == QUESTION and seen.isdisjoint(row.items())
+            is_replaced = row["student"] in replaced or (row["student"], row["file"]) in saved
+            return batch != self._into or not is_replaced
+
+        rows = {
+            batch: [
+                row | {"late": flags.get(row["student"], row["late"])}
+                for row in earlier
+                if is_kept(row, batch)
+            ]
+            for batch, earlier in self._rows.items()
+        }
+        for each in outcomes:
+            sent = each.submission or Submission("", (), "")
+            cells: list[object] = [each.entry.path, each.student, each.result, each.reason]
+            cells += [each.saved_as or "", sent.moment or "", late.get(each.student, "")]
+            cells += [names[sources[each.entry]], sent.account, sent.upload or ""]
+            rows[self._into].append(
+                dict(zip(HEADER, map(escape_cell, map(str, cells)), strict=True))
+            )
+        write_rows(self.file, self._lab, rows)
 
 
 def late_students(file: Path) -> list[str]:
@@ -134,10 +150,10 @@ class Upload(NamedTuple):
     file_id: int
 
 
-def latest_uploads(file: Path) -> dict[str, Upload]:
-    """Return the latest upload that an `import.csv` lists for each student."""
+def latest_uploads(file: Path, batch: Path | None = None) -> dict[str, Upload]:
+    """Return the latest upload that an `import.csv`, or the record of `batch`, lists for each student."""
     uploads: dict[str, Upload] = {}
-    for row in _read(file):
+    for row in _read(file, batch):
         new = Upload(row["account"], int(row["upload"]) if row["upload"].isdecimal() else 0)
         if row["result"] == IMPORTED and new.file_id >= uploads.get(row["student"], new).file_id:
             uploads[row["student"]] = new
@@ -149,9 +165,5 @@ def files_without_owner(file: Path) -> list[str]:
     return list(dict.fromkeys(row["file"] for row in _read(file) if row["result"] == QUESTION))
 
 
-def _read(file: Path) -> list[dict[str, str]]:
-    try:
-        with file.open(encoding="utf-8-sig", errors="replace", newline="") as opened:
-            return [{key: row.get(key) or "" for key in HEADER} for row in csv.DictReader(opened)]
-    except (OSError, csv.Error):
-        return []
+def _read(file: Path, batch: Path | None = None) -> list[Row]:
+    return [row for rows in read_rows(file, file.parent.name, batch).values() for row in rows]
