@@ -64,7 +64,7 @@ def feedback_command(
         graded = open_graded_class(name, results, source)
         term = graded.term(settings_of(name, results, course), submitted)
         reports = list(_reports(graded, term, submitted))
-        uploads = latest_uploads(results / name / FILE_NAME)
+        uploads = latest_uploads(results / name / FILE_NAME, submitted)
         empty = {name for name, each in term.points.items() if each and not each.has_files}
         absent = sorted(
             {each.student for each in reports if not each.problem} & (empty - {*uploads})
@@ -96,10 +96,7 @@ def _reports(graded: GradedClass, term: Term, submitted: Path) -> Iterator[Repor
         found, grade = term.arrivals.located.get(name), statements.get(name)
         batch = found.student.folder.parent if found else submitted
         problem = " ".join(grade.holds() if grade else ())
-        problem = problem or graded.page_problem(owner, record, batch, term.lab)
-        shown = term.reported.statements.get(name)
-        if grade and not problem and grade.steps != (shown.steps if shown else []):
-            problem = f"the report's explanation is out of date. Run {term.remedies.command(name)}."
+        problem = problem or graded.page_problem(owner, record, batch, term, grade)
         yield Report(record.student, graded.page(owner, record), problem)
 
 

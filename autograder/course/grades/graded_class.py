@@ -3,17 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import cached_property
 from pathlib import Path
 
-from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, open_term
-from autograder.course.grades.ledger import LEDGER_FILE
+from autograder.course.grades.grade_migration import as_graded
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS
+from autograder.course.grades.page_stamps import (
+    STAMP_START,
+    Cell,
+    class_stamp,
+    nbgrader_stamp,
+    read_cells,
+)
+from autograder.course.grades.policy import Statement
 from autograder.course.grades.term import Term
+from autograder.course.grades.unstamped_pages import shows_notebook, shows_verdicts
 from autograder.course.runner.result_store import Record, ResultStore, StoredStudent
-from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.settings.course_toml import CourseSettings, apply_weights
 
 
 @dataclass(frozen=True)
@@ -49,20 +59,53 @@ class GradedClass:
         directory = self.course / "feedback" / record.student / self.name
         return directory / f"{record.result.lab}.html"
 
-    def page_problem(self, owner: StoredStudent, record: Record, submitted: Path, lab: Lab) -> str:
+    def page_problem(
+        self,
+        owner: StoredStudent,
+        record: Record,
+        submitted: Path,
+        term: Term,
+        grade: Statement | None,
+    ) -> str:
         """Return the reason why the report of a final grade cannot be sent, or an empty string."""
-        page = self.page(owner, record)
         if not (submitted / record.student).is_dir():
             return f"is no longer in {submitted}"
         if record.result.undecided:
             return "has undecided tests"
-        inputs = [self.store.file(owner)]
-        if self.source == NBGRADER:  # its scores change without a new record or page
-            inputs += filter(Path.exists, [self.course / DATABASE, self.store.folder / LEDGER_FILE])
-        if not page.is_file() or page.stat().st_mtime < max(p.stat().st_mtime for p in inputs):
-            command = "nbgrader generate_feedback" if self.source == NBGRADER else GRADE_CLASS
-            return f"the report is missing or out of date: run {command}"
-        return ""
+        with suppress(OSError, ValueError):
+            if grade and self._is_current(owner, record, term, grade):
+                return ""
+        command = "nbgrader generate_feedback" if self.source == NBGRADER else GRADE_CLASS
+        return f"the report is missing or out of date: run {command}"
+
+    def _is_current(
+        self, owner: StoredStudent, record: Record, term: Term, grade: Statement
+    ) -> bool:
+        page = self.page(owner, record).read_text("utf-8").rstrip()
+        settings, has_policy = term.arrivals.settings, term.arrivals.policy.rules.has_policy
+        explanation = grade.sentences() if has_policy else []
+        is_unstamped = STAMP_START not in page and page.endswith("</html>")
+        if self.source == NBGRADER:
+            directory = self.course / VERDICTS.parent / record.student / self.name
+            notebook, cells = (
+                directory / f"{term.lab.name}.ipynb",
+                self._cells.get(record.student, []),
+            )
+            if is_unstamped:
+                total = grade.points, grade.max_points
+                return shows_notebook(page, notebook, cells, total, explanation)
+            return nbgrader_stamp(notebook, record.result.hand_in, grade, has_policy, cells) in page
+        if is_unstamped:
+            graded = apply_weights(settings, as_graded(term.lab, record.result.grade))
+            return shows_verdicts(page, record.result, graded, explanation)
+        return (
+            class_stamp(self.store.file(owner), grade, has_policy, settings.of(term.lab.name))
+            in page
+        )
+
+    @cached_property
+    def _cells(self) -> dict[str, list[Cell]]:
+        return read_cells(self.course, self.name)
 
 
 def open_graded_class(name: str, results: Path, source: str | None) -> GradedClass:

@@ -18,6 +18,7 @@ from autograder.course.files import EMPTY_SUBMISSION_HASH, atomic_write
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.grade_migration import newer_tests, update_to_current_suite
 from autograder.course.grades.ledger import Ledger
+from autograder.course.grades.page_stamps import class_stamp
 from autograder.course.grades.policy import Policy
 from autograder.course.grades.table_rows import (
     Row,
@@ -119,8 +120,8 @@ class Tables:
                 if row.student not in ledger.origins:  # a job finished after an interruption
                     continue
                 remarks = [f"Milestone: {self.lab.assignment}."] if self.lab.milestone else []
+                statement = ledger.statements[row.student]
                 if self.policy:
-                    statement = ledger.statements[row.student]
                     row = with_statement(row, statement)
                     remarks += statement.sentences()
                 cells = row_cells(row)
@@ -129,7 +130,13 @@ class Tables:
                 json_file.write(f"{separator}\n{row_json(row)}")
                 separator = ","
                 diagrams = figures_in(self.store.pictures(student))
-                _write_page(self.store.page(student), record, grade, diagrams, remarks)
+                stamp = class_stamp(
+                    self.store.file(student),
+                    statement,
+                    bool(self.policy),
+                    self.settings.of(self.lab.name),
+                )
+                _write_page(self.store.page(student), record, grade, diagrams, remarks, stamp)
                 if isinstance(student, Student):
                     summary.add(row)
             json_file.write("\n]}\n")
@@ -162,7 +169,7 @@ class Tables:
 
 
 def _write_page(
-    file: Path, record: Record, grade: Grade, diagrams: Pictures, remarks: Sequence[str] = ()
+    file: Path, record: Record, grade: Grade, diagrams: Pictures, remarks: Sequence[str], stamp: str
 ) -> None:
     """Write a student's HTML report."""
     provenance = grade.provenance
@@ -171,4 +178,4 @@ def _write_page(
     with atomic_write(file) as page:
         reported = msgspec.structs.replace(grade, provenance=provenance)
         notes = [*remarks, *record.result.findings]
-        page.write(grade_page(reported, diagrams, record.student, notes))
+        page.write(grade_page(reported, diagrams, record.student, notes) + stamp)

@@ -15,6 +15,7 @@ from pathlib import Path
 
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write
+from autograder.course.grades.page_stamps import STAMP_START
 from autograder.course.lms.gradebook import directory_owners
 from autograder.course.lms.report import Upload
 from autograder.course.lms.roster import Person
@@ -180,6 +181,7 @@ def _page(report: Report, is_shared: bool) -> bytes:
     page, name = report.page.read_bytes(), escaped(report.student).encode()
     if not is_shared:
         return page
+    page = re.sub(STAMP_START.encode() + rb"\w+ -->", b"", page)
     page = re.sub(rb' id="cell-id=[^"]*"', b"", page)  # nbgrader's pages have random IDs
     page = page.replace(b">Grade of %s<" % name, b">Grade of your team<")
     return page.replace(b">Feedback for <b>%s</b>" % name, b">Feedback for your team")

@@ -7,6 +7,7 @@ removed even if it contains the markers.
 from __future__ import annotations
 
 import re
+from pathlib import Path
 from typing import Any
 
 from nbconvert.preprocessors import ExecutePreprocessor
@@ -18,6 +19,8 @@ from nbgrader.preprocessors import ClearHiddenTests, ClearMarkScheme, NbGraderPr
 from traitlets import List
 
 from autograder.course.grades.ledger import Ledger
+from autograder.course.grades.page_stamps import nbgrader_stamp, read_cells
+from autograder.course.grades.verdicts import Origin
 from autograder.course.nbgrader.converter import LabConverter, without
 from autograder.course.nbgrader.feedback_html import escape_all
 from autograder.course.nbgrader.paths import LiteralNameConverter
@@ -76,6 +79,7 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
 
     def start_lab(self) -> None:
         self._ledger = refresh_policy(self, self.coursedir, self.lab.assignment) or Ledger()
+        self._cells = read_cells(Path(self.coursedir.root), self.lab.assignment)
         first = HideTests, HideMarkScheme, ExplainGrade
         others = without(self.preprocessors, *first, NameStudent, ExecutePreprocessor)
         self.preprocessors = [*first, *others, NameStudent]
@@ -84,9 +88,18 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
     def init_single_notebook_resources(self, notebook_filename: str) -> Resources:
         resources: Resources = super().init_single_notebook_resources(notebook_filename)
         info, ledger = resources["nbgrader"], self._ledger
-        if ledger.has_policy and (statement := ledger.statements.get(info["student"])):
-            info["explanation"] = statement.sentences()
+        if statement := ledger.statements.get(info["student"]):
+            notebook, cells = Path(notebook_filename), self._cells.get(info["student"], [])
+            code = ledger.origins.get(info["student"], Origin()).files
+            info["stamp"] = nbgrader_stamp(notebook, code, statement, ledger.has_policy, cells)
+            if ledger.has_policy:
+                info["explanation"] = statement.sentences()
         return resources
+
+    def write_single_notebook(self, output: str, resources: Resources) -> None:
+        is_page = resources.get("output_extension") == ".html"
+        stamp = resources["nbgrader"].get("stamp", "") if is_page else ""
+        super().write_single_notebook(output + stamp if stamp else output, resources)
 
     def init_destination(self, assignment_id: str, student_id: str) -> bool:
         if self.force:

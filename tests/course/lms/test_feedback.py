@@ -13,6 +13,7 @@ from click.testing import CliRunner, Result
 from autograder.cli.feedback import feedback_command
 from autograder.cli.marks import marks_command
 from autograder.course.files import hash_files
+from autograder.course.grades.page_stamps import STAMP_START
 from autograder.course.grades.policy import Policy
 from autograder.course.grades.tables import Tables
 from autograder.course.runner.result_store import Record, ResultStore
@@ -22,6 +23,7 @@ from autograder.verdict import Verdict
 from tests.course.classes import LOCK, result
 from tests.course.lms.imports import SAMPLES, bring_in, run_import
 from tests.helpers import write_root
+from tests.upgrades.archives import extract
 
 CANVAS = (
     "Student,ID,SIS Login ID,Section,Group\n"
@@ -137,20 +139,40 @@ def test_reports_that_are_not_final_are_withheld() -> None:
     assert delivered("canvas") == {}
 
 
-def test_nbgraders_pages_are_preferred_and_must_be_current() -> None:
+@pytest.mark.parametrize("is_stamped", [True, False])
+def test_a_page_is_judged_by_its_content_and_not_by_its_age(is_stamped: bool) -> None:
+    def read() -> str:
+        text = page.read_text("utf-8")
+        return text if is_stamped else text.partition(STAMP_START)[0]
+
+    page = Path("results/lock/students/cleo.html")
     run_import(UPLOADS, CANVAS)
+    grade(cleo=Verdict.FAIL)
+    stale = [read()]
     grade()
-    Path("autograded/.verdicts/lock").mkdir(parents=True)
-    Path("results/lock/students").rename("autograded/.verdicts/lock/students")
-    write_root(
-        Path("feedback"), {f"{s}/lock/lock.html": f"<h1>{s}!</h1>" for s in ("ann_7_8", "cleo")}
-    )
-    os.utime("feedback/cleo/lock/lock.html", (0, 0))
-    assert "cleo: the report is missing or out of date" in feedback().output
-    assert delivered("canvas") == {"101 9001": "ann_7_8!"}
-    Path("gradebook.db").touch()  # as after manual grading
-    os.utime("gradebook.db", (4e9, 4e9))
-    assert "ann_7_8: the report is missing or out of date" in feedback().output
+    current = read()
+    Path("course.toml").write_text('[labs.lock]\nadjustments.cleo = { points = -5, reason = "x" }')
+    settings, store = read_settings(Path("course.toml")), ResultStore(Path("results/lock"))
+    Tables([], LOCK, settings, store, Policy(settings, "lock")).write()
+    stale += [read(), current[:-10]]
+    Path("course.toml").unlink()
+    grade()
+    for text in stale:
+        page.write_text(text, "utf-8")
+        assert "cleo: the report is missing or out of date" in feedback().output
+    page.write_text(current, "utf-8")
+    os.utime(page, (0, 0))
+    assert feedback().exit_code == 0
+
+
+def test_current_pages_of_a_release_are_sent(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(extract("2e497e52.tar.xz", Path.cwd()) / "class")
+    names = dict(zip("12345", ("ada", "ben", "cleo", "dev", "eve"), strict=True))
+    rows = [f"Participant {number},{name},{name}@u.example\n" for number, name in names.items()]
+    Path("worksheet.csv").write_text("Identifier,Full name,Email address\n" + "".join(rows))
+    os.utime("results/lock/students/ada.html", (0, 0))
+    feedback("worksheet.csv")
+    assert delivered("moodle") == names
 
 
 def test_a_changed_policy_stops_the_upload() -> None:

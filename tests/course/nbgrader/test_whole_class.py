@@ -12,8 +12,12 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
+from nbgrader.api import Gradebook
 
 from autograder.catalog import LABS
+from autograder.course.grades.graded_class import open_graded_class
+from autograder.course.grades.page_stamps import STAMP_START
+from autograder.course.settings.course_toml import read_settings
 from autograder.grading.tests import list_tests
 from tests.course.clone import (
     ANSWER,
@@ -190,6 +194,35 @@ def test_feedback_comes_back_through_the_exchange(course: Clone) -> None:
     assert fetched.read_text("utf-8") == course.feedback(SENDER)
     released = course.folder / "exchange" / "distributed-systems" / "feedback"
     assert [page.read_text("utf-8") for page in released.iterdir()] == [course.feedback(SENDER)]
+
+
+@pytest.mark.parametrize("is_stamped", [True, False])
+def test_a_copied_report_is_current_until_its_inputs_change(
+    course: Clone, tmp_path: Path, is_stamped: bool
+) -> None:
+    def outdated() -> set[str]:
+        graded = open_graded_class("lock", tmp_path / "results", None)
+        term = graded.term(read_settings(course.folder / "course.toml"))
+        return {
+            record.student
+            for owner, record in graded.records()
+            if graded.page_problem(
+                owner, record, tmp_path / "feedback", term, term.grade(record.student)
+            )
+        }
+
+    for step in ("feedback", "autograded"):
+        shutil.copytree(course.folder / step, tmp_path / step, copy_function=shutil.copyfile)
+    database = shutil.copy(course.folder / "gradebook.db", tmp_path)
+    for page in () if is_stamped else tmp_path.glob("feedback/*/lock/lock.html"):
+        page.write_text(page.read_text("utf-8").partition(STAMP_START)[0], "utf-8")
+    assert outdated() == set()
+    with Gradebook(f"sqlite:///{database}", "distributed-systems") as gradebook:
+        gradebook.find_comment("why", "lock", "lock", "alice").manual_comment = "Good."
+        gradebook.find_grade("why", "lock", "lock", "cleo").manual_score = 1
+        gradebook.db.commit()
+    shutil.copyfile(*(tmp_path / f"autograded/{name}/lock/lock.ipynb" for name in ("alice", "hal")))
+    assert outdated() == {"alice", "cleo", "hal"}
 
 
 # --- grading again --------------------------------------------------------------------------------
