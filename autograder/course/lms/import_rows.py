@@ -1,14 +1,12 @@
 """The stored rows of a lab's imports, in `.BATCH.imports/LAB.csv` beside each batch of submissions.
 
-`RESULTS/LAB/import.csv` is a copy for people, who may edit or delete it. It is read only for a batch
-without a record: an earlier release imported it, or its parent directory is not writable.
+`RESULTS/LAB/import.csv` is a copy for people, who may edit or delete it. It is read only if there is
+no record, because an earlier release imported the lab.
 """
 
 from __future__ import annotations
 
 import csv
-import errno
-import os
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 
@@ -16,6 +14,7 @@ from autograder.course.errors import CourseError
 from autograder.course.files import writing_csv
 from autograder.course.spreadsheets.csv_table import TableError, read_table
 from autograder.course.submissions.batches import batches_of
+from autograder.course.submissions.import_log import log_directory
 
 HEADER: tuple[str, ...] = "file", "student", "result", "reason", "saved as"
 HEADER += "submitted", "late", "download", "account", "upload"
@@ -31,16 +30,11 @@ def read_rows(copy: Path, lab: str, batch: Path | None = None) -> dict[Path, lis
     batches = {each.resolve(): each for each in [*known, default]}.values()
     recorded = {each: _read_record(each, lab) for each in batches if _record(each, lab).exists()}
     rows = {each: recorded.get(each, []) for each in batches}
-    if missing := [
-        each for each in rows if each not in recorded and (each.exists() or not recorded)
-    ]:
-        files = {row["file"] for own in recorded.values() for row in own}
-        for row in _read_copy(copy):
-            if found := _find_batch(row, lab, rows):
-                if found[0] not in recorded:
-                    rows[found[0]].append(row | {"saved as": str(Path(*found))})
-            elif row["file"] not in files:
-                rows[default if default in missing else missing[0]].append(row)
+    for row in () if recorded else _read_copy(copy):
+        if found := _find_batch(row, lab, rows):
+            rows[found[0]].append(row | {"saved as": str(Path(*found))})
+        else:
+            rows[default].append(row)
     return rows
 
 
@@ -48,18 +42,13 @@ def write_rows(copy: Path, lab: str, rows: Mapping[Path, Sequence[Row]]) -> None
     """Replace the record of each batch, and the copy."""
     for batch, own in rows.items():
         record = _record(batch, lab)
-        try:
-            if own or record.exists():
-                _write(record, (_relative(row, batch) for row in own))
-        except OSError as error:
-            if record.exists() or error.errno not in (errno.EACCES, errno.EPERM, errno.EROFS):
-                raise
+        if own != (_read_record(batch, lab) if record.exists() else []):
+            _write(record, (_relative(row, batch) for row in own))
     _write(copy, (row for own in rows.values() for row in own))
 
 
 def _record(batch: Path, lab: str) -> Path:
-    batch = Path(os.path.abspath(batch))
-    return batch.parent / f".{batch.name}.imports" / f"{lab}.csv"
+    return log_directory(batch) / f"{lab}.csv"
 
 
 def _relative(row: Row, batch: Path) -> Row:

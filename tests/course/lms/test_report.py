@@ -1,6 +1,6 @@
 """The record of earlier imports, which outlives `import.csv` and moves with the course."""
 
-import errno
+import os
 import shutil
 from pathlib import Path
 
@@ -49,13 +49,10 @@ def test_a_damaged_record_stops_the_import():
     assert "lock.csv is damaged" in run_import(ANN, ROSTER).output
 
 
-def test_the_copy_suffices_if_the_batchs_parent_is_not_writable(monkeypatch):
-    def mkdir(path, *arguments, make=Path.mkdir, **options):
-        if path.suffix == ".imports":
-            raise PermissionError(errno.EACCES, "Permission denied")
-        make(path, *arguments, **options)
-
-    monkeypatch.setattr(Path, "mkdir", mkdir)
-    run_import(ANN, ROSTER)
-    run_import({"kimben_102_9002_lock.py": "b = 1"}, ROSTER)
-    assert latest_uploads(COPY).keys() == {"ann", "ben"}
+def test_the_batchs_parent_need_not_be_writable(monkeypatch):
+    Path("shared/batch").mkdir(parents=True)
+    monkeypatch.setattr(os, "access", lambda path, mode: Path(path).name != "shared")
+    run_import(ANN, ROSTER, "--into", "shared/batch")
+    shutil.rmtree("results")
+    assert latest_uploads(COPY).keys() == {"ann"}
+    assert not Path("shared/.batch.imports").exists()
