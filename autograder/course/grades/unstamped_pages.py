@@ -46,7 +46,8 @@ def shows_notebook(
     expected, text = [], _text(page)
     for cell in json.loads(notebook.read_bytes())["cells"]:
         if cell["metadata"].get("nbgrader", {}).get("solution"):
-            expected.append(_words("".join(cell["source"])))
+            source = "".join(cell["source"])
+            expected.append(_words(source) if cell["cell_type"] == "code" else _text(source))
         outputs = (each.get("data", {}).get("text/html", "") for each in cell.get("outputs", []))
         expected += (_text("".join(output)) for output in outputs)
     return (
