@@ -18,6 +18,7 @@ from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, Scores, read_scores
+from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.term import Term
 from autograder.course.grades.verdicts import JSON_FILE, Points, read_rows
@@ -173,7 +174,7 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
     ledger = current_grades(term)
     for name, grade in ledger.statements.items():
         score = term.scores.students.get(name, Score()) if term.scores else Score()
-        if ledger.has_policy or term.reported.has_policy:
+        if ledger.has_policy or term.has_our_penalties:
             score = replace(score, penalty=0)
         is_absent = term.lab.assignment not in ledger.times.get(name, {})
         notes = ["nothing was submitted"] if is_absent else []
@@ -244,7 +245,7 @@ def adjusted_students(lab: Lab, results: Path) -> int:
     database = find_database(results)
     try:
         scores = read_scores(database, lab.assignment).students if database else {}
-        if database and last_reported(database.parent / VERDICTS / lab.assignment).has_policy:
+        if database and penalties_are_ours(database.parent / VERDICTS / lab.assignment):
             scores = {name: replace(score, penalty=0) for name, score in scores.items()}
     except CourseError:  # `marks` reports it, where it matters
         return 0

@@ -18,6 +18,7 @@ from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files, portable_
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import Score, Scores
+from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Hold, Statement, collect_again
 from autograder.course.grades.remedies import Remedies
 from autograder.course.grades.verdicts import Origin, Points, read_points
@@ -61,6 +62,11 @@ class Term:
     def reported(self) -> Ledger:
         """The grades that the tables and reports showed before this command."""
         return last_reported(self.directory)
+
+    @cached_property
+    def has_our_penalties(self) -> bool:
+        """Whether the late penalties in `scores` are the effect of an earlier `course.toml`."""
+        return penalties_are_ours(self.directory)
 
     @cached_property
     def remedies(self) -> Remedies:
@@ -211,7 +217,7 @@ class Term:
         if self.scores and score:
             if points and not self.scores.matches(score, points.points, points.max_points):
                 yield Hold("the tests' points have changed since grading", run)
-            is_applied = self.is_grading or self.reported.has_policy
+            is_applied = self.is_grading or self.has_our_penalties
             if score.penalty and self.arrivals.policy.rules.has_policy and not is_applied:
                 yield Hold("nbgrader and course.toml both have a late policy", run)
 
@@ -234,7 +240,7 @@ class Term:
 
     def _earned(self, score: Score) -> float:
         """Return nbgrader's score. Its late penalty counts only if it is not the policy's effect."""
-        is_ours = self.reported.has_policy or self.arrivals.policy.rules.has_policy
+        is_ours = self.has_our_penalties or self.arrivals.policy.rules.has_policy
         return round(score.tests + score.manual + score.extra_credit if is_ours else score.final, 6)
 
     def _unreadable(self, name: str) -> str:

@@ -22,6 +22,7 @@ from autograder.catalog import Lab
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, read_ledger
 from autograder.course.grades.nbgrader_scores import MAXIMA, NOTEBOOKS, build_scores
+from autograder.course.grades.penalty_source import penalties_are_ours, record_penalties
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.term import Term
 from autograder.course.nbgrader.assignments import (
@@ -73,7 +74,7 @@ def prepare_ledger(course: CourseDirectory, assignment: str, log: Logger) -> Non
     directory = _results(course, assignment)
     if directory.is_dir() and find_policy(course, assignment) is None:
         ledger = read_ledger(directory)
-        if ledger is None or ledger.has_policy:
+        if ledger is None or penalties_are_ours(directory):
             apply_policy(course, assignment, log)
 
 
@@ -88,17 +89,19 @@ def apply_policy(
         term = open_term(course, assignment, gradebook)
         failures = list(term.arrivals.record())
         ledger, old = term.grades(), term.reported
-        if ledger.has_policy or old.has_policy:
+        were_ours = term.has_our_penalties
+        if ledger.has_policy or were_ours:
+            record_penalties(term.directory, are_ours=True)  # first, in case of a crash
             for submission in gradebook.assignment_submissions(assignment):
                 deduction = None
                 if ledger.has_policy:
-                    _warn_about_own_values(
-                        submission, term.arrivals.policy, not old.has_policy, log
-                    )
+                    _warn_about_own_values(submission, term.arrivals.policy, not were_ours, log)
                     deduction = submission.score - ledger.statements[submission.student.id].points
                 for number, notebook in enumerate(submission.notebooks):
                     notebook.late_submission_penalty = None if number else deduction
             gradebook.db.commit()
+        if not ledger.has_policy:
+            record_penalties(term.directory, are_ours=False)
     for change in ledger.changes(old).values():
         log.info("%s: changed grade of %s", assignment, change)
     for problem in [*failures, *ledger.problems()]:

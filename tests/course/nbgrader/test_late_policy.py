@@ -3,6 +3,8 @@
 import pytest
 from nbgrader.api import Gradebook
 
+from autograder.catalog import LABS
+from autograder.course.grades.final_grades import final_grades
 from autograder.course.settings.course_toml import SettingsError, read_settings
 from tests.course.nbgrader.courses import DUE, join, scores, submit
 from tests.helpers import write_root
@@ -51,6 +53,11 @@ def test_every_exporter_sees_the_current_penalty_for_nbgraders_due_date(tmp_path
     assert "replaces nbgrader's due date" not in log
     course.run("-m", "autograder", "marks", "--into", "lms.csv", "--lab", "lock")
     assert (tmp_path / "lms.csv").read_text().splitlines()[1] == "A,ada,54"
+    (tmp_path / "autograded/.verdicts/lock/policy.json").unlink()
+    settings = tmp_path / "course.toml"
+    settings.write_text(settings.read_text().replace(PENALTY, ""))
+    (grade,), _ = final_grades(LABS["lock"], tmp_path / "results", tmp_path / "gradebook.db", None)
+    assert (grade.points, grade.pending) == (60, "")
 
 
 def test_a_conflict_or_a_hold_affects_only_its_own_assignment(tmp_path):
