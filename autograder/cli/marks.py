@@ -93,7 +93,7 @@ def marks_command(
         grades, origin = final_grades(lab, results, database, source, settings, people)
         warnings = check_policy(settings, lab, results, database, source)
         logs = [read_log(batch, lab) for batch in batches_of(results, name)]
-    unassigned = [path for log in logs for path, each in log.unowned.items() if not each.problem]
+    unassigned = sorted({p for log in logs for p, each in log.unowned.items() if not each.problem})
     if not any(log.downloads for log in logs):  # earlier releases kept no log
         unassigned = files_without_owner(results / name / FILE_NAME)
     try:

@@ -144,7 +144,8 @@ class Evidence:
         """
         rosters = {None, *(each.listed for each in self.enrolled.values())}
         if self.main_platform == _BY_HAND:
-            newest = max([DISTANT_PAST, *(time for _, time in self.copied.values())])
+            newest = max((time for _, time in self.copied.values()), default=None)
+            newest = newest or modified_at(p for b in self.batches for p in b.glob("[!.]*/"))
             return dict.fromkeys(rosters, newest)
         downloads = {
             (self.enrolled.get(name, Findings()).listed, self.last_download(name))

@@ -28,8 +28,9 @@ from autograder.course.runner.result_store import RunSettings, run_settings
 from autograder.course.settings.deadlines import format_time, hours_late
 from autograder.course.submissions import collection_times
 from autograder.course.submissions.batches import Located
+from autograder.course.submissions.findings import DISTANT_PAST
 from autograder.course.submissions.receipts import Times, UnknownTime
-from autograder.course.submissions.students import collect_with_dependencies
+from autograder.course.submissions.students import collect_with_dependencies, other_uploads
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX, describe_unreadable
 from autograder.grading.provenance import suite_version
 
@@ -117,7 +118,9 @@ class Term:
             return Statement(0, 0, 0, [], [reason], [self.remedies.regrade(name)])
         holds = self.outdated(name) or list(self._unfinished(name, score))
         times, policy = self._times(name), self.arrivals.policy
-        holds += self._doubts(name, would_be_zero=policy.assignment not in times)
+        is_absent = policy.assignment not in times
+        if is_absent or name in self.arrivals.located or self.arrivals.evidence.seen(name):
+            holds += self._doubts(name, would_be_zero=is_absent)
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
         known_until = None if earned else self.arrivals.evidence.known_until(name)
@@ -134,13 +137,17 @@ class Term:
         """
         evidence, policy = self.arrivals.evidence, self.arrivals.policy
         due, download = evidence.rules.due, evidence.last_download(name)
-        if not (due and download) or collection_times.now() < due:
+        if (
+            not (due and (download or name in evidence.rules.extensions))
+            or collection_times.now() < due
+        ):
             return
         own = evidence.rules.extensions.get(name, due)
         deadline = max(own, policy.platform_deadline(policy.assignment, name))
         time = policy.entered(policy.assignment, name) or times.get(policy.assignment)
         is_late = time.is_late if isinstance(time, UnknownTime) else time and hours_late(time, due)
-        if not is_late and max(download.latest, evidence.known_until(name)) < deadline:
+        collected = max(download.latest if download else DISTANT_PAST, evidence.known_until(name))
+        if not is_late and DISTANT_PAST < collected < deadline:
             reason = (
                 f"the code was collected before the deadline, {format_time(deadline, policy.zone)}"
             )
@@ -187,7 +194,9 @@ class Term:
         grade = FinalGrade(name, points.points, points.max_points)
         if reason := held_back(grade, self.lab, self.arrivals.results, self._has_questions).pending:
             return Hold(reason, f"Check whose.csv, import again, and run {command}")
-        if self._is_uncollected:
+        student = self._last_batch(name) / name
+        others = (student / each for each in other_uploads(student, self.lab))
+        if self._is_uncollected and any(map(os.path.isdir, others)):
             return Hold("nobody has a submission", f"Import the download, and run {command}")
         if points.has_files and self.arrivals.evidence.withdrawal(name):
             return Hold("the graded files belong to another student", self.remedies.regrade(name))

@@ -163,9 +163,9 @@ def _with_maximum(
 ) -> Column:
     at = column.index
     if found := _MAXIMUM.search(titles[at]):
-        return replace(column, maximum=_positive(found[1]))
+        return _with_stated(column, found[1])
     if at < len(maxima):
-        return replace(column, maximum=_positive(maxima[at]))
+        return _with_stated(column, maxima[at])
     if unaccented_name(titles[at].partition("(")[0]) not in GRADE:
         return column
     # A worksheet for one assignment repeats the maximum or the scale in every row.
@@ -184,6 +184,12 @@ def _with_maximum(
         shown = " or ".join(map(repr, stated[:3]))
         return replace(column, problem=f"has an unclear maximum, {shown}")
     return replace(column, maximum=next(iter(values), None) or None)
+
+
+def _with_stated(column: Column, text: str) -> Column:
+    is_unclear = text and (THOUSANDS.match(text) or parse_number(text) is None)
+    problem = f"has an unclear maximum, {text!r}" if is_unclear else ""
+    return replace(column, maximum=_positive(text), problem=problem)
 
 
 def _cells(rows: Sequence[Sequence[str]], at: int) -> list[str]:

@@ -102,7 +102,10 @@ def import_downloads(
     sources = {entry: download.source for download in downloads for entry in download.entries}
     report.write(outcomes, flags, sources, writer.rewritten)
     findings.add_roster(people, submissions, roster_file)
-    findings.add_files(outcomes, recorder.receipts, writer.doubts)
+    current = {
+        name: each for name, each in recorder.receipts.items() if name not in writer.outdated
+    }
+    findings.add_files(outcomes, current, writer.doubts)
     findings.add_empty([each for each in mentioned if not each.files], roster)
     findings.add_unowned(outcomes, files_without_owner(report.file))
     findings.finish()

@@ -31,6 +31,7 @@ class Writer:
     Attributes:
         results: The lab's results. Its `replaced/` receives files that would otherwise be lost.
         rewritten: The students whose directories were written or moved away.
+        outdated: The students who already had a later submission than the download's.
         notes: Messages about directories that already existed.
         doubts: The problems with those directories, by student.
     """
@@ -40,6 +41,7 @@ class Writer:
     results: Path
     recorder: Recorder
     rewritten: set[str] = field(default_factory=set)
+    outdated: set[str] = field(default_factory=set)
     notes: list[str] = field(default_factory=list)
     doubts: dict[str, Doubt] = field(default_factory=dict)
 
@@ -101,6 +103,7 @@ class Writer:
         if history.has_later(at) and self.recorder.is_complete(target):
             if not is_addition:
                 self.recorder.record(target, history)
+            self.outdated.add(student)
             reason, level = f"{student} already has a later submission, which is kept", Level.NOTE
             # A student can resubmit an old file.
             if not (attempts[-1].moment or self.recorder.is_old_download(target, attempts[-1])):

@@ -240,7 +240,7 @@ def test_a_damaged_receipt_stops_the_import() -> None:
     assert (run_import(*canvas(B, 12)).exit_code, imported()) == (2, {"alee/lock.py": A})
 
 
-@pytest.mark.parametrize("step", range(9))
+@pytest.mark.parametrize("step", range(8))
 @pytest.mark.parametrize(("platform", "late"), [(blackboard, "12 12:00"), (canvas, HELD)])
 def test_an_interruption_never_hides_lateness(
     platform: Callable[..., Step], late: str, step: int

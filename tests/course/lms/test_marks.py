@@ -145,8 +145,9 @@ def test_a_category_named_after_the_lab_does_not_select_a_column() -> None:
 @pytest.mark.parametrize("most", ["", "NaN", '"1,000"', '"1,000.00"'])
 def test_a_missing_maximum_is_reported(most: str) -> None:
     Path("book.csv").write_text(f"Username,Lock\nPoints Possible,{most}\nzoneill,\n")
-    assert "not scaled. Confirm that with --out-of 100" in mark("book.csv").output
-    assert Path("book.csv").read_text().endswith("zoneill,75\n")
+    message = "unclear maximum" if most else "not scaled. Confirm that with --out-of 100"
+    assert message in mark("book.csv").output
+    assert Path("book.csv").read_text().endswith("zoneill,\n" if most else "zoneill,75\n")
     assert "not scaled" not in mark("book.csv", "--out-of", "10", "--overwrite").output
     assert Path("book.csv").read_text().endswith("zoneill,7.5\n")
 
