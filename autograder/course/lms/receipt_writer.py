@@ -108,7 +108,8 @@ class Recorder:
 
     def has_repair(self, target: Path, upload: Version | None) -> bool:
         """Return whether the instructor has edited a submission, and `upload` has no newer code."""
-        imported = [each for each in read_receipt(target, self._lab).versions if each.source]
+        versions = read_receipt(target, self._lab).versions
+        imported = [each for each in versions if each.source or each.upload]
         if not (target.is_dir() and imported and self.is_complete(target)):
             return False
         last = imported[-1]
