@@ -76,6 +76,9 @@ def test_workbook_dates_on_every_sheet(tmp_path, options):
         ("student,lab,extension,notes\nal,lock,,two more days", "no extension"),
         ("student,lab,name,extension\nal,lock,2 days", "no effect in the column"),
         ('student,lab,name,extension\nal,lock,"Al\ncy,lock,Cy,1 day', "unclosed"),
+        (HEADER + 'al,"lock,1 day', "unclosed"),
+        (HEADER + "al,1 day", "no effect in the column"),
+        ("student,lab,extension,adjustment,reason,notes\nal,lock,1 day,,5,Why", "no effect"),
         ("student,lab,reason,adjustment,notes\nal,lock,Why,2,5", "one number"),
         *(
             (f"{HEADER}al,lock,{text}", "expected")

@@ -33,6 +33,7 @@ _NOTE = re.compile(
     r"|(?:approved|granted|requested|entered|added)_(?:by|on)|approver"
     r"|date_(?:approved|granted|requested|entered|added)"
 )
+_REST_OF_ROW = re.compile(r"[,;\t]{2}|[,;\t](?:\d+ (?:week|day|hour|minute)|20\d\d-)")
 _TIME_OR_DURATION = re.compile(
     r"(?:20\d\d-\d\d-\d\d|\d\d?[./]\d\d?[./]\d+|\d+ *(?:week|day|hour|minute)s?)(?:[ T].*)?",
     re.IGNORECASE,
@@ -63,12 +64,14 @@ def _check_cells(row: Record) -> None:
     """Raise `ValueError` if an entry, or a part of one, may have slipped into another cell."""
     previous = ""
     for name, cell in row.items():
-        if len(cell.splitlines()) > 1:
+        if len(cell.splitlines()) > 1 or (name != "reason" and _REST_OF_ROW.search(cell)):
             raise ValueError("a cell has a line break, or an unclosed quotation mark")
         is_decimal = previous == "adjustment" and _is_extra(name) and re.fullmatch(r"\d\d?", cell)
         if is_decimal and row[previous]:
             raise ValueError(f"{row[previous]},{cell} may be one number. Move the column {name!r}")
-        if _IDENTITY.fullmatch(name) and _TIME_OR_DURATION.fullmatch(cell):
+        if previous == "reason" and cell and _is_extra(name) and _POINTS.fullmatch(row[previous]):
+            raise ValueError(f"{row[previous]} has no effect in the column 'reason'")
+        if (name == "lab" or _IDENTITY.fullmatch(name)) and _TIME_OR_DURATION.fullmatch(cell):
             raise ValueError(f"{cell!r:.60} has no effect in the column {name!r}")
         previous = name
 
