@@ -21,7 +21,7 @@ from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN
 from autograder.course.lms.merging import lacking, solved_files
 from autograder.course.runner.cached_jobs import hash_inputs
-from autograder.course.settings.deadlines import DAY, format_time
+from autograder.course.settings.deadlines import DAY, HOUR, format_time, hours_late
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.findings import Doubt, Findings
@@ -81,6 +81,11 @@ class Doubts:
             other = self.evidence.sighting(student)
             if other and doubt.since and other.last.latest >= doubt.since:
                 return False  # a newer download went into another batch
+        rules, usual = self.evidence.rules, self.evidence.settings.grace_hours
+        if doubt.skipped and (due := rules.extensions.get(student, rules.due)):
+            grace = usual if rules.grace_hours is None else rules.grace_hours
+            if hours_late(doubt.skipped, due + grace * HOUR):
+                return False
         if doubt.missing:
             return bool(found and lacking(doubt.missing, solved_files(found.directory, lab), lab))
         return doubt.files == work_digest(directory, lab)

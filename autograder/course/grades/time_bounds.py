@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from datetime import datetime, timedelta
+from functools import partial
+from pathlib import Path
 
 from msgspec.structs import replace
 
 from autograder.course.grades.evidence import Evidence
+from autograder.course.settings.nbgrader_dates import DATABASE, extended_deadlines, query_file
 from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST, is_older
 from autograder.course.submissions.receipts import (
     ENTER_TIME,
@@ -73,7 +76,13 @@ def _undated(evidence: Evidence, student: str, lacked_at: datetime) -> UnknownTi
 
 def platform_deadlines(evidence: Evidence) -> dict[str, datetime]:
     """Return the students whose deadline on the platform is later than in the settings."""
-    return {name: time for name in evidence.students if (time := _deadline(evidence, name))}
+    deadlines = {name: time for name in evidence.students if (time := _deadline(evidence, name))}
+    rules, lab = evidence.rules, evidence.lab.assignment
+    query = partial(query_file, Path(evidence.settings.folder, DATABASE))
+    for name, time in extended_deadlines({lab: rules}, query).get(lab, {}).items():
+        if time > deadlines.get(name, rules.extensions.get(name, rules.due or time)):
+            deadlines[name] = time
+    return deadlines
 
 
 def _deadline(evidence: Evidence, student: str) -> datetime | None:

@@ -7,7 +7,7 @@ from collections import defaultdict
 from collections.abc import Iterator
 from contextlib import suppress
 from copy import copy
-from datetime import datetime
+from datetime import UTC, datetime
 from glob import glob
 from pathlib import Path
 from zoneinfo import ZoneInfo
@@ -155,6 +155,12 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
         for reason, remedy in self._check(upload, directory):
             self.log.warning("%s", line(f"{student}: {reason}. {remedy}.", MAX_EVIDENCE))
             doubts.append(Doubt(line(reason, MAX_EVIDENCE), remedy, files, entry=SOURCE))
+        uploads = self._uploads[student]
+        for late in uploads[: uploads.index(upload)] if self._rules.due else ():
+            if self._inbound.work(late) != files:
+                reason = "an upload that was skipped as late is now on time"
+                time = late["timestamp"].replace(tzinfo=UTC)
+                doubts.append(Doubt(reason, "Collect again", files, entry=SOURCE, skipped=time))
         log.update(student, doubts=doubts)
         if directory in self._copied:
             log.update(student, sighting=None)

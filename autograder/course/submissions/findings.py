@@ -39,6 +39,7 @@ class Doubt(msgspec.Struct, frozen=True, omit_defaults=True):
         since: The time of the download, which an older download cannot correct.
         entry: The path and size of the download's file that has the problem.
         missing: Files that the student had before. Only their return resolves the doubt.
+        skipped: The time of an upload that was skipped as late. The doubt opens once that is on time.
     """
 
     reason: str
@@ -47,6 +48,7 @@ class Doubt(msgspec.Struct, frozen=True, omit_defaults=True):
     since: Moment | None = None
     entry: str = ""
     missing: list[str] = []
+    skipped: Moment | None = None
 
 
 class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -153,6 +153,8 @@ def test_only_an_uncollected_change_is_a_doubt(tmp_path):
     submit(tmp_path, "11 12:00:00 UTC", 2)
     assert "was not collected" in collect(tmp_path)
     assert not collect(tmp_path, before_duedate=True)
+    configure(tmp_path, DUE + 'extensions.al = "2 days"')
+    assert "now on time" in doubts(tmp_path)
     assert not collect(tmp_path, update=True)
     write_root(tmp_path, {"submitted/al/lock-a/lock/lock.py": "class Lock: repaired = 1"})
     assert not collect(tmp_path)

@@ -17,6 +17,7 @@ from itertools import product
 import pytest
 from nbgrader.api import Gradebook
 
+from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.nbgrader_scores import read_scores
 from autograder.course.settings.course_toml import read_settings
 from autograder.course.settings.nbgrader_dates import extended_deadlines, query_file
@@ -66,3 +67,12 @@ def test_dates(gradebook, tmp_path):
         assert policies["lock"].due == (DUE if own else date)
         assert policies["lock"].extensions == ({} if own else ends)
         assert extended_deadlines(policies, query).get("lock", {}) == ends
+
+
+def test_an_overridden_extension_holds_a_grade_that_it_would_change(gradebook, tmp_path):
+    gradebook.grant_extension("lock", "al", days=2)
+    (tmp_path / "course.toml").write_text(f'late_penalty = "50%"\n[labs.lock]\ndue = {DUE}')
+    settings = read_settings(tmp_path / "course.toml")
+    policy = Arrivals(settings, settings.assignment("lock"), tmp_path / "results").policy
+    grades = [policy.apply("al", 10, 10, {"lock": DUE + timedelta(days)}) for days in (0, 1, 3)]
+    assert [None if each.pending else each.points for each in grades] == [10, None, 5]
