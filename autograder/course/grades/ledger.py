@@ -79,7 +79,7 @@ class Ledger(msgspec.Struct):
     def save(self, policy: Policy, directory: Path) -> None:
         """Check the policy's names against the graded students, and write the file."""
         self.warnings = policy.warnings(self.statements)
-        if self != read_ledger(directory):  # reports that are older than the file are out of date
+        if self != read_ledger(directory):
             write_json(directory / LEDGER_FILE, self)
 
 

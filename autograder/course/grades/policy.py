@@ -358,9 +358,11 @@ def load_policy(settings: CourseSettings, assignment: str, results: Path) -> Pol
     if rules is None or not rules.has_policy:
         return None
     flagged = {
-        name: [each.removeprefix("'") for each in report.late_students(path)]
-        for name in settings.policies()
-        if (path := results / name / report.FILE_NAME).exists()
+        name: [
+            each.removeprefix("'")
+            for each in report.late_students(results / name / report.FILE_NAME)
+        ]
+        for name in [assignment, *Policy(settings, assignment).earlier_assignments()]
     }
     return Policy(settings, assignment, load_checkoff(settings, assignment), flagged)
 
