@@ -5,6 +5,7 @@ from __future__ import annotations
 import platform
 import re
 from collections.abc import Callable
+from contextlib import nullcontext
 from datetime import datetime
 from functools import cache
 from io import BytesIO
@@ -13,7 +14,7 @@ from zipfile import ZipFile, ZipInfo
 
 import pytest
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import LABS, REPOSITORY, Lab
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.files import hash_files
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
@@ -22,11 +23,14 @@ from autograder.course.submission_files import Submission
 from autograder.grading.provenance import suite_version
 from autograder.grading.tests import tests_by_module
 from autograder.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
-from tests.course.whole_term.model import POINTS, Run
+from tests.course.whole_term.model import POINTS, STUB, Run
 
 
 def solution(student: str, lab: str, version: int, with_other_lab: bool) -> dict[str, bytes]:
     """Return files that `FakeGrader` recognizes, by name."""
+    if version == STUB:
+        handout = REPOSITORY / "labs" / LABS[lab].files[0]
+        return {handout.name: handout.read_bytes()}
     code = f"SOLUTION = '{student} version {version}'\n".encode()
     if not with_other_lab:
         return {Path(LABS[lab].files[0]).name: code}
@@ -73,4 +77,5 @@ def install(patch: pytest.MonkeyPatch, grader: FakeGrader, now: Callable[[], dat
     patch.setattr("autograder.course.submissions.collection_times.now", now)
     patch.setattr("autograder.course.files.flush", lambda descriptor: None)
     patch.setattr("autograder.grading.tests.tests_by_module", cache(tests_by_module))
+    patch.setattr("autograder.course.grades.tables.writing_workbook", lambda _: nullcontext(len))
     patch.setenv("COLUMNS", "500")
