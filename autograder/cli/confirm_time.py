@@ -59,7 +59,7 @@ def _dismiss(arrivals: Arrivals, student: str) -> str:
     ]
     if not (batches or student in evidence.students or evidence.seen(student)):
         raise CourseError(f"{student} has no submission for {name}.")
-    holds = list(dict.fromkeys(doubts.of(student) + doubts.of(student, would_be_zero=True)))
+    holds = list(dict.fromkeys(doubts.of(student) + doubts.of(student, loses_points=True)))
     with updating_log((batches or evidence.batches)[0], arrivals.lab) as log:
         if holds:
             keys = [doubts.key(student, each) for each in holds]

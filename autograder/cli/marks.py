@@ -138,7 +138,8 @@ def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry
 
 
 def _why_zero(change: Change) -> str:
-    return f"{change.student}: {change.grade.note or 'no test passed'}"
+    reason = "nothing was submitted" if change.grade.is_absent else "submitted, but has no points"
+    return f"{change.student}: {reason}"
 
 
 def _echo(*lines: str) -> None:

@@ -342,3 +342,70 @@ def test_an_enrolled_student_may_have_an_unused_extension(name, code):
     configure(f'extensions.{name} = "1 day"')
     collect(zipped({ALEE: GOOD}, 12))
     assert marks().exit_code == code
+
+
+def attempt(day, file="lock.py", student="alee"):
+    return f"Lock_{student}_attempt_2020-11-{day:02}-11-00-00_{file}"
+
+
+def test_a_newer_download_with_an_older_upload_is_a_doubt():
+    collect(zipped({attempt(9): FLAWED}, 10))
+    assert collect(zipped({attempt(8): GOOD}, 8)) == 0
+    assert (collect(zipped({attempt(8): GOOD}, 12)), grade()) == (3, HELD)
+
+
+def test_a_late_file_that_nothing_imports_is_not_penalized_unnoticed():
+    collect(zipped({attempt(9): GOOD, attempt(12, "scratch.py"): "x = 1"}, 13))
+    assert grade() == HELD
+    configure("submitted_at.alee = 2020-11-09")
+    assert grade() == "100"
+
+
+@pytest.mark.parametrize(("code", "cell"), [(FLAWED, HELD), (GOOD, "100")])
+@pytest.mark.parametrize("is_loose", [True, False])
+def test_an_ungraded_version_matters_if_points_were_lost(code, cell, is_loose):
+    other = "class Lock: version = 2"
+    files = {attempt(9): f"{code}\nclass Lock: pass"}
+    collect(zipped(files if is_loose else files | {attempt(9, "lock_v2.py"): other}, 10))
+    write(Path("submitted/alee"), {"lock.py": other} if is_loose else {})
+    assert grade() == cell
+
+
+def test_a_link_may_replace_the_code():
+    collect(zipped({ALEE: FLAWED}, 8))
+    assert (collect(zipped({"leeanna_101_link.html": "<a>"}, 10)), grade()) == (3, HELD)
+
+
+@pytest.mark.parametrize(("day", "cell"), [(3, "0"), (9, HELD)])
+def test_work_may_have_gone_to_the_milestone(day, cell):
+    collect(zipped({attempt(day): GOOD}, 10), "lock-first")
+    collect(zipped({attempt(9, student="bkim"): GOOD}, 10))
+    assert grade() == cell
+
+
+def test_work_that_is_added_after_the_download_needs_a_time():
+    collect(zipped(BKIM, 10))
+    write(Path("submitted/alee/lock"), {"lock.py": GOOD})
+    assert grade() == HELD
+
+
+@pytest.mark.parametrize(("fetched", "code"), [("aaaa", 0), ("bbbb", 3)])
+def test_a_failed_pull_is_a_doubt(fetched, code):
+    """The files are described in gitrepository-layout(5)."""
+    refs = {"HEAD": "ref: refs/heads/main\n", "refs/heads/main": "aaaa\n"}
+    refs["packed-refs"] = f"{fetched} refs/remotes/origin/main\n"
+    write(Path(clones(FLAWED, 10), "alee/.git"), refs)
+    assert collect("10") == code
+
+
+def test_grades_do_not_go_into_another_assignments_worksheet():
+    worksheet(SUBMITTED, 9)
+    collect(moodle(GOOD, 10))
+    Path("roster.csv").write_text(Path("roster.csv").read_text().replace("ant ", "ant 7"))
+    assert grade() == HELD
+
+
+def test_a_due_date_that_nobody_has_met_is_a_doubt():
+    Path("roster.csv").write_text(CANVAS + "Di Wu,104,dwu,A,")
+    files = {attempt(16, student=name): GOOD for name in ("alee", "bkim", "cdiaz", "dwu")}
+    assert (collect(zipped(files, 17)), grade()) == (3, HELD)

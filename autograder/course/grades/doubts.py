@@ -8,29 +8,33 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
-from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
+from autograder.course.grades.misplaced_work import (
+    misdirected_uploads,
+    shared_uploads,
+    stray_changes,
+    ungraded_solutions,
+)
+from autograder.course.grades.mistyped_times import mistyped_due_date, mistyped_times
 from autograder.course.grades.policy import Hold
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN
 from autograder.course.lms.merging import lacking, solved_files
 from autograder.course.runner.cached_jobs import hash_inputs
-from autograder.course.settings.deadlines import DAY, HOUR, format_time, hours_late
-from autograder.course.settings.policy import PolicySettings
+from autograder.course.settings.deadlines import HOUR, format_time, hours_late
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.findings import Doubt, Findings
-from autograder.course.submissions.receipts import read_receipt, unchanged, work_digest
+from autograder.course.submissions.receipts import read_receipt, work_digest
+from autograder.course.submissions.status import Status
 from autograder.course.submissions.timestamps import parse_date
 
 UNASSIGNED = "may own a file that import has not assigned"
 _ANSWER = "Answer in whose.csv, and import again"
-_MAX_WAIVER = 7 * DAY  # before the due date, for the `submitted_at` of a late upload
 
 
 @dataclass(frozen=True)
@@ -39,16 +43,20 @@ class Doubts:
 
     evidence: Evidence
 
-    def of(self, student: str, would_be_zero: bool = False) -> list[Hold]:
-        """Return a student's open doubts. A zero for a missing submission has additional checks."""
-        found, seen = self.evidence.located.get(student), self.evidence.seen(student)
+    def of(self, student: str, loses_points: bool = False) -> list[Hold]:
+        """Return a student's open doubts. Some matter only if missing or failing code `loses_points`."""
+        evidence = self.evidence
+        found, seen = evidence.located.get(student), evidence.seen(student)
         holds = [*self._stored(student)]
         if found:
-            holds += [*self._about_files(student, found), *self._about_entry(student)]
-        elif seen and not would_be_zero:  # the batch was archived
+            holds += [*self._about_files(student, found), *self._about_class]
+            holds += [*shared_uploads(evidence, found), *stray_changes(evidence, found)]
+            holds += mistyped_times(evidence, student)
+            holds += ungraded_solutions(evidence, found) if loses_points else ()
+        elif seen and not loses_points:  # the batch was archived
             holds += seen.doubts
         elif not holds:
-            holds += list(self._about_absence(student, would_be_zero))[:1]
+            holds += list(self._about_absence(student, loses_points))[:1]
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
         holds = list(dict.fromkeys(holds))
         return [each for each in holds if not confirmed or self.key(student, each) not in confirmed]
@@ -69,6 +77,13 @@ class Doubts:
             for doubt in log.of(student).doubts:
                 if self._is_open(doubt, student, batch):
                     yield Hold(doubt.reason, doubt.remedy)
+        imported = {each.status.participant for each in self.evidence.findings(student)} - {""}
+        if imported and self.evidence.statuses.get(student, Status()).participant not in (
+            "",
+            *imported,
+        ):
+            reason = "the worksheet is for another assignment than the imported one"
+            yield Hold(reason, "Use this assignment's worksheet")
         if student in self._candidates:
             yield Hold(UNASSIGNED, _ANSWER)
 
@@ -97,9 +112,6 @@ class Doubts:
         except CourseError as error:
             yield Hold("the submission's receipt is unreadable", str(error))
             return
-        for other in self._shared_uploads(student, found):
-            remedy = "Remove the student's directory for the wrong one, and import its own download"
-            yield Hold(f"the same upload was also imported for {other}", remedy)
         if status.doubt:
             yield Hold(status.doubt, "Check the submission on the platform, and import again")
         if not (versions and versions[-1].source in ("Moodle", "Gradescope")):
@@ -116,52 +128,16 @@ class Doubts:
             reason = f"there are files, but the platform's status is {status.text!r}"
             yield Hold(reason, f"Import a new worksheet, or remove {found.directory}")
 
-    def _shared_uploads(self, student: str, found: Located) -> Iterator[str]:
-        """Yield the other assignments that have this upload. Labs that are due together may share."""
-        lab, due = self.evidence.lab, self.evidence.rules.due
-        same = unchanged(self.evidence.receipt(student).versions)
-        own = {(v.source, v.upload, v.date) for v in same if v.upload or parse_date(v.date, None)}
-        for directory in sorted(found.student.folder.iterdir()) if own else ():
-            rules = self._policies.get(directory.name)
-            if rules is None or directory.name == lab.assignment:
-                continue
-            other = self.evidence.settings.assignment(directory.name)
-            if rules.due == due and (due or other.name != lab.name):
-                continue
-            with suppress(CourseError):
-                versions = read_receipt(directory, other).versions
-                is_earlier = rules.due and due and rules.due < due
-                if any(
-                    same[0].files in (each.files, work_digest(directory, lab))
-                    for each in (versions if is_earlier else unchanged(versions))
-                    if each.source and (each.source, each.upload, each.date) in own
-                ):
-                    yield directory.name
-
-    def _about_entry(self, student: str) -> Iterator[Hold]:
-        """Yield a doubt if `submitted_at` is so far from the upload that it may be mistyped."""
-        evidence, due = self.evidence, self.evidence.rules.due
-        if not (due and (entered := evidence.rules.submitted_at.get(student))):
-            return
-        receipt, download = evidence.receipt(student), evidence.last_download(student)
-        uploaded: datetime | None = parse_date(receipt.date, evidence.settings.zone)
-        subject = f"submitted_at is {format_time(entered, evidence.settings.zone)}"
-        if entered < due - _MAX_WAIVER and (receipt.late or (uploaded and uploaded > due)):
-            yield Hold(f"{subject}, but the upload was late", "Correct it")
-        is_imported = receipt.versions and receipt.versions[-1].files == evidence.digest(student)
-        if is_imported and download and entered > max(due, download.latest + DAY):
-            yield Hold(f"{subject}, but the code was downloaded before that", "Correct it")
-
-    def _about_absence(self, student: str, would_be_zero: bool) -> Iterator[Hold]:
+    def _about_absence(self, student: str, loses_points: bool) -> Iterator[Hold]:
         """Yield everything that contradicts the conclusion that a student submitted nothing."""
         evidence, status = self.evidence, self.evidence.status(student)
         has_unusable_files = any(
             e.sighting and not e.sighting.files for e in evidence.findings(student)
         )
-        if (status.has_work and not has_unusable_files) or (status.doubt and would_be_zero):
+        if (status.has_work and not has_unusable_files) or (status.doubt and loses_points):
             reason = f"no files were imported, but the platform's status is {status.text!r}"
             yield Hold(reason, IMPORT_AGAIN)
-        if not would_be_zero:
+        if not loses_points:
             return
         if seen := evidence.seen(student):
             yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
@@ -169,6 +145,7 @@ class Doubts:
             yield Hold("the imported files are gone", "Import them again")
         for path, each in list(evidence.unowned.items())[:1]:
             yield Hold(UNASSIGNED, f"Import a readable {path}" if each.problem else _ANSWER)
+        yield from misdirected_uploads(evidence, student)
         if self._is_log_lost:
             yield Hold("the record of the imports is gone", "Import the last download again")
         elif evidence.enrolled and evidence.main_platform and student not in evidence.enrolled:
@@ -180,8 +157,8 @@ class Doubts:
             yield Hold(f"no download had anyone from the section {section}", IMPORT_AGAIN)
 
     @cached_property
-    def _policies(self) -> dict[str, PolicySettings]:
-        return self.evidence.settings.policies()
+    def _about_class(self) -> list[Hold]:
+        return list(mistyped_due_date(self.evidence))
 
     @cached_property
     def _candidates(self) -> set[str]:

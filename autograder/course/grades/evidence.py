@@ -17,7 +17,13 @@ from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.collection_times import last_collected, modified_at
-from autograder.course.submissions.findings import DISTANT_PAST, Findings, Interval, Sighting
+from autograder.course.submissions.findings import (
+    DISTANT_PAST,
+    Findings,
+    Interval,
+    Sighting,
+    is_older,
+)
 from autograder.course.submissions.import_log import ImportLog, Unowned, read_log
 from autograder.course.submissions.receipts import Receipt, read_receipt, work_digest
 from autograder.course.submissions.status import Status
@@ -43,8 +49,12 @@ class Evidence:
     statuses: Mapping[str, Status] = field(default_factory=dict)
 
     @cached_property
+    def policies(self) -> dict[str, PolicySettings]:
+        return self.settings.policies()
+
+    @cached_property
     def rules(self) -> PolicySettings:
-        return self.settings.policies().get(self.lab.assignment, PolicySettings())
+        return self.policies.get(self.lab.assignment, PolicySettings())
 
     @cached_property
     def logs(self) -> dict[Path, ImportLog]:
@@ -107,6 +117,18 @@ class Evidence:
         if self._collected > DISTANT_PAST and self._platforms.get(student):
             return Interval(self._collected, self._collected).newer(time)
         return time
+
+    def lacked_at(self, student: str) -> datetime:
+        """Return the time of the last download that lacked a student's present code."""
+        own = self.sighting(student)
+        times = [DISTANT_PAST, own.lacked_at if own else None]
+        if self._platforms[student] != self.main_platform:  # it came by email, for example
+            arrived = own.first.latest if own else self.copied.get(student, ("", None))[1]
+            taken = [
+                each.time.earliest for log in self.logs.values() for each in log.downloads.values()
+            ]
+            times += [time for time in (*taken, self._collected) if is_older(time, arrived)]
+        return max(filter(None, times))
 
     def known_until(self, student: str) -> datetime:
         """Return the time up to which every upload of a student is known."""

@@ -223,8 +223,9 @@ class Policy:
             yield self.missing_extension(self.assignment, student)
             return
         state = "no test passes" if self.assignment in times else "nothing was submitted"
+        known = f"as of {format_time(now, self.zone)}" if now > DISTANT_PAST else "so far"
         yield Hold(
-            f"{state} so far, and a submission is on time until {format_time(end, self.zone)}",
+            f"{state} {known}, and a submission is on time until {format_time(end, self.zone)}",
             collect_again(self.assignment),
         )
 
@@ -343,8 +344,8 @@ class Policy:
 def collect_again(assignment: str) -> str:
     """Return the remedy for a grade that an upload before the student's deadline could change."""
     return (
-        "After that time, import a new zip of the whole class or collect again, or confirm that "
-        f"nothing else arrived with `autograder confirm-time --lab {assignment} STUDENT`"
+        "Import or collect the whole class as it is after that time. If nothing else arrived by "
+        f"then, you can instead run `autograder confirm-time --lab {assignment} STUDENT`"
     )
 
 

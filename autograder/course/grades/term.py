@@ -119,16 +119,18 @@ class Term:
         holds = self.outdated(name) or list(self._unfinished(name, score))
         times, policy = self._times(name), self.arrivals.policy
         is_absent = policy.assignment not in times
-        if is_absent or name in self.arrivals.located or self.arrivals.evidence.seen(name):
-            holds += self._doubts(name, would_be_zero=is_absent)
+        if is_absent or name in self.arrivals.located:
+            holds += self._doubts(name, loses_points=is_absent or earned < most)
+        elif self.arrivals.evidence.seen(name):
+            holds += self._doubts(name)
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
         known_until = None if earned else self.arrivals.evidence.known_until(name)
         return policy.apply(name, earned, most, times, holds, known_until)
 
-    def _doubts(self, name: str, would_be_zero: bool = False) -> list[Hold]:
+    def _doubts(self, name: str, loses_points: bool = False) -> list[Hold]:
         doubts = self.arrivals.doubts
-        return [doubts.with_dismissal(each) for each in doubts.of(name, would_be_zero)]
+        return [doubts.with_dismissal(each) for each in doubts.of(name, loses_points)]
 
     def _unfinished_work(self, name: str, times: Times) -> Iterator[Hold]:
         """Yield a hold if an assignment is due, but a student's code was collected too early.

@@ -39,9 +39,9 @@ def arrival(evidence: Evidence, student: str) -> Arrival:
         return time  # the instructor wrote it
     if isinstance(time, datetime):
         return _checked(time, evidence, student)
+    time = time or _undated(evidence, student)
     if not seen or evidence.digest(student) not in (seen.files, receipt.confirmed):
-        return time
-    time = time or _undated(evidence, student, seen.lacked_at or DISTANT_PAST)
+        return None if time.is_absent else time
     return replace(time, latest=min(time.latest or DISTANT_FUTURE, seen.first.latest))
 
 
@@ -59,7 +59,7 @@ def _checked(time: datetime, evidence: Evidence, student: str) -> Arrival:
     return time
 
 
-def _undated(evidence: Evidence, student: str, lacked_at: datetime) -> UnknownTime:
+def _undated(evidence: Evidence, student: str) -> UnknownTime:
     """Return the time of code that has neither a time nor a late flag.
 
     If a download from the deadline lacked the code, it cannot be assumed to be on time. Nor is it
@@ -68,9 +68,9 @@ def _undated(evidence: Evidence, student: str, lacked_at: datetime) -> UnknownTi
     name, receipt = evidence.lab.assignment, evidence.receipt(student)
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
     is_vouched_for = any(each.late == "" for each in unchanged(receipt.versions))
-    if is_vouched_for or not deadline or is_older(lacked_at, deadline):
+    if is_vouched_for or not deadline or is_older(evidence.lacked_at(student), deadline):
         return absent_time(name)
-    reason = f"the {name} submission has no time, and has changed since a download at the deadline"
+    reason = f"the {name} submission has no time, and a download after the deadline lacked its code"
     return UnknownTime(reason, ENTER_TIME)
 
 

@@ -9,6 +9,7 @@ from itertools import takewhile
 from autograder.course.lms import directory_submissions
 from autograder.course.lms.directory_submissions import CLONES, DIRECTORIES, FILES
 from autograder.course.lms.download import Download, Entry
+from autograder.course.lms.git_clones import checkout_problem
 from autograder.course.lms.platform_naming import PLATFORMS, Submission
 from autograder.course.lms.roster_matching import Roster
 from autograder.course.submission_files.directory import PathParts
@@ -29,6 +30,9 @@ def group(
     for number, download in enumerate(downloads):
         for submission in _group_one(download, roster, has_answer, skipped):
             submission.download = number
+            if submission.platform == CLONES and not download.is_zip:
+                clone = download.source.joinpath(*submission.location, submission.place)
+                submission.doubts += filter(None, [checkout_problem(clone)])
             skipped += submission.extras
             submissions.append(submission)
     _make_places_unique(submissions, downloads)

@@ -97,8 +97,8 @@ def _is_unused_code(directory: Path, outcome: Outcome, merged: Mapping[str, byte
 
 
 def may_be_code(entry: Entry) -> bool:
-    """Return whether a file may hold code, even in a format that the autograder cannot read."""
-    return entry.is_gradable or entry.path.lower().endswith((".rar", ".7z"))
+    """Return whether a file may hold or link to code, even in a format that the autograder cannot read."""
+    return entry.is_gradable or entry.path.lower().endswith((".rar", ".7z", ".pyc", "_link.html"))
 
 
 def _checked(outcome: Outcome, parts: PathParts, merged: Mapping[str, bytes], lab: Lab) -> Outcome:

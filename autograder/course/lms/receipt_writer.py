@@ -93,9 +93,12 @@ class Recorder:
             yield f"{_UNCHANGED}: {', '.join(self._repeated)}"
 
     def is_old_download(self, target: Path, attempt: Submission) -> bool:
-        """Return whether a submission was already imported from a newer download than this one."""
+        """Return whether its download's age explains why an upload precedes the imported one."""
         seen = (read_receipt(target, self._lab).findings or Findings()).sighting
-        return is_older(self._times.of(attempt).latest, seen.last.earliest if seen else None)
+        time = self._times.of(attempt)
+        if attempt.moment:
+            return not (seen and is_older(seen.last.latest, time.earliest))
+        return bool(seen and is_older(time.latest, seen.last.earliest))
 
     def is_complete(self, target: Path) -> bool:
         """Return whether no import of a submission was left unfinished."""

@@ -105,8 +105,8 @@ class Writer:
                 self.recorder.record(target, history)
             self.outdated.add(student)
             reason, level = f"{student} already has a later submission, which is kept", Level.NOTE
-            # A student can resubmit an old file.
-            if not (attempts[-1].moment or self.recorder.is_old_download(target, attempts[-1])):
+            # A student can resubmit an old file, or reactivate an old attempt.
+            if not self.recorder.is_old_download(target, attempts[-1]):
                 reason, level = f"{reason}; remove {target} to replace it", Level.CHECK
             return [left_out(each, reason, level) for each in outcomes]
         del history.versions[at + 1 :]

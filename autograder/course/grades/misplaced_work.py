@@ -1,0 +1,134 @@
+"""The signs that the graded code is not the work that a student meant for this assignment."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Mapping
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+from autograder.catalog import Lab
+from autograder.course.errors import CourseError
+from autograder.course.grades.evidence import Evidence
+from autograder.course.grades.policy import Hold
+from autograder.course.lms.merging import lacking
+from autograder.course.submission_files import collect
+from autograder.course.submissions.batches import Located
+from autograder.course.submissions.receipts import (
+    Receipt,
+    hash_work,
+    read_receipt,
+    unchanged,
+    work_digest,
+)
+from autograder.course.submissions.students import collect_own
+from autograder.course.submissions.timestamps import parse_date
+from autograder.grading.fingerprints import is_handout_version
+
+_SET_ASIDE = re.compile(r"test|(?<![a-z])(?:old|bak|backup|orig)", re.IGNORECASE)
+
+
+def shared_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
+    """Yield a doubt if another assignment has this upload. Labs that are due together may share one."""
+    lab, due = evidence.lab, evidence.rules.due
+    same = unchanged(evidence.receipt(found.student.label).versions)
+    own = {(v.source, v.upload, v.date) for v in same if v.upload or parse_date(v.date, None)}
+    for directory, other, receipt in (
+        _other_assignments(evidence, found.student.folder) if own else ()
+    ):
+        other_due = evidence.policies[other.assignment].due
+        if other_due == due and (due or other.name != lab.name):
+            continue
+        is_earlier = other_due and due and other_due < due
+        if any(
+            same[0].files in (each.files, work_digest(directory, lab))
+            for each in (receipt.versions if is_earlier else unchanged(receipt.versions))
+            if each.source and (each.source, each.upload, each.date) in own
+        ):
+            remedy = "Remove the student's directory for the wrong one, and import its own download"
+            yield Hold(f"the same upload was also imported for {other.assignment}", remedy)
+
+
+def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
+    """Yield a doubt if this lab's code went to another assignment, but its time or content fits here."""
+    due = evidence.rules.due
+    for batch in evidence.logs:
+        for directory, other, receipt in _other_assignments(evidence, batch / student):
+            rules, time = (
+                evidence.policies[other.assignment],
+                parse_date(receipt.date, evidence.settings.zone),
+            )
+            other_due = rules.extensions.get(student, rules.due)
+            is_nearer = time and due and other_due and 3 * abs(time - due) < abs(time - other_due)
+            is_foreign = receipt.versions and not receipt.versions[-1].files
+            if (is_nearer or is_foreign) and work_digest(directory, evidence.lab):
+                reason = f"the upload for {other.assignment} may be meant for this assignment"
+                yield Hold(
+                    reason, f"Copy {directory} to {directory.with_name(evidence.lab.assignment)}"
+                )
+
+
+def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
+    """Yield a doubt for another version of the code, under another name or in the wrong directory."""
+    lab, top = evidence.lab, found.student.folder
+    files, remedy = collect_own(found.directory, lab).files, "Keep only the version that counts"
+    rivals = _unused(files, lab) if evidence.sighting(found.student.label) else {}
+    if found.directory != top and evidence.receipt(found.student.label).versions:
+        loose = collect(top, lab, {each.name for each in top.glob("*/")}).files
+        rivals |= {
+            f"a file outside {lab.assignment}/": text
+            for text in loose.values()
+            if text not in files.values()
+        }
+    required = {each for name in lab.files for each in _classes(files.get(name, b""))}
+    for name, text in rivals.items():
+        is_copy = text in map(files.get, lab.files) or is_handout_version(
+            text.decode(errors="replace")
+        )
+        if _classes(text) & required and not (is_copy or _SET_ASIDE.search(name)):
+            yield Hold(
+                f"{name} may be another version of the code, but was not graded",
+                f"{remedy} in {top}",
+            )
+
+
+def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:
+    """Yield a doubt if a submission is late only because of a file that nothing imports."""
+    student, due = found.student.label, evidence.rules.due
+    receipt = evidence.receipt(student)
+    earlier = receipt.versions[: -len(unchanged(receipt.versions))]
+    time = parse_date(receipt.date, evidence.settings.zone)
+    is_late = due and (
+        receipt.late or (time and time > evidence.rules.extensions.get(student, due))
+    )
+    if not (earlier and is_late) or student in evidence.rules.submitted_at:
+        return
+    submission = collect_own(found.directory, evidence.lab)
+    unused = _unused(submission.files, evidence.lab)
+    used = {name: text for name, text in submission.files.items() if name not in unused}
+    if used and hash_work(replace(submission, files=used), evidence.lab) == earlier[-1].files:
+        reason = "the late upload changed no code that the tests run"
+        yield Hold(reason, "Enter the earlier upload's time as submitted_at")
+
+
+def _unused(files: Mapping[str, bytes], lab: Lab) -> dict[str, bytes]:
+    """Return the student's own modules that no file imports."""
+    return {
+        name: text
+        for name, text in files.items()
+        if name.startswith(f"{lab.name}/")
+        and not lacking([name], {each: files[each] for each in files if each != name}, lab)
+    }
+
+
+def _classes(code: bytes) -> set[bytes]:
+    return set(re.findall(rb"(?m)^class (\w+)", code))
+
+
+def _other_assignments(evidence: Evidence, student: Path) -> Iterator[tuple[Path, Lab, Receipt]]:
+    for directory in sorted(student.glob("*/")):
+        if directory.name in evidence.policies and directory.name != evidence.lab.assignment:
+            other = evidence.settings.assignment(directory.name)
+            with suppress(CourseError):  # that assignment's grade is held
+                yield directory, other, read_receipt(directory, other)

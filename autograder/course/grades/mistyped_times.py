@@ -1,0 +1,45 @@
+"""The signs that a time in the settings is mistyped, because the uploads are far from it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from autograder.course.grades.evidence import Evidence
+from autograder.course.grades.policy import Hold
+from autograder.course.settings.deadlines import DAY, HOUR, format_time
+from autograder.course.submissions.timestamps import parse_date
+
+_MAX_WAIVER = 7 * DAY  # by which an upload that was marked late may precede the due date
+_MIN_CLASS = 4  # with fewer submissions, all of them may well be late
+
+
+def mistyped_times(evidence: Evidence, student: str) -> Iterator[Hold]:
+    """Yield a doubt if `due` or a student's `submitted_at` contradicts that student's upload."""
+    due, entered = evidence.rules.due, evidence.rules.submitted_at.get(student)
+    if not due:
+        return
+    receipt, download = evidence.receipt(student), evidence.last_download(student)
+    zone = evidence.settings.zone
+    uploaded = parse_date(receipt.date, zone)
+    time = entered or uploaded or (download.latest if download else None)
+    if time and time < due - _MAX_WAIVER and (receipt.late or (uploaded and uploaded > due)):
+        yield Hold(
+            f"the upload was late, but {format_time(time, zone)} is long before the due date, "
+            f"{format_time(due, zone)}",
+            "Correct due or submitted_at",
+        )
+    is_too_late = entered and download and entered > max(due, download.latest + HOUR)
+    if entered and is_too_late and evidence.digest(student) in (v.files for v in receipt.versions):
+        reason = f"submitted_at is {format_time(entered, zone)}, but the download is older"
+        yield Hold(reason, "Correct it, or import a new download")
+
+
+def mistyped_due_date(evidence: Evidence) -> Iterator[Hold]:
+    """Yield a doubt for the whole class if nobody has met the deadline."""
+    rules, settings = evidence.rules, evidence.settings
+    if not (rules.due and (rules.late_penalty or settings.late_penalty)):
+        return
+    times = [parse_date(evidence.receipt(name).date, settings.zone) for name in evidence.located]
+    if len(times) >= _MIN_CLASS and all(time and time > rules.due + HOUR for time in times):
+        when = format_time(rules.due, settings.zone)
+        yield Hold(f"every submission is later than the due date, {when}", "Correct due")

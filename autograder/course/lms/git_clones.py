@@ -1,0 +1,35 @@
+"""Checks of a Git clone's state. They read its files, because Git could run a student's hooks."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+from autograder.course.submission_files.directory import ReadError, read_file
+
+_MAX_BYTES = 1 << 20
+
+
+def checkout_problem(clone: Path) -> str:
+    """Return the reason why a clone's files may not be the last ones that were pushed, or ""."""
+    if (clone / ".git" / "FETCH_HEAD").is_file() and not _read(clone, "FETCH_HEAD"):
+        return "the last fetch into the clone failed"
+    if head := re.fullmatch(r"ref: refs/heads/((?!.*\.\.)\S+)", _read(clone, "HEAD")):
+        local, remote = (
+            _commit(clone, f"refs/{at}/{head[1]}") for at in ("heads", "remotes/origin")
+        )
+        if local and remote and local != remote:
+            return "the clone's branch differs from the fetched one, so a pull may have failed"
+    return ""
+
+
+def _commit(clone: Path, ref: str) -> str:
+    packed = re.search(rf"(?m)^(\w+) {re.escape(ref)}$", _read(clone, "packed-refs"))
+    return _read(clone, ref) or (packed[1] if packed else "")
+
+
+def _read(clone: Path, name: str) -> str:
+    try:
+        return read_file(clone, (".git", *name.split("/")), _MAX_BYTES).decode().strip()
+    except (ReadError, ValueError):
+        return ""
