@@ -16,6 +16,7 @@ from autograder.course.settings.deadlines import format_time
 from autograder.course.submissions import collection_times
 from autograder.course.submissions.import_log import updating_log
 from autograder.course.submissions.receipts import confirm_time, read_arrival, record_entry
+from autograder.course.submissions.students import file_name
 from autograder.sanitize import MAX_EVIDENCE, line
 
 
@@ -57,7 +58,8 @@ def _dismiss(arrivals: Arrivals, student: str) -> str:
     batches = [
         batch for batch in evidence.batches if batch.is_dir() and student in os.listdir(batch)
     ]
-    if not (batches or student in evidence.students or evidence.seen(student)):
+    verdict = arrivals.results / name / "students" / f"{file_name(os.fsencode(student))}.json"
+    if not (batches or verdict.exists() or student in evidence.students or evidence.seen(student)):
         raise CourseError(f"{student} has no submission for {name}.")
     holds = list(dict.fromkeys(doubts.of(student) + doubts.of(student, loses_points=True)))
     with updating_log((batches or evidence.batches)[0], arrivals.lab) as log:

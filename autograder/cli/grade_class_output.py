@@ -96,7 +96,7 @@ def print_summary(
         console.print(Text(line(entry, MAX_SENTENCE)))
     print_changes(summary, console)
     if summary.absent:
-        console.print(Text(f"nothing was submitted by {', '.join(summary.absent)}"))
+        console.print(Text(f"no submission was found for {', '.join(summary.absent)}"))
     for entry in _describe_other_records(summary):
         console.print(Text(line(entry, MAX_SENTENCE)))
     style = "bold yellow" if config.sandbox == UNCONFINED else "dim"

@@ -108,7 +108,7 @@ def import_command(
     if due and not due.tzinfo and not settings.zone:
         messages.append("--due is in this computer's time zone, because no timezone is set.")
     messages += [*_summary(done, into, due), *_absent(done, people, into, lab), *_notes(done)]
-    messages += _listed("Check these; each holds a grade until it is resolved:", problems)
+    messages += _listed("Check these, because they hold grades back:", problems)
     for message in [*messages, *_questions(done, owners, lab)]:
         click.echo(line(message, sys.maxsize))
     if any(each.level is Level.DAMAGED for each in done.outcomes):

@@ -362,12 +362,12 @@ def test_a_late_file_that_nothing_imports_is_not_penalized_unnoticed():
 
 
 @pytest.mark.parametrize(("code", "cell"), [(FLAWED, HELD), (GOOD, "100")])
-@pytest.mark.parametrize("is_loose", [True, False])
-def test_an_ungraded_version_matters_if_points_were_lost(code, cell, is_loose):
+@pytest.mark.parametrize("name", ["lock_v2.py", "new/lock.py", None])
+def test_an_ungraded_version_matters_if_points_were_lost(code, cell, name):
     other = "class Lock: version = 2"
-    files = {attempt(9): f"{code}\nclass Lock: pass"}
-    collect(zipped(files if is_loose else files | {attempt(9, "lock_v2.py"): other}, 10))
-    write(Path("submitted/alee"), {"lock.py": other} if is_loose else {})
+    files = {"alee/lock.py": f"{code}\nclass Lock: pass"}
+    collect(zipped(files | {f"alee/{name}": other} if name else files, 10))
+    write(Path("submitted/alee"), {} if name else {"lock.py": other})
     assert grade() == cell
 
 
@@ -389,11 +389,13 @@ def test_work_that_is_added_after_the_download_needs_a_time():
     assert grade() == HELD
 
 
-@pytest.mark.parametrize(("fetched", "code"), [("aaaa", 0), ("bbbb", 3)])
-def test_a_failed_pull_is_a_doubt(fetched, code):
-    """The files are described in gitrepository-layout(5)."""
+@pytest.mark.parametrize(
+    ("fetched", "mark", "code"), [("aaaa", "", 0), ("bbbb", "", 3), ("aaaa", "not-for-merge", 3)]
+)
+def test_a_failed_pull_is_a_doubt(fetched, mark, code):
     refs = {"HEAD": "ref: refs/heads/main\n", "refs/heads/main": "aaaa\n"}
     refs["packed-refs"] = f"{fetched} refs/remotes/origin/main\n"
+    refs["FETCH_HEAD"] = f"{fetched}\t{mark}\tbranch 'main' of origin\n"
     write(Path(clones(FLAWED, 10), "alee/.git"), refs)
     assert collect("10") == code
 
@@ -409,3 +411,16 @@ def test_a_due_date_that_nobody_has_met_is_a_doubt():
     Path("roster.csv").write_text(CANVAS + "Di Wu,104,dwu,A,")
     files = {attempt(16, student=name): GOOD for name in ("alee", "bkim", "cdiaz", "dwu")}
     assert (collect(zipped(files, 17)), grade()) == (3, HELD)
+
+
+@pytest.mark.parametrize("is_known", [True, False])
+def test_an_upload_does_not_replace_emailed_code_unnoticed(is_known):
+    if is_known:
+        collect(zipped({ALEE: FLAWED}, 8))
+    collect(unpacked({"alee/lock.py": GOOD}, 9))
+    assert (collect(zipped({ALEE: FLAWED}, 10)), collect("10.zip"), grade()) == (3, 3, HELD)
+
+
+def test_a_submission_that_is_gone_by_the_due_date_is_a_doubt():
+    collect(zipped({ALEE: GOOD}, 3))
+    assert (collect(zipped(BKIM, 10)), grade()) == (3, HELD)

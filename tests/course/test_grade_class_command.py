@@ -70,7 +70,7 @@ def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
     assert "5 graded: 1 with all of 100 points" in done.stdout
     for name in ("cyd", "dan"):
         assert f"no readable code in lock.py. Put the code into {submitted / name}" in done.stdout
-    assert "nothing was submitted by =eve⏎\n" in done.stdout
+    assert "no submission was found for =eve⏎\n" in done.stdout
     assert NO_SECRET in done.stdout
     assert "confined by" in done.stdout
     exported = json.loads((submitted.parent / "results" / "lock" / "class.json").read_text())

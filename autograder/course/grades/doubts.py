@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass
+from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
@@ -25,6 +26,7 @@ from autograder.course.grades.policy import Hold
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN
 from autograder.course.lms.merging import lacking, solved_files
+from autograder.course.lms.platform_naming import PLATFORMS
 from autograder.course.runner.cached_jobs import hash_inputs
 from autograder.course.settings.deadlines import HOUR, format_time, hours_late
 from autograder.course.submissions.batches import Located
@@ -33,7 +35,7 @@ from autograder.course.submissions.receipts import read_receipt, work_digest
 from autograder.course.submissions.status import Status
 from autograder.course.submissions.timestamps import parse_date
 
-UNASSIGNED = "may own a file that import has not assigned"
+UNASSIGNED = "the student may own a file that import has not assigned"
 _ANSWER = "Answer in whose.csv, and import again"
 
 
@@ -68,7 +70,7 @@ class Doubts:
     def with_dismissal(self, hold: Hold) -> Hold:
         """Add the command that dismisses a doubt to its remedy."""
         command = f"`autograder confirm-time --lab {self.evidence.lab.assignment} STUDENT`"
-        return Hold(hold.reason, f"{hold.remedy}. If nothing is wrong, run {command}")
+        return Hold(hold.reason, f"{hold.remedy}. To accept the grade as it is, run {command}")
 
     def _stored(self, student: str) -> Iterator[Hold]:
         for batch, log in self.evidence.logs.items():
@@ -112,6 +114,10 @@ class Doubts:
         except CourseError as error:
             yield Hold("the submission's receipt is unreadable", str(error))
             return
+        seen, due = evidence.sighting(student), evidence.rules.due
+        if seen and due and seen.last.latest < due < self._newest.get(seen.platform, due):
+            remedy = f"{IMPORT_AGAIN}, or remove {found.directory}"
+            yield Hold("only a download from before the due date had this submission", remedy)
         if status.doubt:
             yield Hold(status.doubt, "Check the submission on the platform, and import again")
         if not (versions and versions[-1].source in ("Moodle", "Gradescope")):
@@ -159,6 +165,12 @@ class Doubts:
     @cached_property
     def _about_class(self) -> list[Hold]:
         return list(mistyped_due_date(self.evidence))
+
+    @cached_property
+    def _newest(self) -> dict[str, datetime]:
+        """The time of each learning platform's newest download."""
+        seen = filter(None, map(self.evidence.sighting, self.evidence.located))
+        return dict(sorted((e.platform, e.last.earliest) for e in seen if e.platform in PLATFORMS))
 
     @cached_property
     def _candidates(self) -> set[str]:

@@ -13,6 +13,7 @@ from pathlib import Path
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.last_seen import LastSeen, Seen
+from autograder.course.lms.platform_naming import PLATFORMS
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submissions.batches import Located
@@ -155,7 +156,7 @@ class Evidence:
     def main_platform(self) -> str:
         """The source of most submissions. In a tie, a platform outranks files that came by email."""
         counts = Counter(self._platforms.values())
-        return max(counts, key=lambda name: (counts[name], name[:1].isupper()), default=_BY_HAND)
+        return max(counts, key=lambda name: (counts[name], name in PLATFORMS), default=_BY_HAND)
 
     @cached_property
     def _complete_until(self) -> dict[datetime | None, datetime]:

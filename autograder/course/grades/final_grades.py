@@ -191,7 +191,7 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
             notes.append("graded again since its manual points were given")
         if grade.points != grade.earned:
             notes.append(" ".join([f"{grade.earned:g} points earned.", *grade.steps]))
-        pending, note = " ".join(grade.holds()), "; ".join(notes)
+        pending, note = " Also, ".join(grade.holds()), "; ".join(notes)
         yield FinalGrade(
             name, grade.points, grade.max_points, pending, note, score.stale_cells > 0, is_absent
         )

@@ -8,12 +8,14 @@ from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.catalog import LABS, Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
+from autograder.course.lms.download import in_directory
 from autograder.course.lms.merging import lacking
 from autograder.course.submission_files import collect
+from autograder.course.submission_files.directory import ReadError, read_file
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.receipts import (
     Receipt,
@@ -25,8 +27,10 @@ from autograder.course.submissions.receipts import (
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import parse_date
 from autograder.grading.fingerprints import is_handout_version
+from autograder.grading.source_text import normalize
+from autograder.grading.validation import SIZE_LIMIT
 
-_SET_ASIDE = re.compile(r"test|(?<![a-z])(?:old|bak|backup|orig)", re.IGNORECASE)
+_SET_ASIDE = re.compile(r"(?<![a-z])(?:test|old|bak|backup|orig)", re.IGNORECASE)
 
 
 def shared_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
@@ -73,7 +77,11 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
     """Yield a doubt for another version of the code, under another name or in the wrong directory."""
     lab, top = evidence.lab, found.student.folder
     files, remedy = collect_own(found.directory, lab).files, "Keep only the version that counts"
-    rivals = _unused(files, lab) if evidence.sighting(found.student.label) else {}
+    rivals = (
+        _unused(files, lab) | dict(_namesakes(found.directory, lab))
+        if evidence.sighting(found.student.label)
+        else {}
+    )
     if found.directory != top and evidence.receipt(found.student.label).versions:
         loose = collect(top, lab, {each.name for each in top.glob("*/")}).files
         rivals |= {
@@ -120,6 +128,18 @@ def _unused(files: Mapping[str, bytes], lab: Lab) -> dict[str, bytes]:
         if name.startswith(f"{lab.name}/")
         and not lacking([name], {each: files[each] for each in files if each != name}, lab)
     }
+
+
+def _namesakes(directory: Path, lab: Lab) -> Iterator[tuple[str, bytes]]:
+    """Yield the files that are named as the lab's are, except in the directories of other labs."""
+    names, others = (
+        {Path(name).name for name in lab.files},
+        {*LABS, "autograder", "book", "solutions"} - {lab.name},
+    )
+    for entry in in_directory(directory):
+        if entry.parts[-1] in names and others.isdisjoint(entry.parts):
+            with suppress(ReadError):
+                yield entry.path, normalize(read_file(directory, entry.parts, SIZE_LIMIT))[0]
 
 
 def _classes(code: bytes) -> set[bytes]:

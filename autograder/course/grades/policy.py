@@ -208,9 +208,9 @@ class Policy:
     def missing_extension(self, assignment: str, student: str) -> Hold:
         """Return the hold for a grade that depends on the student's deadline on the platform."""
         deadline = self.platform_deadline(assignment, student)
-        when = f", {format_time(deadline, self.zone)}," if deadline < DISTANT_FUTURE else ""
+        when = f": {format_time(deadline, self.zone)}" if deadline < DISTANT_FUTURE else ""
         return Hold(
-            f"the platform has a later deadline for {assignment}{when} than the settings",
+            f"the platform has a later deadline for {assignment} than the settings{when}",
             "Enter it as an extension, or correct the platform and import again",
         )
 
@@ -344,8 +344,8 @@ class Policy:
 def collect_again(assignment: str) -> str:
     """Return the remedy for a grade that an upload before the student's deadline could change."""
     return (
-        "Import or collect the whole class as it is after that time. If nothing else arrived by "
-        f"then, you can instead run `autograder confirm-time --lab {assignment} STUDENT`"
+        "After that time, collect the whole class again. If nothing else has arrived, you can "
+        f"instead run `autograder confirm-time --lab {assignment} STUDENT`"
     )
 
 

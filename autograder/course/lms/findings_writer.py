@@ -10,6 +10,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.catalog import Lab
+from autograder.course.lms.directory_submissions import DIRECTORIES, FILES
 from autograder.course.lms.download import Download, Entry
 from autograder.course.lms.download_times import DownloadTimes
 from autograder.course.lms.merging import may_be_code
@@ -154,7 +155,7 @@ class FindingsWriter:
         entries = {_identity(each.entry) for each in outcomes}
         has_code = any(may_be_code(each.entry) for each in outcomes)
         old = [each for each in self._log.of(student).doubts if each.entry not in entries]
-        self._log.update(student, doubts=[each for each in old if each.missing or not has_code])
+        self._log.update(student, doubts=[each for each in old if each.is_lasting or not has_code])
         for each in old:
             if is_older(time, each.since):
                 self._add(student, each)
@@ -166,12 +167,20 @@ class FindingsWriter:
         if not (attempt.moment or attempt.upload) and is_older(time, old.last.earliest):
             reason = "an older download has replaced the code from a newer one"
             self._add(student, Doubt(reason, "Import the newer one again", since=old.last.earliest))
+        if old.platform in (DIRECTORIES, FILES) and attempt.owners:
+            reason = (
+                f"an upload to {attempt.platform} has replaced code that arrived by another route"
+            )
+            self._add(
+                student,
+                Doubt(reason, "Import the version that counts", since=time, is_lasting=True),
+            )
 
     def _add(self, student: str, doubt: Doubt) -> None:
         if student not in self._digests:
             self._digests[student] = work_digest(self._directory(student), self._lab)
         others = [each for each in self._log.of(student).doubts if each.reason != doubt.reason]
-        kept = [each for n, each in enumerate(others) if n < _MAX_DOUBTS or each.missing]
+        kept = [each for n, each in enumerate(others) if n < _MAX_DOUBTS or each.is_lasting]
         self._log.update(student, doubts=[*kept, replace(doubt, files=self._digests[student])])
 
     def _sighting(self, student: str, attempts: Sequence[Submission], receipt: Receipt) -> Sighting:

@@ -12,13 +12,15 @@ _MAX_BYTES = 1 << 20
 
 def checkout_problem(clone: Path) -> str:
     """Return the reason why a clone's files may not be the last ones that were pushed, or ""."""
-    if (clone / ".git" / "FETCH_HEAD").is_file() and not _read(clone, "FETCH_HEAD"):
+    fetched = _read(clone, "FETCH_HEAD").splitlines()
+    if (clone / ".git" / "FETCH_HEAD").is_file() and not fetched:
         return "the last fetch into the clone failed"
     if head := re.fullmatch(r"ref: refs/heads/((?!.*\.\.)\S+)", _read(clone, "HEAD")):
         local, remote = (
             _commit(clone, f"refs/{at}/{head[1]}") for at in ("heads", "remotes/origin")
         )
-        if local and remote and local != remote:
+        is_gone = fetched and all("\tnot-for-merge\t" in each for each in fetched)
+        if local and remote and (local != remote or is_gone):
             return "the clone's branch differs from the fetched one, so a pull may have failed"
     return ""
 

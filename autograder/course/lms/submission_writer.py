@@ -100,7 +100,10 @@ class Writer:
             reason = f"you have edited this submission; remove {target} to import it again"
             return [left_out(each, reason, Level.NOTE) for each in outcomes]
         at = history.add(uploads)
-        if history.has_later(at) and self.recorder.is_complete(target):
+        is_superseded = (
+            history.has_later(at) or history.versions[-1].files != history.versions[at].files
+        )
+        if is_superseded and self.recorder.is_complete(target):
             if not is_addition:
                 self.recorder.record(target, history)
             self.outdated.add(student)
@@ -124,8 +127,12 @@ class Writer:
             backup = self._back_up(student)
             self.notes.append(f"{student}: the previous files were moved to {backup}.")
             if lost:
-                reason = f"the new submission lacks {', '.join(lost)}, which the previous one had"
-                self.doubts[student] = Doubt(reason, f"Copy that code from {backup}", missing=lost)
+                reason = (
+                    f"the new submission lacks {', '.join(lost)}, which the previous one had solved"
+                )
+                self.doubts[student] = Doubt(
+                    reason, f"Copy that code from {backup}", missing=lost, is_lasting=True
+                )
         elif target.exists():
             os.rename(target, new.with_name(".old"))
         shutil.move(new, target)

@@ -40,6 +40,7 @@ class Doubt(msgspec.Struct, frozen=True, omit_defaults=True):
         entry: The path and size of the download's file that has the problem.
         missing: Files that the student had before. Only their return resolves the doubt.
         skipped: The time of an upload that was skipped as late. The doubt opens once that is on time.
+        is_lasting: Whether it concerns replaced files, which another import would not find again.
     """
 
     reason: str
@@ -49,6 +50,7 @@ class Doubt(msgspec.Struct, frozen=True, omit_defaults=True):
     entry: str = ""
     missing: list[str] = []
     skipped: Moment | None = None
+    is_lasting: bool = False
 
 
 class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
