@@ -16,7 +16,7 @@ from autograder.course.settings.deadlines import format_time
 from autograder.course.submissions import collection_times
 from autograder.course.submissions.import_log import updating_log
 from autograder.course.submissions.receipts import confirm_time, read_arrival, record_entry
-from autograder.course.submissions.students import file_name
+from autograder.course.submissions.students import Student, file_name
 from autograder.sanitize import MAX_EVIDENCE, line
 
 
@@ -33,7 +33,9 @@ def confirm_time_command(student: str, name: str, results: Path, course: Path | 
     with reporting_errors():
         settings = settings_of(name, results, course)
         arrivals = Arrivals(settings, settings.assignment(name), results)
-        message = _keep_time(arrivals, student) or _dismiss(arrivals, student)
+        message = _keep_time(arrivals, student) or _dismiss(
+            arrivals, Student(student, Path()).label
+        )
     click.echo(line(f"{message} Grade again.", MAX_EVIDENCE))
 
 

@@ -128,7 +128,9 @@ def _problems(arrivals: Arrivals, withdrawn: Sequence[str]) -> Iterator[str]:
     name, extended = evidence.lab.assignment, platform_deadlines(evidence)
     policy = Policy(arrivals.settings, name, platform_deadlines={name: extended})
     for student in evidence.students:
-        holds = [hold for hold in doubts.of(student) if hold.reason != UNASSIGNED]  # asked below
+        holds = [
+            hold for hold in doubts.of(student) if UNASSIGNED not in hold.reason
+        ]  # asked below
         if student in extended:
             times, hold = arrivals.times(student, Ledger()), policy.missing_extension(name, student)
             best = 100 if name in times else 0

@@ -160,7 +160,7 @@ def test_a_copy_of_canvass_zip_is_no_newer_than_its_entries():
 def test_copying_the_course_proves_nothing(is_imported, monkeypatch):
     configure(EXTENDED)
     if is_imported:
-        collect(clones(STUB, 10))
+        collect(clones(FLAWED, 10))
     else:
         write(Path("submitted/bkim/lock"), {"lock.py": GOOD})
         date("submitted", 10)
@@ -304,6 +304,8 @@ def test_another_assignments_download_is_recognized():
 def test_an_unassigned_file_holds_zeros_after_the_results_are_deleted():
     assert collect(zipped(BKIM | {"nobody_999_5_lock.py": GOOD}, 10)) == 3
     shutil.rmtree("results")
+    assert (grade(), confirmed()) == (HELD, "0")
+    collect(zipped({"other_998_6_lock.py": GOOD}, 11))
     assert grade() == HELD
 
 
@@ -318,13 +320,19 @@ def test_an_interrupted_import_holds_the_students_that_it_did_not_reach(monkeypa
     assert (grade(), collect("10.zip"), grade()) == (HELD, 0, "90")
 
 
-@pytest.mark.parametrize(
-    ("own", "lost"), [({ALEE: GOOD}, "submitted/alee/lock"), ({}, ".submitted.imports")]
-)
-def test_lost_files_do_not_become_a_zero(own, lost):
-    collect(zipped(BKIM | own, 10))
-    shutil.rmtree(lost)
+def test_lost_files_do_not_become_a_zero():
+    collect(zipped(BKIM | {ALEE: GOOD}, 10))
+    shutil.rmtree("submitted/alee/lock")
     assert grade() == HELD
+
+
+@pytest.mark.parametrize(("status", "cell"), [(SUBMITTED, HELD), ("No submission", "0")])
+def test_the_findings_survive_a_copy_without_the_log(status, cell):
+    worksheet(status)
+    collect(moodle(None, 10))
+    shutil.rmtree(".submitted.imports")
+    Path("roster.csv").write_text(CANVAS)
+    assert grade() == cell
 
 
 def test_an_archived_batch_keeps_its_penalty_without_the_ledger():

@@ -17,10 +17,10 @@ from autograder.course.grades.doubts import Doubts
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.last_seen import Seen, read_last_seen, write_last_seen
 from autograder.course.grades.ledger import Ledger
-from autograder.course.grades.policy import Policy, load_policy
+from autograder.course.grades.policy import Policy, collect_again, load_policy
 from autograder.course.grades.time_bounds import arrival, platform_deadlines
 from autograder.course.settings.course_toml import CourseSettings
-from autograder.course.settings.deadlines import HOUR, hours_late
+from autograder.course.settings.deadlines import HOUR, format_time, hours_late
 from autograder.course.submissions.batches import (
     Located,
     add_batch,
@@ -149,15 +149,15 @@ class Arrivals:
             return f"Run `autograder import --lab {name}` on its download, or remove its due date"
         if found and found.rival:
             return f"Remove {found.directory} or {found.rival}"
-        if holds := doubts.of(student, is_absent):
-            return f"In {name}, {'. '.join(doubts.with_dismissal(holds[0]))}"
+        if holds := doubts.holds(student, is_absent):
+            return f"In {name}, {'. '.join(holds[0])}"
         if is_absent and rules.due:
             end = (
                 rules.extensions.get(student, rules.due) + self.settings.grace_hours_per_term * HOUR
             )
             known = evidence.known_until(student)
             if known > DISTANT_PAST and not hours_late(known, end):
-                return f"Import or collect {name} again once its grace hours have ended"
+                return f"They could last until {format_time(end, self.settings.zone)}. {collect_again(name)}"
         return ""
 
     def to_grade(

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from functools import cached_property
 from pathlib import Path
@@ -24,7 +24,7 @@ from autograder.course.grades.misplaced_work import (
 from autograder.course.grades.mistyped_times import mistyped_due_date, mistyped_times
 from autograder.course.grades.policy import Hold
 from autograder.course.lms.download_times import is_after
-from autograder.course.lms.findings_writer import IMPORT_AGAIN
+from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
 from autograder.course.lms.merging import lacking, solved_files
 from autograder.course.lms.platform_naming import PLATFORMS
 from autograder.course.runner.cached_jobs import hash_inputs
@@ -36,7 +36,6 @@ from autograder.course.submissions.status import Status
 from autograder.course.submissions.timestamps import parse_date
 
 UNASSIGNED = "the student may own a file that import has not assigned"
-_ANSWER = "Answer in whose.csv, and import again"
 
 
 @dataclass(frozen=True)
@@ -57,8 +56,8 @@ class Doubts:
             holds += ungraded_solutions(evidence, found) if loses_points else ()
         elif seen and not loses_points:  # the batch was archived
             holds += seen.doubts
-        elif not holds:
-            holds += list(self._about_absence(student, loses_points))[:1]
+        else:
+            holds += self._about_absence(student, loses_points)
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
         holds = list(dict.fromkeys(holds))
         return [each for each in holds if not confirmed or self.key(student, each) not in confirmed]
@@ -67,10 +66,17 @@ class Doubts:
         """Return the digest under which a dismissed doubt is stored. Other code revives the doubt."""
         return hash_inputs([hold.reason, self.evidence.digest(student)])
 
-    def with_dismissal(self, hold: Hold) -> Hold:
-        """Add the command that dismisses a doubt to its remedy."""
+    def holds(self, student: str, loses_points: bool = False) -> list[Hold]:
+        """Return the open doubts, with the command that dismisses those that it can see."""
         command = f"`autograder confirm-time --lab {self.evidence.lab.assignment} STUDENT`"
-        return Hold(hold.reason, f"{hold.remedy}. To accept the grade as it is, run {command}")
+        holds = self.of(student, loses_points)
+        stored = self._without_gradebook.of(student, loses_points) if holds else []
+        return [
+            each._replace(remedy=f"{each.remedy}. To accept the grade as it is, run {command}")
+            if each in stored
+            else each
+            for each in holds
+        ]
 
     def _stored(self, student: str) -> Iterator[Hold]:
         for batch, log in self.evidence.logs.items():
@@ -87,7 +93,7 @@ class Doubts:
             reason = "the worksheet is for another assignment than the imported one"
             yield Hold(reason, "Use this assignment's worksheet")
         if student in self._candidates:
-            yield Hold(UNASSIGNED, _ANSWER)
+            yield from self._unassigned
 
     def _is_open(self, doubt: Doubt, student: str, batch: Path) -> bool:
         lab, found = self.evidence.lab, self.evidence.located.get(student)
@@ -149,18 +155,31 @@ class Doubts:
             yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
         if any(each.sighting and each.sighting.files for each in evidence.findings(student)):
             yield Hold("the imported files are gone", "Import them again")
-        for path, each in list(evidence.unowned.items())[:1]:
-            yield Hold(UNASSIGNED, f"Import a readable {path}" if each.problem else _ANSWER)
+        yield from self._unassigned
         yield from misdirected_uploads(evidence, student)
-        if self._is_log_lost:
-            yield Hold("the record of the imports is gone", "Import the last download again")
-        elif evidence.enrolled and evidence.main_platform and student not in evidence.enrolled:
+        is_unlisted = (
+            evidence.enrolled and evidence.main_platform and student not in evidence.enrolled
+        )
+        if is_unlisted and student in evidence.statuses:
             yield Hold(
                 "no imported roster lists the student", "Import with the whole class's roster"
             )
         section = evidence.enrolled.get(student, Findings()).section
         if status.has_work is None and section in self._empty_sections:
             yield Hold(f"no download had anyone from the section {section}", IMPORT_AGAIN)
+
+    @cached_property
+    def _without_gradebook(self) -> Doubts:
+        return Doubts(replace(self.evidence, statuses={})) if self.evidence.statuses else self
+
+    @cached_property
+    def _unassigned(self) -> list[Hold]:
+        if not (unowned := self.evidence.unowned):
+            return []
+        first, *others = sorted(unowned)
+        files = short_path(first) + (f" and {len(others)} more" if others else "")
+        remedy = IMPORT_AGAIN if unowned[first].problem else "Answer in whose.csv, and import again"
+        return [Hold(f"{UNASSIGNED}: {files}", remedy)]
 
     @cached_property
     def _about_class(self) -> list[Hold]:
@@ -175,12 +194,6 @@ class Doubts:
     @cached_property
     def _candidates(self) -> set[str]:
         return {name for each in self.evidence.unowned.values() for name in each.candidates}
-
-    @cached_property
-    def _is_log_lost(self) -> bool:
-        logs = self.evidence.logs.values()
-        was_imported = any(each.sighting for log in logs for each in log.students.values())
-        return was_imported and not any(log.downloads for log in logs)
 
     @cached_property
     def _empty_sections(self) -> set[str]:

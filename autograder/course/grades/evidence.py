@@ -163,17 +163,20 @@ class Evidence:
         """The time up to which nobody's upload is missing, for the students of each roster.
 
         A download that lacks a known submission is partial, so the oldest submission's download
-        counts. Students who have left the roster since are ignored.
+        counts. Students who have left the roster since are ignored, as are confirmed submissions.
         """
         rosters = {None, *(each.listed for each in self.enrolled.values())}
         if self.main_platform == _BY_HAND:
             newest = max((time for _, time in self.copied.values()), default=None)
             newest = newest or modified_at(p for b in self.batches for p in b.glob("[!.]*/"))
             return dict.fromkeys(rosters, newest)
+        names = [name for name, each in self._platforms.items() if each == self.main_platform]
+        unreviewed = [
+            n for n in names if not any(e.confirmed or e.confirmed_at for e in self.findings(n))
+        ]
         downloads = {
             (self.enrolled.get(name, Findings()).listed, self.last_download(name))
-            for name, platform in self._platforms.items()
-            if platform == self.main_platform
+            for name in unreviewed or names
         }
         complete = {}
         for roster in rosters:
@@ -185,11 +188,11 @@ class Evidence:
 
     @cached_property
     def _platforms(self) -> dict[str, str]:
-        """The source of each submission, including those that have been archived."""
+        """The source of each submission, or of each former one if all have been archived."""
         platforms = {}
         for name in self.students:
             own = [each.sighting.platform for each in self.findings(name) if each.sighting]
-            if name in self.located or (own and self.seen(name)):
+            if name in self.located or (own and self.seen(name) and not self.located):
                 sources = [each.source for each in self.receipt(name).versions]
                 platforms[name] = next(filter(None, own + sources[::-1]), _BY_HAND)
         return platforms

@@ -39,7 +39,11 @@ def mistyped_due_date(evidence: Evidence) -> Iterator[Hold]:
     rules, settings = evidence.rules, evidence.settings
     if not (rules.due and (rules.late_penalty or settings.late_penalty)):
         return
-    times = [parse_date(evidence.receipt(name).date, settings.zone) for name in evidence.located]
-    if len(times) >= _MIN_CLASS and all(time and time > rules.due + HOUR for time in times):
+    times = {
+        name: parse_date(evidence.receipt(name).date, settings.zone) for name in evidence.located
+    }
+    if len(times) >= _MIN_CLASS and all(
+        time and time > rules.extensions.get(name, rules.due) + HOUR for name, time in times.items()
+    ):
         when = format_time(rules.due, settings.zone)
         yield Hold(f"every submission is later than the due date, {when}", "Correct due")

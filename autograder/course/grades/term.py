@@ -85,7 +85,11 @@ class Term:
         ledger = Ledger(has_policy=policy.rules.has_policy)
         graded = self.scores.students if self.scores else self.points
         known = {*graded, *located}
-        doubted = [n for n in self.arrivals.evidence.students if n not in known and self._doubts(n)]
+        doubted = [
+            n
+            for n in self.arrivals.evidence.students
+            if n not in known and self.arrivals.doubts.holds(n)
+        ]
         for name in dict.fromkeys([*graded, *located, *doubted]):
             times = ledger.times[name] = self._times(name)
             ledger.statements[name] = self.grade(name)
@@ -107,7 +111,7 @@ class Term:
             earned, most = self._earned(score or Score()), self.scores.max_points
         elif points and not self.scores:
             earned, most = points.points, points.max_points
-        elif name not in self.arrivals.located and (doubts := self._doubts(name)):
+        elif name not in self.arrivals.located and (doubts := self.arrivals.doubts.holds(name)):
             return Statement(0, 0, 0, [], [d.reason for d in doubts], [d.remedy for d in doubts])
         else:
             reason = (
@@ -120,17 +124,13 @@ class Term:
         times, policy = self._times(name), self.arrivals.policy
         is_absent = policy.assignment not in times
         if is_absent or name in self.arrivals.located:
-            holds += self._doubts(name, loses_points=is_absent or earned < most)
+            holds += self.arrivals.doubts.holds(name, loses_points=is_absent or earned < most)
         elif self.arrivals.evidence.seen(name):
-            holds += self._doubts(name)
+            holds += self.arrivals.doubts.holds(name)
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
         known_until = None if earned else self.arrivals.evidence.known_until(name)
         return policy.apply(name, earned, most, times, holds, known_until)
-
-    def _doubts(self, name: str, loses_points: bool = False) -> list[Hold]:
-        doubts = self.arrivals.doubts
-        return [doubts.with_dismissal(each) for each in doubts.of(name, loses_points)]
 
     def _unfinished_work(self, name: str, times: Times) -> Iterator[Hold]:
         """Yield a hold if an assignment is due, but a student's code was collected too early.

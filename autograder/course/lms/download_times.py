@@ -57,7 +57,7 @@ def _date(download: Download, known: dict[str, Dated], place: str) -> Interval:
     digest = hash_files({each.path: f"{each.size} {each.packed}".encode() for each in entries})
     time, old = saved, known.get(digest)
     if old and (old.place != place or old.saved == saved):
-        time = Interval(min(old.time.earliest, earliest), saved.latest)
+        time = old.time
     known[digest] = Dated(time, saved, place)
     return time
 

@@ -18,6 +18,7 @@ from autograder.course.errors import CourseError
 from autograder.course.files import read_json, write_json
 from autograder.course.submissions.findings import Findings, Interval, Moment
 from autograder.course.submissions.receipts import read_receipt, write_receipt
+from autograder.course.submissions.students import is_real_directory
 
 
 class Unowned(msgspec.Struct, frozen=True):
@@ -77,20 +78,20 @@ def log_directory(batch: Path) -> Path:
 def read_log(batch: Path, lab: Lab) -> ImportLog:
     """Read a log, and the copies in the batch's receipts. Raises `CourseError` if it is damaged."""
     log = read_json(log_directory(batch) / f"{lab.assignment}.json", ImportLog, "import again")
-    for directory in batch.glob(f"[!.]*/{lab.assignment}"):
+    for student in filter(is_real_directory, batch.glob("[!.]*")):
         with suppress(CourseError):  # an unreadable receipt holds the grade
-            if findings := read_receipt(directory, lab).findings:
-                log.students[directory.parent.name] = findings
+            if findings := read_receipt(student / lab.assignment, lab).findings:
+                log.students[student.name] = findings
     return log
 
 
 def write_log(batch: Path, lab: Lab, log: ImportLog) -> None:
-    """Store a log, and copy each student's findings into the receipt if there is one."""
+    """Store a log, and copy each student's findings into a receipt if they have a directory."""
     for student, findings in log.students.items():
         directory = batch / student / lab.assignment
         with suppress(CourseError):
             receipt = read_receipt(directory, lab)
-            if receipt.late is not None and receipt.findings != findings:
+            if receipt.findings != findings and is_real_directory(directory.parent):
                 write_receipt(directory, lab, replace(receipt, findings=findings))
     log_directory(batch).mkdir(parents=True, exist_ok=True)
     write_json(log_directory(batch) / f"{lab.assignment}.json", log)
