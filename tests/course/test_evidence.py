@@ -432,3 +432,29 @@ def test_an_upload_does_not_replace_emailed_code_unnoticed(is_known):
 def test_a_submission_that_is_gone_by_the_due_date_is_a_doubt():
     collect(zipped({ALEE: GOOD}, 3))
     assert (collect(zipped(BKIM, 10)), grade()) == (3, HELD)
+
+
+@pytest.mark.parametrize("name", ["onlinetext.html", "new/lock.py"])
+def test_new_code_that_is_not_graded_is_a_doubt(name):
+    files = {"alee/lock.py": f"{FLAWED}\nclass Lock: pass"}
+    collect(zipped(files, 8))
+    later = zipped(files | {f"alee/{name}": "class Lock: version = 2"}, 10)
+    assert (collect(later), collect(later), grade()) == (3, 3, HELD)
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("[labs.lock]", "extensions.alee = 2020-11-12\n[labs.lock]"),
+        ("[labs.lock]", "[labs.lock]\nextensions.alee = 2021-11-10"),
+        ('first]\ntests = ["pace"]\ndue', 'other]\ntests = ["pace"]\n# due'),
+    ],
+    ids=["wrong assignment", "wrong year", "removed assignment"],
+)
+def test_an_implausible_allowance_holds_a_late_grade(old, new):
+    configure(top='timezone = "UTC"\ngrace_hours_per_term = 12')
+    collect(zipped({attempt(4): FLAWED}, 5), "lock-first")
+    collect(zipped({attempt(11): GOOD}, 12))
+    assert grade() == "80"
+    Path("course.toml").write_text(Path("course.toml").read_text().replace(old, new))
+    assert grade() == HELD

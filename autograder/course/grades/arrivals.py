@@ -157,7 +157,8 @@ class Arrivals:
             )
             known = evidence.known_until(student)
             if known > DISTANT_PAST and not hours_late(known, end):
-                return f"They could last until {format_time(end, self.settings.zone)}. {collect_again(name)}"
+                when = format_time(end, self.settings.zone)
+                return f"They could last until {when}. {collect_again(name)}"
         return ""
 
     def to_grade(

@@ -72,7 +72,7 @@ class Doubts:
         holds = self.of(student, loses_points)
         stored = self._without_gradebook.of(student, loses_points) if holds else []
         return [
-            each._replace(remedy=f"{each.remedy}. To accept the grade as it is, run {command}")
+            each._replace(remedy=f"{each.remedy}. To dismiss this doubt, run {command}")
             if each in stored
             else each
             for each in holds

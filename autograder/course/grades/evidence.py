@@ -167,7 +167,11 @@ class Evidence:
         """
         rosters = {None, *(each.listed for each in self.enrolled.values())}
         if self.main_platform == _BY_HAND:
-            newest = max((time for _, time in self.copied.values()), default=None)
+            # The first batch is the class's. Later ones have only late work.
+            batches = {name: each.student.folder.parent for name, each in self.located.items()}
+            main = next((batch for batch in self.logs if batch in batches.values()), None)
+            copies = (time for n, (_, time) in self.copied.items() if batches.get(n, main) == main)
+            newest = max(copies, default=None)
             newest = newest or modified_at(p for b in self.batches for p in b.glob("[!.]*/"))
             return dict.fromkeys(rosters, newest)
         names = [name for name, each in self._platforms.items() if each == self.main_platform]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from datetime import datetime
 
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
@@ -32,6 +33,24 @@ def mistyped_times(evidence: Evidence, student: str) -> Iterator[Hold]:
     if entered and is_too_late and evidence.digest(student) in (v.files for v in receipt.versions):
         reason = f"submitted_at is {format_time(entered, zone)}, but the download is older"
         yield Hold(reason, "Correct it, or import a new download")
+    if time and time > due and (entered or uploaded or receipt.late):
+        yield from _about_allowances(evidence, student, due)
+
+
+def _about_allowances(evidence: Evidence, student: str, due: datetime) -> Iterator[Hold]:
+    """Yield the doubts about the extensions and grace hours of a student who was late."""
+    own = evidence.rules.extensions.get(student)
+    if own and abs(own - due - 365 * DAY) < 60 * DAY:
+        yield Hold(f"the extension ends a year later, on {own:%Y-%m-%d}", "Correct its year")
+    for name, rules in evidence.policies.items() if not own else ():
+        if rules.due and rules.due < due < rules.extensions.get(student, due):
+            reason = f"the extension for {name} ends after this later assignment's due date"
+            yield Hold(reason, "Check which assignment it was granted for")
+    top = evidence.located[student].student.folder
+    for file in top.glob(".*.receipt.json") if evidence.settings.grace_hours_per_term else ():
+        if (name := file.name.split(".")[1]) not in evidence.policies and (top / name).is_dir():
+            reason = f"{name} may have used grace hours, but is no longer in the settings"
+            yield Hold(reason, "Restore its settings")
 
 
 def mistyped_due_date(evidence: Evidence) -> Iterator[Hold]:

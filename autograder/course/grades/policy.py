@@ -208,10 +208,10 @@ class Policy:
     def missing_extension(self, assignment: str, student: str) -> Hold:
         """Return the hold for a grade that depends on the student's deadline on the platform."""
         deadline = self.platform_deadline(assignment, student)
-        when = f": {format_time(deadline, self.zone)}" if deadline < DISTANT_FUTURE else ""
+        when = f", {format_time(deadline, self.zone)} or later" if deadline < DISTANT_FUTURE else ""
         return Hold(
             f"the platform has a later deadline for {assignment} than the settings{when}",
-            "Enter it as an extension, or correct the platform and import again",
+            "Enter it as an extension or as due, or correct the platform and import again",
         )
 
     def _unproven_zero(self, student: str, times: Times, now: datetime) -> Iterator[Hold]:

@@ -9,6 +9,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.course.grades.evidence import Evidence
+from autograder.course.lms.download_times import is_after
 from autograder.course.settings.nbgrader_dates import DATABASE, extended_deadlines, query_file
 from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST, is_older
 from autograder.course.submissions.receipts import (
@@ -42,7 +43,10 @@ def arrival(evidence: Evidence, student: str) -> Arrival:
     time = time or _undated(evidence, student)
     if not seen or evidence.digest(student) not in (seen.files, receipt.confirmed):
         return None if time.is_absent else time
-    return replace(time, latest=min(time.latest or DISTANT_FUTURE, seen.first.latest))
+    # An older download may have shown since that the code was changed, and then changed back.
+    is_same_upload = all(each.upload <= seen.upload for each in unchanged(receipt.versions)[:1])
+    download = seen.first if is_same_upload else seen.last
+    return replace(time, latest=min(time.latest or DISTANT_FUTURE, download.latest))
 
 
 def _checked(time: datetime, evidence: Evidence, student: str) -> Arrival:
@@ -56,6 +60,9 @@ def _checked(time: datetime, evidence: Evidence, student: str) -> Arrival:
     if seen and seen.platform == "Moodle" and is_older(described, seen.first.earliest):
         reason = f"the worksheet is older than the download of {name}"
         return UnknownTime(reason, "Import a new worksheet", False, time, seen.first.latest)
+    if seen and seen.platform == "Moodle" and is_after(time, seen.first):
+        reason = f"the code of {name} was downloaded before its time in the worksheet"
+        return UnknownTime(reason, latest=seen.first.latest)
     return time
 
 

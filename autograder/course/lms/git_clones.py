@@ -6,6 +6,7 @@ import re
 from pathlib import Path
 
 from autograder.course.submission_files.directory import ReadError, read_file
+from autograder.course.submissions.collection_times import modified_at
 
 _MAX_BYTES = 1 << 20
 
@@ -22,6 +23,10 @@ def checkout_problem(clone: Path) -> str:
         is_gone = fetched and all("\tnot-for-merge\t" in each for each in fetched)
         if local and remote and (local != remote or is_gone):
             return "the clone's branch differs from the fetched one, so a pull may have failed"
+    elif fetched and not any(each.startswith(_read(clone, "HEAD")) for each in fetched):
+        # An instructor may check out an older commit on purpose, but does so after the fetch.
+        if modified_at([clone / ".git/HEAD"]) < modified_at([clone / ".git/FETCH_HEAD"]):
+            return "the clone is on no branch, and other commits were fetched later"
     return ""
 
 

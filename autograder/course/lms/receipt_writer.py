@@ -96,6 +96,8 @@ class Recorder:
         """Return whether its download's age explains why an upload precedes the imported one."""
         seen = (read_receipt(target, self._lab).findings or Findings()).sighting
         time = self._times.of(attempt)
+        if seen and seen.platform != attempt.platform:
+            return False
         if attempt.moment:
             return not (seen and is_older(seen.last.latest, time.earliest))
         return bool(seen and is_older(time.latest, seen.last.earliest))

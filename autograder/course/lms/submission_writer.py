@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import filecmp
 import os
 import shutil
 import tempfile
@@ -14,7 +13,16 @@ from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.course.lms.download import in_directory
-from autograder.course.lms.merging import lacking, left_out, may_be_code, merge, solved_files
+from autograder.course.lms.findings_writer import short_path
+from autograder.course.lms.merging import (
+    has_copy,
+    ignored_code,
+    lacking,
+    left_out,
+    may_be_code,
+    merge,
+    solved_files,
+)
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.receipt_writer import Recorder
 from autograder.course.lms.report import Level, Outcome
@@ -112,6 +120,10 @@ class Writer:
             if not self.recorder.is_old_download(target, attempts[-1]):
                 reason, level = f"{reason}; remove {target} to replace it", Level.CHECK
             return [left_out(each, reason, level) for each in outcomes]
+        if target.is_dir() and (ignored := ignored_code(target, new, self.lab)):
+            reason = f"the new upload has other code in {short_path(ignored)}, which is not graded"
+            remedy = f"Keep only the version that counts in {target}"
+            self.doubts[student] = Doubt(reason, remedy, is_lasting=True)
         del history.versions[at + 1 :]
         self.recorder.record(target, history, new, lambda: self._install(student, new, target))
         if is_addition:
@@ -147,11 +159,7 @@ class Writer:
 
 def _is_contained(old: Path, new: Path) -> bool:
     """Return whether `new` has an identical copy of every file in `old`."""
-    for entry in in_directory(old):
-        file, copy = old.joinpath(*entry.parts), new.joinpath(*entry.parts)
-        if entry.skipped or not os.path.isfile(copy) or not filecmp.cmp(file, copy, shallow=False):
-            return False
-    return True
+    return all(not each.skipped and has_copy(each.parts, old, new) for each in in_directory(old))
 
 
 def _copy_missing(old: Path, new: Path) -> None:
