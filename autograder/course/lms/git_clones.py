@@ -25,7 +25,8 @@ def checkout_problem(clone: Path) -> str:
             return "the clone's branch differs from the fetched one, so a pull may have failed"
     elif fetched and not any(each.startswith(_read(clone, "HEAD")) for each in fetched):
         # An instructor may check out an older commit on purpose, but does so after the fetch.
-        if modified_at([clone / ".git/HEAD"]) < modified_at([clone / ".git/FETCH_HEAD"]):
+        checkout, fetch = (modified_at([clone / ".git" / name]) for name in ("HEAD", "FETCH_HEAD"))
+        if checkout < fetch:
             return "the clone is on no branch, and other commits were fetched later"
     return ""
 
