@@ -72,6 +72,8 @@ class Oracle:
     def record(self, name: str, download: Download, batch: str, damaged: str | None) -> None:
         everyone = {student: self.evidence[student, name] for student in STUDENTS}
         seems_complete = all(s in download.uploads for s in STUDENTS if everyone[s].sightings)
+        # Adding files by hand looks like a complete copy that skips the unchanged files.
+        seems_complete |= download.platform == "exchange" and batch == "submitted"
         for student, evidence in everyone.items():
             uploads = download.uploads.get(student, [])
             if student == damaged:
@@ -132,6 +134,8 @@ class Oracle:
             end = model.end_of_grace(student, name, earlier | {name: Account(end)})
         elif self._seems_finished(name, earned, evidence):
             return set()
+        elif end == model.due(name) and evidence.sightings[-1].download.platform == "exchange":
+            return set()  # a copy by hand may keep the uploads' times, so its own time is unknown
         uploads = model.work[student, name].uploads
         return {u for u in uploads if u.time > evidence.checked and not hours_after(end, u.time)}
 

@@ -292,3 +292,33 @@ def test_first_secret_replaces_predictable_verdicts(term: Instructor) -> None:
     before = finish(term, "lock")
     term.edit(COURSE, "secret_file", "winter")
     assert term.regrade("lock", expect=["alee"]) != before
+
+
+def test_late_note_does_not_date_code_from_an_earlier_download(term: Instructor) -> None:
+    term.use("moodle")
+    term.upload("alee", "lock", -0.5)
+    term.upload("alee", "lock", 60, None)
+    term.download("lock")
+    term.collect("lock", 5, roster=-2)
+    assert recover(term, "lock") == {"alee": 100}
+
+
+def test_old_download_reveals_that_code_was_changed_back(term: Instructor) -> None:
+    term.use("canvas")
+    for hours, version in [(-30, 0), (3, 2), (60, 0)]:
+        term.upload("alee", "lock", hours, version)
+        term.wait("lock", hours + 1)
+        term.download("lock")
+    for index in (-3, -1, -2):
+        term.import_("lock", index)
+    term.regrade("lock")
+    assert recover(term, "lock") == {"alee": 70}
+
+
+def test_separate_batch_that_was_copied_by_hand_proves_no_zero(term: Instructor) -> None:
+    start_second_lab(term, "exchange")
+    term.upload("alee", "storage", -1)
+    term.upload("cdiaz", "storage", 50)
+    term.collect("storage", -20)
+    term.collect("storage", 92, only=["cdiaz"], batch="late")
+    assert term.regrade("storage") == {"bkim": 100, "cdiaz": 70}
