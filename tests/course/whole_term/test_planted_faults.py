@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 import pytest
 
-from autograder.course.grades import time_bounds
+from autograder.course.grades import misplaced_work, time_bounds
 from autograder.course.grades.doubts import Doubts
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Policy
@@ -102,14 +102,14 @@ FAULTS = {
         partial(scripted.test_worksheet_reveals_an_extension, hours=90, grade=100),
     ),
     "last-weeks-upload-counts": Fault(
-        Doubts._about_files,
-        "self._shared_uploads(student, found)",
-        "()",
+        misplaced_work.shared_uploads,
+        "(each.source, each.upload, each.date) in own",
+        "False",
         partial(scripted.test_last_weeks_download, platform="canvas"),
     ),
     "late-push-is-on-time": Fault(
         time_bounds._undated,
-        "is_older(lacked_at, deadline)",
+        "is_older(evidence.lacked_at(student), deadline)",
         "True",
         scripted.test_push_after_the_deadline_is_not_on_time,
     ),

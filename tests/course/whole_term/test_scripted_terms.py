@@ -101,7 +101,7 @@ def test_partial_download_proves_no_zero(term: Instructor) -> None:
     term.upload("cdiaz", "storage", -1)
     term.collect("storage", -2)
     term.collect("storage", 50, only=["cdiaz"])
-    assert term.regrade("storage") == {"bkim": 100, "cdiaz": 100}
+    assert term.regrade("storage") == {"cdiaz": 100}
 
 
 def test_damaged_file_holds_the_grade(term: Instructor) -> None:
