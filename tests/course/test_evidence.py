@@ -352,6 +352,23 @@ def test_an_enrolled_student_may_have_an_unused_extension(name, code):
     assert marks().exit_code == code
 
 
+def test_an_older_copy_does_not_replace_an_archived_one():
+    collect(zipped({attempt(9): STUB}, 10))
+    collect(zipped({attempt(11): GOOD}, 12) + " --into late")
+    assert grade() == "80"
+    shutil.rmtree("late")
+    assert (grade(), grade(), confirmed()) == (HELD, HELD, "0")
+
+
+@pytest.mark.parametrize("setting", ["T11:59:00Z", "T23:59:00Z\nsubmitted_at.alee = 2020-11-11"])
+def test_a_setting_that_makes_a_timely_upload_late_is_a_doubt(setting):
+    Path("course.toml").write_text(
+        Path("course.toml").read_text().replace("9T23:59:00Z", f"9{setting}")
+    )
+    collect(zipped({"Lock_alee_attempt_2020-11-09-23-00-00_lock.py": GOOD}, 14))
+    assert grade() == HELD
+
+
 def attempt(day, file="lock.py", student="alee"):
     return f"Lock_{student}_attempt_2020-11-{day:02}-11-00-00_{file}"
 
@@ -370,7 +387,7 @@ def test_a_late_file_that_nothing_imports_is_not_penalized_unnoticed():
 
 
 @pytest.mark.parametrize(("code", "cell"), [(FLAWED, HELD), (GOOD, "100")])
-@pytest.mark.parametrize("name", ["lock_v2.py", "new/lock.py", None])
+@pytest.mark.parametrize("name", ["lock_v2.py", "lock (conflicted copy).py", "new/lock.py", None])
 def test_an_ungraded_version_matters_if_points_were_lost(code, cell, name):
     other = "class Lock: version = 2"
     files = {"alee/lock.py": f"{code}\nclass Lock: pass"}

@@ -17,6 +17,7 @@ from autograder.course.grades.doubts import Doubts
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.last_seen import Seen, read_last_seen, write_last_seen
 from autograder.course.grades.ledger import Ledger
+from autograder.course.grades.misplaced_work import lost_batch
 from autograder.course.grades.policy import Policy, collect_again, load_policy
 from autograder.course.grades.time_bounds import arrival, platform_deadlines
 from autograder.course.settings.course_toml import CourseSettings
@@ -113,7 +114,7 @@ class Arrivals:
 
     @cached_property
     def doubts(self) -> Doubts:
-        return Doubts(self.evidence)
+        return Doubts(self.evidence, self.course)
 
     def times(self, student: str, reported: Ledger) -> Times:
         """Return the times of a student's submissions of this and the earlier assignments."""
@@ -230,7 +231,9 @@ class Arrivals:
             batches = nearby + self._batches(lab) + graded
             located = (self.layout(lab) if self.layout else {}) | locate(batches, lab, zone, flat)
             seen = read_last_seen(self.results, name)
-            earlier.append(Doubts(Evidence(self.settings, lab, batches, located, seen)))
+            earlier.append(
+                Doubts(Evidence(self.settings, lab, batches, located, seen), self.course)
+            )
         return earlier
 
     @property
@@ -247,8 +250,11 @@ class Arrivals:
         }
         for name, found in evidence.located.items():
             batch = portable_path(found.student.folder.parent, self.course)
-            copied = evidence.copied.get(name, ("", DISTANT_PAST))
-            seen[name] = Seen(batch, arrival(evidence, name), doubts.of(name), *copied)
+            holds, (_, copied) = doubts.of(name), evidence.copied.get(name, ("", DISTANT_PAST))
+            if not any(each in holds for each in lost_batch(evidence, found, self.course)):
+                seen[name] = Seen(
+                    batch, arrival(evidence, name), holds, evidence.digest(name), copied
+                )
         return seen
 
     def _is_removed(self, student: str, seen: Seen) -> bool:

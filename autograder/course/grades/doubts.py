@@ -16,6 +16,7 @@ from pathlib import Path
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.misplaced_work import (
+    lost_batch,
     misdirected_uploads,
     shared_uploads,
     stray_changes,
@@ -43,6 +44,7 @@ class Doubts:
     """The checks of one assignment's findings against its submissions."""
 
     evidence: Evidence
+    course: Path
 
     def of(self, student: str, loses_points: bool = False) -> list[Hold]:
         """Return a student's open doubts. Some matter only if missing or failing code `loses_points`."""
@@ -52,7 +54,7 @@ class Doubts:
         if found:
             holds += [*self._about_files(student, found), *self._about_class]
             holds += [*shared_uploads(evidence, found), *stray_changes(evidence, found)]
-            holds += mistyped_times(evidence, student)
+            holds += [*mistyped_times(evidence, student), *lost_batch(evidence, found, self.course)]
             holds += ungraded_solutions(evidence, found) if loses_points else ()
         elif seen and not loses_points:  # the batch was archived
             holds += seen.doubts
@@ -170,7 +172,9 @@ class Doubts:
 
     @cached_property
     def _without_gradebook(self) -> Doubts:
-        return Doubts(replace(self.evidence, statuses={})) if self.evidence.statuses else self
+        if not self.evidence.statuses:
+            return self
+        return replace(self, evidence=replace(self.evidence, statuses={}))
 
     @cached_property
     def _unassigned(self) -> list[Hold]:

@@ -48,6 +48,7 @@ class Evidence:
     located: Mapping[str, Located]
     last_seen: LastSeen | None
     statuses: Mapping[str, Status] = field(default_factory=dict)
+    _digests: dict[str, str] = field(default_factory=dict)
 
     @cached_property
     def policies(self) -> dict[str, PolicySettings]:
@@ -97,8 +98,10 @@ class Evidence:
 
     def digest(self, student: str) -> str:
         """Return the digest of a student's code, or "" if there is none."""
-        found = self.located.get(student)
-        return work_digest(found.directory, self.lab) if found else ""
+        if student not in self._digests and (found := self.located.get(student)):
+            with suppress(Exception):  # grading reports our bug, which must not stop the class
+                self._digests[student] = work_digest(found.directory, self.lab)
+        return self._digests.get(student, "")
 
     def status(self, student: str) -> Status:
         """Return the platform's latest description of a student's submission."""

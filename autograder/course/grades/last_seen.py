@@ -18,7 +18,7 @@ from autograder.course.submissions.receipts import Arrival
 
 
 class Seen(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One submission. If it was copied in by hand, the code with digest `files` was `copied` then."""
+    """One submission. `files` is its digest, and `copied` the time at which it was copied in by hand."""
 
     batch: str
     time: Arrival

@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from dataclasses import replace
+from datetime import datetime
 from pathlib import Path
 
 from autograder.catalog import LABS, Lab
@@ -20,12 +21,14 @@ from autograder.course.submissions.batches import Located
 from autograder.course.submissions.receipts import (
     Receipt,
     hash_work,
+    read_arrival,
     read_receipt,
     unchanged,
     work_digest,
 )
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import parse_date
+from autograder.grading.file_names import is_python
 from autograder.grading.fingerprints import is_handout_version
 from autograder.grading.source_text import normalize
 from autograder.grading.validation import SIZE_LIMIT
@@ -52,6 +55,20 @@ def shared_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
         ) and same[0].files == work_digest(found.directory, lab):
             remedy = "Remove the student's directory for the wrong one, and import its own download"
             yield Hold(f"the same upload was also imported for {other.assignment}", remedy)
+
+
+def lost_batch(evidence: Evidence, found: Located, course: Path) -> Iterator[Hold]:
+    """Yield a doubt if an older copy counts only because the graded one's batch is gone."""
+    student = found.student.label
+    seen = evidence.seen(student)
+    if seen and seen.files and not (course / seen.batch).is_dir():
+        time = read_arrival(found.directory, evidence.lab, evidence.settings.zone)
+        is_newer = (
+            isinstance(time, datetime) and isinstance(seen.time, datetime) and time > seen.time
+        )
+        if not is_newer and evidence.digest(student) != seen.files:
+            reason = f"other code was graded from {seen.batch}, which is gone"
+            yield Hold(reason, "Restore it, or grade it under its new name")
 
 
 def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
@@ -89,11 +106,10 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
             for text in loose.values()
             if text not in files.values()
         }
+    used = [files[name] for name in files.keys() - _unused(files, lab).keys()]
     required = {each for name in lab.files for each in _classes(files.get(name, b""))}
     for name, text in rivals.items():
-        is_copy = text in map(files.get, lab.files) or is_handout_version(
-            text.decode(errors="replace")
-        )
+        is_copy = text in used or is_handout_version(text.decode(errors="replace"))
         if _classes(text) & required and not (is_copy or _SET_ASIDE.search(name)):
             yield Hold(
                 f"{name} may be another version of the code, but was not graded",
@@ -131,13 +147,14 @@ def _unused(files: Mapping[str, bytes], lab: Lab) -> dict[str, bytes]:
 
 
 def _namesakes(directory: Path, lab: Lab) -> Iterator[tuple[str, bytes]]:
-    """Yield the files that are named as the lab's are, except in the directories of other labs."""
+    """Yield the files whose names contain those of the lab's, except in the directories of other labs."""
     names, others = (
-        {Path(name).name for name in lab.files},
+        {Path(name).stem for name in lab.files},
         {*LABS, "autograder", "book", "solutions"} - {lab.name},
     )
     for entry in in_directory(directory):
-        if entry.parts[-1] in names and others.isdisjoint(entry.parts):
+        is_namesake = is_python(entry.path) and any(n in entry.parts[-1].lower() for n in names)
+        if is_namesake and others.isdisjoint(entry.parts):
             with suppress(ReadError):
                 yield entry.path, normalize(read_file(directory, entry.parts, SIZE_LIMIT))[0]
 

@@ -29,12 +29,29 @@ def mistyped_times(evidence: Evidence, student: str) -> Iterator[Hold]:
             f"{format_time(due, zone)}",
             "Correct due or submitted_at",
         )
-    is_too_late = entered and download and entered > max(due, download.latest + HOUR)
+    arrived = uploaded or (download.latest if download else None)
+    is_too_late = entered and arrived and entered > max(due, arrived + HOUR)
     if entered and is_too_late and evidence.digest(student) in (v.files for v in receipt.versions):
-        reason = f"submitted_at is {format_time(entered, zone)}, but the download is older"
+        reason = f"submitted_at is {format_time(entered, zone)}, but the code arrived before that"
         yield Hold(reason, "Correct it, or import a new download")
+    if uploaded and not entered and student not in evidence.rules.extensions:
+        yield from _about_due(evidence, student, uploaded, due)
     if time and time > due and (entered or uploaded or receipt.late):
         yield from _about_allowances(evidence, student, due)
+
+
+def _about_due(
+    evidence: Evidence, student: str, uploaded: datetime, due: datetime
+) -> Iterator[Hold]:
+    """Yield the doubts about a due date on which an upload's penalty depends."""
+    if not (evidence.rules.late_penalty or evidence.settings.late_penalty):
+        return
+    when, delay = format_time(due, evidence.settings.zone), evidence.status(student).delay
+    if uploaded < due and delay and delay[0] and evidence.receipt(student).late:
+        reason = f"the upload is late on the platform, but earlier than {when}"
+        yield Hold(reason, "Correct due or timezone")
+    if " 11:59" in when and due < uploaded < due + 12.1 * HOUR:
+        yield Hold(f"the due date, {when}, is in the morning", "Write 23:59 for 11:59 PM")
 
 
 def _about_allowances(evidence: Evidence, student: str, due: datetime) -> Iterator[Hold]:

@@ -145,7 +145,10 @@ class FindingsWriter:
 
     def _doubt(self, student: str, outcome: Outcome) -> Doubt:
         reason = f"{short_path(outcome.entry.path)} was {outcome.result}: {outcome.reason}"
-        repair = f"Correct the files in {self._into.name}/{student}/{self._lab.assignment}"
+        directory = f"{self._into.name}/{student}/{self._lab.assignment}"
+        repair = (
+            f"If it should count, put its code into {directory}, and enter its time as submitted_at"
+        )
         remedy = IMPORT_AGAIN if outcome.level is Level.DAMAGED else repair
         return Doubt(line(reason, MAX_SENTENCE), remedy, entry=_identity(outcome.entry))
 

@@ -44,7 +44,9 @@ from autograder.course.submissions.timestamps import (
 _TIME_FORMAT = "%Y-%m-%d %H:%M:%S.%f UTC"
 _INTERRUPTED = "the import was interrupted; run it again"
 _AFTER_DUE = " after --due"
-_UNCHANGED = "A later upload changed no code, so the earlier time and late flag count"
+_UNCHANGED = (
+    "A later upload changed no code that is graded, so the earlier time and late flag count"
+)
 _OTHER_WORKSHEET = "the worksheet is for another assignment, because its participant number differs"
 _NO_WORKSHEET = (
     "Moodle's download has no times. For a late policy, import again with this assignment's grading "

@@ -118,7 +118,7 @@ class Writer:
             reason, level = f"{student} already has a later submission, which is kept", Level.NOTE
             # A student can resubmit an old file, or reactivate an old attempt.
             if not self.recorder.is_old_download(target, attempts[-1]):
-                reason, level = f"{reason}; remove {target} to replace it", Level.CHECK
+                reason, level = f"{reason} unless you remove {target} and import again", Level.CHECK
             return [left_out(each, reason, level) for each in outcomes]
         if target.is_dir() and (ignored := ignored_code(target, new, self.lab)):
             reason = f"the new upload has other code in {short_path(ignored)}, which is not graded"

@@ -253,7 +253,7 @@ def read_arrival(
         receipt.confirmed,
         "",
     ):
-        remedy = f"{ENTER_TIME}, or keep the time of the upload with {confirm}"
+        remedy = f"{ENTER_TIME}, or keep {receipt.date or 'the recorded time'} with {confirm}"
         return UnknownTime(f"{name} was edited after it was collected", remedy)
     # Without a zone, only the timestamp records how the importing computer read a local time.
     needs_timestamp = not zone and lacks_zone(receipt.date)
