@@ -56,8 +56,9 @@ class Doubts:
             holds += [*shared_uploads(evidence, found), *stray_changes(evidence, found)]
             holds += [*mistyped_times(evidence, student), *lost_batch(evidence, found, self.course)]
             holds += ungraded_solutions(evidence, found) if loses_points else ()
-        elif seen and not loses_points:  # the batch was archived
-            holds += seen.doubts
+        elif seen and not loses_points:
+            is_archived = not (self.course / seen.batch / student).is_dir()
+            holds += seen.doubts if is_archived else ()
         else:
             holds += self._about_absence(student, loses_points)
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
@@ -155,7 +156,8 @@ class Doubts:
             return
         if seen := evidence.seen(student):
             yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
-        if any(each.sighting and each.sighting.files for each in evidence.findings(student)):
+        had_code = any(e.sighting and e.sighting.files for e in evidence.findings(student))
+        if had_code and status.has_work is not False:
             yield Hold("the imported files are gone", "Import them again")
         yield from self._unassigned
         yield from misdirected_uploads(evidence, student)

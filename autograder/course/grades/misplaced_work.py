@@ -9,14 +9,13 @@ from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
-from autograder.course.lms.download import in_directory
 from autograder.course.lms.merging import lacking
 from autograder.course.submission_files import collect
-from autograder.course.submission_files.directory import ReadError, read_file
+from autograder.course.submission_files.selection import all_versions
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.receipts import (
     Receipt,
@@ -28,10 +27,7 @@ from autograder.course.submissions.receipts import (
 )
 from autograder.course.submissions.students import collect_own
 from autograder.course.submissions.timestamps import parse_date
-from autograder.grading.file_names import is_python
 from autograder.grading.fingerprints import is_handout_version
-from autograder.grading.source_text import normalize
-from autograder.grading.validation import SIZE_LIMIT
 
 _SET_ASIDE = re.compile(r"(?<![a-z])(?:test|old|bak|backup|orig)", re.IGNORECASE)
 
@@ -95,7 +91,7 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
     lab, top = evidence.lab, found.student.folder
     files, remedy = collect_own(found.directory, lab).files, "Keep only the version that counts"
     rivals = (
-        _unused(files, lab) | dict(_namesakes(found.directory, lab))
+        _unused(files, lab) | dict(all_versions(found.directory, lab))
         if evidence.sighting(found.student.label)
         else {}
     )
@@ -106,10 +102,10 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
             for text in loose.values()
             if text not in files.values()
         }
-    used = [files[name] for name in files.keys() - _unused(files, lab).keys()]
+    used = [files[name].strip() for name in files.keys() - _unused(files, lab).keys()]
     required = {each for name in lab.files for each in _classes(files.get(name, b""))}
     for name, text in rivals.items():
-        is_copy = text in used or is_handout_version(text.decode(errors="replace"))
+        is_copy = text.strip() in used or is_handout_version(text.decode(errors="replace"))
         if _classes(text) & required and not (is_copy or _SET_ASIDE.search(name)):
             yield Hold(
                 f"{name} may be another version of the code, but was not graded",
@@ -144,19 +140,6 @@ def _unused(files: Mapping[str, bytes], lab: Lab) -> dict[str, bytes]:
         if name.startswith(f"{lab.name}/")
         and not lacking([name], {each: files[each] for each in files if each != name}, lab)
     }
-
-
-def _namesakes(directory: Path, lab: Lab) -> Iterator[tuple[str, bytes]]:
-    """Yield the files whose names contain those of the lab's, except in the directories of other labs."""
-    names, others = (
-        {Path(name).stem for name in lab.files},
-        {*LABS, "autograder", "book", "solutions"} - {lab.name},
-    )
-    for entry in in_directory(directory):
-        is_namesake = is_python(entry.path) and any(n in entry.parts[-1].lower() for n in names)
-        if is_namesake and others.isdisjoint(entry.parts):
-            with suppress(ReadError):
-                yield entry.path, normalize(read_file(directory, entry.parts, SIZE_LIMIT))[0]
 
 
 def _classes(code: bytes) -> set[bytes]:

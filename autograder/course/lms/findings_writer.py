@@ -192,7 +192,7 @@ class FindingsWriter:
         upload, last = same[0].upload if same else 0, self.times.of(attempts[-1])
         last = last.newer(old.last if old and student in self._existing else None)
         if old and (old.files, old.upload) == (files, upload):
-            return replace(old, last=last)
+            return replace(old, first=old.first if student in self._existing else last, last=last)
         lacked_at = self._lacked_at(student, attempts, has_changed=same != receipt.versions)
         return Sighting(attempts[-1].platform, files, last, last, upload, lacked_at)
 
