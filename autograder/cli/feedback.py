@@ -95,7 +95,7 @@ def _reports(graded: GradedClass, term: Term, submitted: Path) -> Iterator[Repor
         name = line(record.student, MAX_SENTENCE)
         found, grade = term.arrivals.located.get(name), statements.get(name)
         batch = found.student.folder.parent if found else submitted
-        problem = " ".join(grade.holds() if grade else ())
+        problem = " Also, ".join(grade.holds() if grade else ())
         problem = problem or graded.page_problem(owner, record, batch, term, grade)
         yield Report(record.student, graded.page(owner, record), problem)
 

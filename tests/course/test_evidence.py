@@ -475,3 +475,26 @@ def test_an_implausible_allowance_holds_a_late_grade(old, new):
     assert grade() == "80"
     Path("course.toml").write_text(Path("course.toml").read_text().replace(old, new))
     assert grade() == HELD
+
+
+def test_an_empty_upload_is_no_evidence_for_a_zero():
+    collect(zipped({attempt(8): GOOD, attempt(9): ""}, 10))
+    assert (grade(), confirmed()) == (HELD, "0")
+
+
+def test_files_that_change_owners_are_a_doubt():
+    collect(zipped({"alee/lock.py": GOOD, "bkim/lock.py": FLAWED}, 8))
+    assert (collect(zipped({"alee/lock.py": FLAWED, "bkim/lock.py": GOOD}, 10)), grade()) == (
+        3,
+        HELD,
+    )
+
+
+def test_a_misnamed_timestamp_is_not_an_absent_one():
+    write(Path("submitted/alee/lock"), {"lock.py": GOOD, "timestamp.txt.txt": "2020-11-11"})
+    assert grade() == HELD
+
+
+def test_a_late_upload_reveals_a_forgotten_due_date():
+    Path("course.toml").write_text(Path("course.toml").read_text().partition("[labs.lock]")[0])
+    assert (collect(zipped({LATE: GOOD}, 10)), grade()) == (3, HELD)

@@ -158,7 +158,9 @@ class Doubts:
             yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
         had_code = any(e.sighting and e.sighting.files for e in evidence.findings(student))
         if had_code and status.has_work is not False:
-            yield Hold("the imported files are gone", "Import them again")
+            yield Hold(
+                "the imported files are gone", "Unless you removed them on purpose, import again"
+            )
         yield from self._unassigned
         yield from misdirected_uploads(evidence, student)
         is_unlisted = (

@@ -7,6 +7,7 @@ nbgrader's score is the grade, provided that the two agree on the tests.
 from __future__ import annotations
 
 import math
+import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
@@ -192,6 +193,7 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
         if grade.points != grade.earned:
             notes.append(" ".join([f"{grade.earned:g} points earned.", *grade.steps]))
         pending, note = " Also, ".join(grade.holds()), "; ".join(notes)
+        pending = pending.replace(" STUDENT`", f" {shlex.quote(name)}`")
         yield FinalGrade(
             name, grade.points, grade.max_points, pending, note, score.stale_cells > 0, is_absent
         )

@@ -87,7 +87,7 @@ def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
 
 
 def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
-    """Yield a doubt for another version of the code, under another name or in the wrong directory."""
+    """Yield a doubt for an empty file, and for a version of the code under another name or path."""
     lab, top = evidence.lab, found.student.folder
     files, remedy = collect_own(found.directory, lab).files, "Keep only the version that counts"
     rivals = (
@@ -102,6 +102,9 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
             for text in loose.values()
             if text not in files.values()
         }
+    for name in lab.files if evidence.sighting(found.student.label) else ():
+        if name in files and not files[name].strip(b" \n\0"):
+            yield Hold(f"{name} is empty, so the upload may have failed", "Ask the student for it")
     used = [files[name].strip() for name in files.keys() - _unused(files, lab).keys()]
     required = {each for name in lab.files for each in _classes(files.get(name, b""))}
     for name, text in rivals.items():

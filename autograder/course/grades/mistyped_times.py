@@ -18,6 +18,8 @@ def mistyped_times(evidence: Evidence, student: str) -> Iterator[Hold]:
     """Yield a doubt if `due` or a student's `submitted_at` contradicts that student's upload."""
     due, entered = evidence.rules.due, evidence.rules.submitted_at.get(student)
     if not due:
+        if evidence.settings.late_penalty and evidence.receipt(student).late:
+            yield Hold("the upload was late, but late_penalty needs a due date", "Set due")
         return
     receipt, download = evidence.receipt(student), evidence.last_download(student)
     zone = evidence.settings.zone

@@ -21,6 +21,7 @@ from autograder.course.submissions.receipts import (
     unchanged,
 )
 from autograder.course.submissions.timestamps import (
+    TIMESTAMP,
     lacks_zone,
     parse_date,
     possible_times,
@@ -75,6 +76,9 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     name, receipt = evidence.lab.assignment, evidence.receipt(student)
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
     is_vouched_for = any(each.late == "" for each in unchanged(receipt.versions))
+    files = evidence.located[student].directory.glob("[Tt]ime*[Ss]tamp*")
+    if not is_vouched_for and any(each.suffix != ".py" for each in files):
+        return UnknownTime(f"the timestamp of {name} is misnamed", f"Name it {TIMESTAMP}")
     if is_vouched_for or not deadline or is_older(evidence.lacked_at(student), deadline):
         return absent_time(name)
     reason = f"the {name} submission has no time, and a download after the deadline lacked its code"

@@ -87,7 +87,7 @@ class FindingsWriter:
         lost: Mapping[str, Doubt],
     ) -> None:
         """Record the download's students, with a doubt for every outcome that needs a check."""
-        by_student = defaultdict(list)
+        by_student, before = defaultdict(list), self._code()
         for each in outcomes:
             by_student[each.student].append(each)
         for student, attempts in self._assignment.attempts.items():
@@ -99,6 +99,15 @@ class FindingsWriter:
                 self._log.update(student, sighting=new)
                 if old and student in self._existing and old.files != new.files:
                     self._check_order(student, attempts[-1], old)
+        after = self._code()
+        given_up = {code: name for name, code in before.items() if code and after[name] != code}
+        for student, code in before.items():
+            attempts = self._assignment.attempts[student]
+            if after[student] != code and after[student] in given_up and not attempts[-1].owners:
+                reason = f"the new code was {given_up[after[student]]}'s in an earlier download"
+                self._add(
+                    student, Doubt(reason, "Check its owner, and import again", is_lasting=True)
+                )
 
     def add_empty(self, submissions: Sequence[Submission], roster: Roster) -> None:
         """Record the submissions that the platform lists, but whose files the download lacks."""
@@ -132,6 +141,11 @@ class FindingsWriter:
                 if not students:
                     unowned = Unowned([], each.reason, self._time)
                     self._log.unowned[short_path(each.entry.path)] = unowned
+
+    def _code(self) -> dict[str, str]:
+        """Return the digest of the code that was last imported for each of the download's students."""
+        seen = ((name, self._log.of(name).sighting) for name in self._assignment.attempts)
+        return {name: each.files for name, each in seen if each}
 
     def _doubts(self, student: str, outcomes: Sequence[Outcome]) -> Iterator[Doubt]:
         yield from (self._doubt(student, each) for each in outcomes if each.level >= Level.CHECK)

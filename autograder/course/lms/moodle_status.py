@@ -30,7 +30,7 @@ _DOUBTS = {
 }
 _IRRELEVANT = re.compile(
     "submission changes not allowed|graded|resubmitted|follow.up submission received|"
-    "assignment is overdue by.*|not (?:marked|graded)|in (?:marking|grading|review)|"
+    "assignment is overdue by.*|.* early|not (?:marked|graded)|in (?:marking|grading|review)|"
     "(?:marking|grading) completed|ready for release|released",
     re.IGNORECASE,
 )
