@@ -63,6 +63,8 @@ def _follow_remedy(term: Instructor, student: str, name: str, hold: str) -> None
         for each in term.misplaced:
             term.remove(student, each, "submitted")
             term.collect(each)
+            if term.platforms[each] == "exchange":  # a copy by hand leaves the wrong receipt
+                term.confirm(student, name)
     elif work.extension and "extension" in hold:
         term.extend(student, name, work.extension)
     elif "submitted_at" in hold:
