@@ -20,6 +20,9 @@ from book.figures.runs import PROGRAMS
 from book.programs.puzzles import several_servers, single_server
 from tests.book.figures import LOOKS, opened, violations
 from tests.book.site import BOOK
+from tests.explorer.conftest import frozen_heap
+
+__all__ = ["frozen_heap"]  # a fixture
 
 CONSTANTS = {
     name: value

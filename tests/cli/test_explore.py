@@ -14,7 +14,10 @@ from click.testing import CliRunner
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cli.explore import explore_command
 from autograder.shell import WINDOWS
+from tests.explorer.conftest import frozen_heap
 from tests.mutants import mutants
+
+__all__ = ["frozen_heap"]  # a fixture
 
 SOLUTIONS = REPOSITORY / "solutions"
 GUIDE = (REPOSITORY / "book" / "working.md").read_text("utf-8")
