@@ -18,6 +18,8 @@ if TYPE_CHECKING:
 
 # The headless shell comes first because full Chromium takes longer to start than most tests run.
 NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chrome")
+# These optimizations of Pyodide's WebAssembly take more time than they save in a test.
+V8_FLAGS = "--js-flags=--no-wasm-inlining --no-wasm-loop-unrolling --no-wasm-loop-peeling"
 HEIGHT = 900  # viewport height in pixels
 # Injected scripts call `hacked`, which records that they ran.
 TRAP = "window.ran = []; window.hacked = (what) => window.ran.push(String(what));"
@@ -111,7 +113,7 @@ def launched() -> Iterator[Browser]:
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
-        opened = playwright.chromium.launch(executable_path=found, args=["--no-sandbox"])
+        opened = playwright.chromium.launch(executable_path=found, args=["--no-sandbox", V8_FLAGS])
         yield opened
         opened.close()
 
