@@ -21,10 +21,12 @@ from autograder.sanitize import MAX_EVIDENCE, line
 
 
 @click.command("confirm-time")
-@click.argument("student")
+@click.argument("student", nargs=-1, required=True)
 @assignment_options
-def confirm_time_command(student: str, name: str, results: Path, course: Path | None) -> None:
-    """Confirm that STUDENT's submission and its time are right as they are.
+def confirm_time_command(
+    student: tuple[str, ...], name: str, results: Path, course: Path | None
+) -> None:
+    """Confirm that each STUDENT's submission and its time are right as they are.
 
     If the code has changed, for example because you repaired a file, it keeps the time of its upload or
     its submitted_at. Otherwise the command dismisses the doubts that hold the grade, and lists them.
@@ -33,10 +35,9 @@ def confirm_time_command(student: str, name: str, results: Path, course: Path | 
     with reporting_errors():
         settings = settings_of(name, results, course)
         arrivals = Arrivals(settings, settings.assignment(name), results)
-        message = _keep_time(arrivals, student) or _dismiss(
-            arrivals, Student(student, Path()).label
-        )
-    click.echo(line(f"{message} Grade again.", MAX_EVIDENCE))
+        for label in dict.fromkeys(Student(each, Path()).label for each in student):
+            message = _keep_time(arrivals, label) or _dismiss(arrivals, label)
+            click.echo(line(f"{message} Grade again.", MAX_EVIDENCE))
 
 
 def _keep_time(arrivals: Arrivals, student: str) -> str:

@@ -5,11 +5,13 @@ from __future__ import annotations
 import sys
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from datetime import datetime, tzinfo
 from pathlib import Path
 
 import click
 
+from autograder.catalog import assignment_named
 from autograder.checkers.labels import counted
 from autograder.cli.options import ASSIGNMENT, directory_option, settings_option
 from autograder.cli.runtime import InputError
@@ -20,7 +22,7 @@ from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Policy
 from autograder.course.grades.time_bounds import platform_deadlines
 from autograder.course.lms.download import DownloadError, Entry, opened
-from autograder.course.lms.findings_writer import short_path
+from autograder.course.lms.findings_writer import record_refusal, short_path
 from autograder.course.lms.importing import Imported, import_downloads
 from autograder.course.lms.report import IMPORTED, LEFT_OUT, QUESTION, Level
 from autograder.course.lms.roster import Person, folder_name, read_roster
@@ -98,6 +100,9 @@ def import_command(
             arrivals.add(into)
         problems = list(_problems(Arrivals(settings, assignment, results, [into]), done.withdrawn))
     except (TableError, DownloadError, SettingsError, CourseError) as error:
+        with suppress(CourseError, OSError):  # the first error is the one to correct
+            if named := assignment_named(lab):
+                record_refusal(downloads, into, named)
         raise InputError(line(str(error), MAX_SENTENCE)) from None
     except OSError as error:
         file = line(str(error.filename or into), _MAX_PATH)

@@ -498,3 +498,26 @@ def test_a_misnamed_timestamp_is_not_an_absent_one():
 def test_a_late_upload_reveals_a_forgotten_due_date():
     Path("course.toml").write_text(Path("course.toml").read_text().partition("[labs.lock]")[0])
     assert (collect(zipped({LATE: GOOD}, 10)), grade()) == (3, HELD)
+
+
+def test_a_refused_download_holds_the_grades_of_the_older_one():
+    collect(zipped(BKIM, 10))
+    Path("12.zip").write_bytes(b"PK")
+    assert (collect(date("12.zip", 12)), collect("10.zip"), grade()) == (2, 3, HELD)
+    assert (collect(zipped(BKIM, 12)), grade()) == (0, "0")
+
+
+def test_code_outside_the_students_directories_holds_a_zero():
+    collect(zipped(BKIM, 10))
+    write(Path("submitted"), {"from Anna.py": GOOD})
+    assert grade() == HELD
+    run("confirm-time bkim alee --lab lock")
+    assert grade() == "0"
+
+
+def test_a_second_extension_of_the_same_length_is_not_dropped():
+    configure(top='exceptions = "e.csv"')
+    Path("e.csv").write_text(
+        "student,lab,extension,reason\nalee,lock,1 day,Flu\nalee,lock,1 day,Exam"
+    )
+    assert "do not add up" in marks().output

@@ -24,6 +24,7 @@ from autograder.course.grades.misplaced_work import (
 )
 from autograder.course.grades.mistyped_times import mistyped_due_date, mistyped_times
 from autograder.course.grades.policy import Hold
+from autograder.course.lms.download import Entry
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
 from autograder.course.lms.merging import lacking, solved_files
@@ -61,6 +62,8 @@ class Doubts:
             holds += seen.doubts if is_archived else ()
         else:
             holds += self._about_absence(student, loses_points)
+        if loses_points and (not found or evidence.main_platform):
+            holds += self._loose_files
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
         holds = list(dict.fromkeys(holds))
         return [each for each in holds if not confirmed or self.key(student, each) not in confirmed]
@@ -85,6 +88,9 @@ class Doubts:
         for batch, log in self.evidence.logs.items():
             if student in log.unfinished:
                 yield Hold("the last import was interrupted", "Run it again")
+            if log.refused:
+                when = format_time(log.refused, self.evidence.settings.zone)
+                yield Hold(f"the import of the download from {when} failed", IMPORT_AGAIN)
             for doubt in log.of(student).doubts:
                 if self._is_open(doubt, student, batch):
                     yield Hold(doubt.reason, doubt.remedy)
@@ -188,6 +194,18 @@ class Doubts:
         files = short_path(first) + (f" and {len(others)} more" if others else "")
         remedy = IMPORT_AGAIN if unowned[first].problem else "Answer in whose.csv, and import again"
         return [Hold(f"{UNASSIGNED}: {files}", remedy)]
+
+    @cached_property
+    def _loose_files(self) -> list[Hold]:
+        files = (path for batch in self.evidence.logs for path in sorted(batch.glob("[!.]*")))
+        return [
+            Hold(
+                f"{short_path(file.name)} is in no student's directory",
+                f"Move it out of {file.parent}, and import it",
+            )
+            for file in files
+            if Entry((file.name,)).is_gradable and not file.is_dir()
+        ][:1]
 
     @cached_property
     def _about_class(self) -> list[Hold]:

@@ -25,6 +25,7 @@ from autograder.course.submissions.collection_times import last_collected, modif
 from autograder.course.submissions.findings import Doubt, Sighting, is_older
 from autograder.course.submissions.import_log import Unowned, read_log, write_log
 from autograder.course.submissions.receipts import Receipt, unchanged, work_digest
+from autograder.grading.file_names import is_archive
 from autograder.sanitize import MAX_SENTENCE, line
 
 IMPORT_AGAIN = "Import a new, complete download"
@@ -58,6 +59,8 @@ class FindingsWriter:
     def finish(self) -> None:
         """Store the findings."""
         self._log.unfinished = sorted({*self._log.unfinished} - self._changing)
+        if not is_older(self._time, self._log.refused):
+            self._log.refused = None
         write_log(self._into, self._lab, self._log)
 
     def withdraw(self, student: str, message: str) -> None:
@@ -225,6 +228,15 @@ class FindingsWriter:
 
     def _directory(self, student: str) -> Path:
         return self._into / student / self._lab.assignment
+
+
+def record_refusal(downloads: Sequence[Path], into: Path, lab: Lab) -> None:
+    """Record that an import has failed, if its downloads may have had newer work."""
+    log = read_log(into, lab)
+    time = modified_at(each for each in downloads if each.is_dir() or is_archive(each.name))
+    if log.downloads and all(each.saved.latest < time for each in log.downloads.values()):
+        log.refused = time
+        write_log(into, lab, log)
 
 
 def _identity(entry: Entry) -> str:

@@ -112,12 +112,14 @@ class Writer:
             history.has_later(at) or history.versions[-1].files != history.versions[at].files
         )
         if is_superseded and self.recorder.is_complete(target):
-            if not is_addition:
+            is_old = self.recorder.is_old_download(target, attempts[-1])
+            # An earlier time in a newer download may only be in another zone.
+            if not is_addition and (is_old or not attempts[-1].moment):
                 self.recorder.record(target, history)
             self.outdated.add(student)
             reason, level = f"{student} already has a later submission, which is kept", Level.NOTE
             # A student can resubmit an old file, or reactivate an old attempt.
-            if not self.recorder.is_old_download(target, attempts[-1]):
+            if not is_old:
                 reason, level = f"{reason} unless you remove {target} and import again", Level.CHECK
             return [left_out(each, reason, level) for each in outcomes]
         if target.is_dir() and (ignored := ignored_code(target, new, self.lab)):

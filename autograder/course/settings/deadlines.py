@@ -67,7 +67,7 @@ def _localize(local: datetime, zone: tzinfo) -> datetime:
 
 def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> datetime:
     """Return the deadline for an extension, which is a time or a duration. Raises `ValueError`."""
-    if amounts := _parse_duration(str(value)):
+    if amounts := parse_duration(str(value)):
         if days := 7 * amounts["week"] + amounts["day"]:
             zone = zone or due.tzinfo or UTC
             due = _localize(_wall_clock(due, zone) + days * DAY, zone)
@@ -82,7 +82,7 @@ def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> dateti
     return extended
 
 
-def _parse_duration(text: str) -> Counter[str] | None:
+def parse_duration(text: str) -> Counter[str] | None:
     """Return the amounts by unit in a text such as "1 week 2 days", if no unit is repeated."""
     text = " ".join(text.lower().split())
     parts = _AMOUNT.findall(text)

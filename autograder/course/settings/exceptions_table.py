@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, tzinfo
 from pathlib import Path
 
-from autograder.course.settings.deadlines import parse_extension, parse_time
+from autograder.course.settings.deadlines import parse_duration, parse_extension, parse_time
 from autograder.course.settings.policy import (
     ENTER_DUE,
     Adjustment,
@@ -47,6 +47,7 @@ def add_exceptions(file: Path, policies: Mapping[str, PolicySettings], zone: tzi
         rows = list(read_records(file, ("student", "lab"), _OPTIONAL, _is_extra))
     except TableError as error:
         raise SettingsError(f"exceptions: {error}") from None
+    reasons: dict[tuple[str, str], str] = {}
     for row in rows:
         with at_key(f"exceptions: {file}: the row {','.join(row.values())!r:.200}"):
             _check_cells(row)
@@ -54,6 +55,10 @@ def add_exceptions(file: Path, policies: Mapping[str, PolicySettings], zone: tzi
                 cell and (name in _OPTIONAL or _NOTE.fullmatch(name)) for name, cell in row.items()
             ):
                 _add_row(row, policies, zone)
+            key, reason = (row["student"], row["lab"].lower()), row.get("reason", "")
+            is_duration = parse_duration(row.get("extension", ""))
+            if is_duration and reason and reasons.setdefault(key, reason) != reason:
+                raise ValueError("extensions do not add up, so enter the total in one row")
 
 
 def _is_extra(column: str) -> bool:

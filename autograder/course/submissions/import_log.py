@@ -51,12 +51,14 @@ class ImportLog(msgspec.Struct):
         unowned: Files by their path in the download.
         downloads: Times by the digest of a download's names and sizes.
         unfinished: The students whose import began, but has not ended.
+        refused: The time of a download that could not be imported, and is newer than the others.
     """
 
     students: dict[str, Findings] = {}
     unowned: dict[str, Unowned] = {}
     downloads: dict[str, Dated] = {}
     unfinished: list[str] = []
+    refused: Moment | None = None
 
     def of(self, student: str) -> Findings:
         """Return a student's findings, which may be empty."""
