@@ -100,9 +100,7 @@ def import_command(
             arrivals.add(into)
         problems = list(_problems(Arrivals(settings, assignment, results, [into]), done.withdrawn))
     except (TableError, DownloadError, SettingsError, CourseError) as error:
-        with suppress(CourseError, OSError):  # the first error is the one to correct
-            if named := assignment_named(lab):
-                record_refusal(downloads, into, named)
+        _record_refusal(downloads, into, lab)
         raise InputError(line(str(error), MAX_SENTENCE)) from None
     except OSError as error:
         file = line(str(error.filename or into), _MAX_PATH)
@@ -120,6 +118,12 @@ def import_command(
         sys.exit(UNUSABLE)
     if problems or done.assignment.questions or done.assignment.unconfirmed:
         sys.exit(NEEDS_ATTENTION)
+
+
+def _record_refusal(downloads: Sequence[Path], into: Path, name: str) -> None:
+    with suppress(CourseError, OSError):  # the first error is the one to correct
+        if lab := assignment_named(name):
+            record_refusal(downloads, into, lab)
 
 
 def _problems(arrivals: Arrivals, withdrawn: Sequence[str]) -> Iterator[str]:

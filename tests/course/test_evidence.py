@@ -521,3 +521,19 @@ def test_a_second_extension_of_the_same_length_is_not_dropped():
         "student,lab,extension,reason\nalee,lock,1 day,Flu\nalee,lock,1 day,Exam"
     )
     assert "do not add up" in marks().output
+
+
+def test_a_note_does_not_change_which_version_is_graded():
+    files = {attempt(9): GOOD, attempt(9, "lock (1).py"): FLAWED, attempt(11, "note.txt"): "Hello"}
+    collect(zipped(files, 12))
+    assert grade() == "100"
+
+
+def test_a_change_after_the_deadline_outweighs_a_missing_late_flag():
+    collect(zipped({ALEE: FLAWED}, 10))
+    collect(zipped({"leeanna_101_7_lock.py": GOOD}, 12))
+    assert grade() == HELD
+
+
+def test_a_classmate_may_have_uploaded_the_work():
+    assert (collect(zipped({"kimbo_102_2_alee_lock.py": GOOD}, 10)), grade()) == (3, HELD)

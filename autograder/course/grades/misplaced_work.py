@@ -117,7 +117,7 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
 
 
 def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:
-    """Yield a doubt if a submission is late only because of a file that nothing imports."""
+    """Yield a doubt if a submission is late only because of blank lines or a file that nothing imports."""
     student, due = found.student.label, evidence.rules.due
     receipt = evidence.receipt(student)
     earlier = receipt.versions[: -len(unchanged(receipt.versions))]
@@ -130,7 +130,11 @@ def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:
     submission = collect_own(found.directory, evidence.lab)
     unused = _unused(submission.files, evidence.lab)
     used = {name: text for name, text in submission.files.items() if name not in unused}
-    if used and hash_work(replace(submission, files=used), evidence.lab) == earlier[-1].files:
+    trimmed = ({name: text.rstrip() + end for name, text in used.items()} for end in (b"", b"\n"))
+    digests = (
+        hash_work(replace(submission, files=each), evidence.lab) for each in (used, *trimmed)
+    )
+    if used and earlier[-1].files in digests:
         reason = "the late upload changed no code that the tests run"
         yield Hold(reason, "Enter the earlier upload's time as submitted_at")
 

@@ -76,6 +76,9 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     name, receipt = evidence.lab.assignment, evidence.receipt(student)
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
     is_vouched_for = any(each.late == "" for each in unchanged(receipt.versions))
+    seen, has_changed = evidence.sighting(student), receipt.versions != unchanged(receipt.versions)
+    if seen and seen.lacked_at and deadline and deadline < seen.lacked_at and has_changed:
+        is_vouched_for &= not is_older(seen.lacked_at, seen.first.earliest)
     files = evidence.located[student].directory.glob("[Tt]ime*[Ss]tamp*")
     if not is_vouched_for and any(each.suffix != ".py" for each in files):
         return UnknownTime(f"the timestamp of {name} is misnamed", f"Name it {TIMESTAMP}")

@@ -18,7 +18,7 @@ from autograder.course.lms.ownership import Assignment
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.report import Level, Outcome
 from autograder.course.lms.roster import Person, folder_name
-from autograder.course.lms.roster_matching import Roster
+from autograder.course.lms.roster_matching import Roster, words_of
 from autograder.course.lms.statuses import status_of
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submissions.collection_times import last_collected, modified_at
@@ -119,6 +119,23 @@ class FindingsWriter:
             for key in (key for who in each.owners for key in roster.match(who).owners):
                 if each.doubts or folder_name(key) not in self._assignment.attempts:
                     self._add(folder_name(key), Doubt(reason, IMPORT_AGAIN, since=self._time))
+
+    def add_mentions(self, roster: Roster) -> None:
+        """Record the uploads whose file names have the login of a student who uploaded nothing."""
+        attempts = self._assignment.attempts
+        for student, (*_, last) in attempts.items():
+            names = " ".join(parts[-1] for parts, entry in last.files if entry.is_gradable)
+            own = " ".join(
+                [*self._lab.files, *(who.get("name", "") for who in last.owners)]
+            ).lower()
+            words = [word for word in sorted(words_of(names)) if word not in own and last.owners]
+            for person in (
+                each for word in words for each in roster.with_id(word, "login", "user")
+            ):
+                if (other := folder_name(person.key)) not in attempts:
+                    reason = f"{student} uploaded a file that is named after {other}"
+                    for each in student, other:
+                        self._add(each, Doubt(reason, "Assign it in whose.csv, and import again"))
 
     def add_unowned(self, outcomes: Sequence[Outcome], questions: Collection[str]) -> None:
         """Record the files that were given to nobody. `questions` includes those of earlier imports."""

@@ -107,6 +107,7 @@ def import_downloads(
     }
     findings.add_files(outcomes, current, writer.doubts)
     findings.add_empty([each for each in mentioned if not each.files], roster)
+    findings.add_mentions(roster)
     findings.add_unowned(outcomes, files_without_owner(report.file))
     findings.finish()
     platforms = list(dict.fromkeys(submission.platform for submission in submissions))

@@ -29,6 +29,7 @@ from autograder.grading.validation import SIZE_LIMIT
 
 MAX_FILE_BYTES = 256 << 20
 _MAX_TRIALS = 50  # code files from one student's earlier uploads that are tested for conflicts
+_UNREADABLE_CODE = re.compile(r"(?i)(\.(rar|7z|pyc|(py|ipynb)\.(pdf|docx?|rtf))|_link\.html)\Z")
 _SUPERSEDED = "replaced by a later upload"
 # Errors caused by a file's name. Any other error, such as a full disk, stops the import.
 _NAME_ERRORS = {errno.ENAMETOOLONG, errno.EINVAL, errno.EILSEQ}
@@ -47,6 +48,9 @@ def merge(directory: Path, attempts: Sequence[Submission], lab: Lab) -> Iterator
     trials = 0
     older: list[tuple[Outcome, PathParts]] = []
     for attempt in reversed(earlier):
+        has_newer_code = has_own_code or (
+            trials <= _MAX_TRIALS and bool(solved_files(directory, lab))
+        )
         for parts, entry in reversed(attempt.files):
             if os.path.lexists(directory.joinpath(*map(shortened, parts))):
                 outcome = Outcome(entry, LEFT_OUT, _SUPERSEDED, submission=attempt)
@@ -54,7 +58,7 @@ def merge(directory: Path, attempts: Sequence[Submission], lab: Lab) -> Iterator
                 reason = f"earlier uploads have more than {_MAX_TRIALS} other code files"
                 outcome = Outcome(entry, LEFT_OUT, reason, Level.CHECK, submission=attempt)
             else:
-                outcome = _carry_over(directory, parts, entry, attempt, lab)
+                outcome = _carry_over(directory, parts, entry, attempt, lab, has_newer_code)
             older.append((outcome, parts))
     merged = solved_files(directory, lab)
     for outcome in newest:
@@ -67,13 +71,18 @@ def merge(directory: Path, attempts: Sequence[Submission], lab: Lab) -> Iterator
 
 
 def _carry_over(
-    directory: Path, parts: PathParts, entry: Entry, attempt: Submission, lab: Lab
+    directory: Path,
+    parts: PathParts,
+    entry: Entry,
+    attempt: Submission,
+    lab: Lab,
+    has_newer_code: bool,
 ) -> Outcome:
     """Keep a file from an earlier upload, unless the autograder would prefer it to newer code.
 
     Names cannot decide this: `lock.py` may have been replaced by `lock (1).py`, a notebook or a zip.
     """
-    before = solved_files(directory, lab) if entry.is_gradable else {}
+    before = solved_files(directory, lab) if entry.is_gradable and has_newer_code else {}
     outcome = _copy(directory, parts, entry, attempt)
     if outcome.saved_as is None:
         return outcome
@@ -99,7 +108,7 @@ def _is_unused_code(directory: Path, outcome: Outcome, merged: Mapping[str, byte
 
 def may_be_code(entry: Entry) -> bool:
     """Return whether a file may hold or link to code, even in a format that the autograder cannot read."""
-    return entry.is_gradable or entry.path.lower().endswith((".rar", ".7z", ".pyc", "_link.html"))
+    return entry.is_gradable or bool(_UNREADABLE_CODE.search(entry.path))
 
 
 def _checked(outcome: Outcome, parts: PathParts, merged: Mapping[str, bytes], lab: Lab) -> Outcome:

@@ -266,7 +266,7 @@ def read_arrival(
             reason = f"{origin} of {name} is unreadable ({error})"
             return UnknownTime(reason, ENTER_TIME, False, *possible_times(text, zone))
     if receipt.unreadable:
-        remedy = f"{ENTER_TIME}, or remove {directory} and import a new download"
+        remedy = f"{ENTER_TIME}, or correct the cause, remove {directory} and import again"
         reason = f"the time of {name} is unusable ({receipt.unreadable:.100})"
         date = unchanged(receipt.versions)[0].date if receipt.versions else ""
         is_ambiguous = date and not exact_time(date, zone)
