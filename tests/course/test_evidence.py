@@ -537,3 +537,22 @@ def test_a_change_after_the_deadline_outweighs_a_missing_late_flag():
 
 def test_a_classmate_may_have_uploaded_the_work():
     assert (collect(zipped({"kimbo_102_2_alee_lock.py": GOOD}, 10)), grade()) == (3, HELD)
+
+
+def test_a_failed_checkout_is_no_zero():
+    Path(clones(GOOD, 10), "alee/lock.py").unlink()
+    assert (collect("10"), grade()) == (0, "0")
+    write(Path("10/alee/.git"), {"packed-refs": "aaaa refs/remotes/origin/main\n"})
+    assert (collect("10"), grade()) == (3, HELD)
+
+
+def test_a_copied_directory_does_not_bring_its_time_along():
+    collect(zipped({attempt(2): GOOD}, 3), "lock-first")
+    shutil.copytree("submitted/alee/lock-first", "submitted/alee/lock")
+    assert grade() == HELD
+
+
+def test_a_decimal_comma_does_not_become_a_note():
+    configure('checkoff_weight = 20\ncheckoff_scores = "scores.csv"')
+    Path("scores.csv").write_text("student,lab,score,notes\nalee,lock,87,5,\n")
+    assert run("grade-class submitted --lab lock").exit_code == 2

@@ -16,6 +16,7 @@ from pathlib import Path
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.misplaced_work import (
+    copied_timestamp,
     lost_batch,
     misdirected_uploads,
     shared_uploads,
@@ -54,6 +55,7 @@ class Doubts:
         holds = [*self._stored(student)]
         if found:
             holds += [*self._about_files(student, found), *self._about_class]
+            holds += copied_timestamp(evidence, found)
             holds += [*shared_uploads(evidence, found), *stray_changes(evidence, found)]
             holds += [*mistyped_times(evidence, student), *lost_batch(evidence, found, self.course)]
             holds += ungraded_solutions(evidence, found) if loses_points else ()
@@ -62,6 +64,7 @@ class Doubts:
             holds += seen.doubts if is_archived else ()
         else:
             holds += self._about_absence(student, loses_points)
+        holds += misdirected_uploads(evidence, student) if loses_points else ()
         if loses_points and (not found or evidence.main_platform):
             holds += self._loose_files
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
@@ -168,7 +171,6 @@ class Doubts:
                 "the imported files are gone", "Unless you removed them on purpose, import again"
             )
         yield from self._unassigned
-        yield from misdirected_uploads(evidence, student)
         is_unlisted = (
             evidence.enrolled and evidence.main_platform and student not in evidence.enrolled
         )

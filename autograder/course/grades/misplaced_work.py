@@ -26,7 +26,7 @@ from autograder.course.submissions.receipts import (
     work_digest,
 )
 from autograder.course.submissions.students import collect_own
-from autograder.course.submissions.timestamps import parse_date
+from autograder.course.submissions.timestamps import TIMESTAMP, parse_date, timestamp_text
 from autograder.grading.fingerprints import is_handout_version
 
 _SET_ASIDE = re.compile(r"(?<![a-z])(?:test|old|bak|backup|orig)", re.IGNORECASE)
@@ -53,6 +53,17 @@ def shared_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
             yield Hold(f"the same upload was also imported for {other.assignment}", remedy)
 
 
+def copied_timestamp(evidence: Evidence, found: Located) -> Iterator[Hold]:
+    """Yield a doubt if files that were copied in by hand have the time of another assignment."""
+    student, text = found.student.label, timestamp_text(found.directory)
+    if text not in (None, evidence.receipt(student).timestamp) and evidence.rules.due:
+        for _, other, receipt in _other_assignments(evidence, found.student.folder):
+            if receipt.timestamp == text and student not in evidence.rules.submitted_at:
+                yield Hold(
+                    f"{TIMESTAMP} has the time of the upload for {other.assignment}", "Correct it"
+                )
+
+
 def lost_batch(evidence: Evidence, found: Located, course: Path) -> Iterator[Hold]:
     """Yield a doubt if an older copy counts only because the graded one's batch is gone."""
     student = found.student.label
@@ -69,7 +80,10 @@ def lost_batch(evidence: Evidence, found: Located, course: Path) -> Iterator[Hol
 
 def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
     """Yield a doubt if this lab's code went to another assignment, but its time or content fits here."""
-    due = evidence.rules.due
+    due, own = (
+        evidence.rules.due,
+        parse_date(evidence.receipt(student).date, evidence.settings.zone),
+    )
     for batch in evidence.logs:
         for directory, other, receipt in _other_assignments(evidence, batch / student):
             rules, time = (
@@ -79,7 +93,9 @@ def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
             other_due = rules.extensions.get(student, rules.due)
             is_nearer = time and due and other_due and 3 * abs(time - due) < abs(time - other_due)
             is_foreign = receipt.versions and not receipt.versions[-1].files
-            if (is_nearer or is_foreign) and work_digest(directory, evidence.lab):
+            if not (is_nearer or is_foreign) or (time and own and time <= own):
+                continue
+            if work_digest(directory, evidence.lab) not in ("", evidence.digest(student)):
                 reason = f"the upload for {other.assignment} may be meant for this assignment"
                 yield Hold(
                     reason, f"Copy {directory} to {directory.with_name(evidence.lab.assignment)}"

@@ -84,4 +84,6 @@ def mistyped_due_date(evidence: Evidence) -> Iterator[Hold]:
         time and time > rules.extensions.get(name, rules.due) + HOUR for name, time in times.items()
     ):
         when = format_time(rules.due, settings.zone)
-        yield Hold(f"every submission is later than the due date, {when}", "Correct due")
+        yield Hold(
+            f"every submission is later than the due date, {when}", "Check due and the download"
+        )

@@ -31,6 +31,11 @@ def checkout_problem(clone: Path) -> str:
     return ""
 
 
+def has_commits(clone: Path) -> bool:
+    """Return whether anything was ever pushed to a clone's repository."""
+    return "refs/remotes/" in _read(clone, "packed-refs")
+
+
 def _commit(clone: Path, ref: str) -> str:
     packed = re.search(rf"(?m)^(\w+) {re.escape(ref)}$", _read(clone, "packed-refs"))
     return _read(clone, ref) or (packed[1] if packed else "")

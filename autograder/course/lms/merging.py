@@ -29,7 +29,9 @@ from autograder.grading.validation import SIZE_LIMIT
 
 MAX_FILE_BYTES = 256 << 20
 _MAX_TRIALS = 50  # code files from one student's earlier uploads that are tested for conflicts
-_UNREADABLE_CODE = re.compile(r"(?i)(\.(rar|7z|pyc|(py|ipynb)\.(pdf|docx?|rtf))|_link\.html)\Z")
+_UNREADABLE_CODE = re.compile(
+    r"(?i)(\.(rar|7z|pyc|lnk|url|webloc|(py|ipynb)\.(pdf|docx?|rtf))|_link\.html)\Z"
+)
 _SUPERSEDED = "replaced by a later upload"
 # Errors caused by a file's name. Any other error, such as a full disk, stops the import.
 _NAME_ERRORS = {errno.ENAMETOOLONG, errno.EINVAL, errno.EILSEQ}

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Iterator, Sequence
+from itertools import pairwise
 from pathlib import Path
 
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
@@ -42,7 +43,12 @@ def read_records(
                     _check_labels(place, labels, [*required, *optional], is_extra)
             elif header:
                 unnamed = [cell for name, cell in zip(header, row, strict=False) if not name]
-                if any(row[len(header) :]) or (optional and any(unnamed)):  # such as 2,5 unquoted
+                # An unquoted number such as 2,5 adds a cell, and may push an empty one off the end.
+                is_split = row[len(header) :] and any(
+                    whole.isdigit() and re.fullmatch(r"\d\d?", part)
+                    for whole, part in pairwise(row)
+                )
+                if is_split or any(row[len(header) :]) or (optional and any(unnamed)):
                     raise TableError(f"{place} has more cells than the header.")
                 yield dict.fromkeys(header, "") | dict(zip(header, row, strict=False))
             elif optional and sum(map(bool, row)) > len(required):
