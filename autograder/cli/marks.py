@@ -93,7 +93,7 @@ def marks_command(
         grades, origin = final_grades(lab, results, database, source, settings, people)
         warnings = check_policy(settings, lab, results, database, source)
         logs = [read_log(batch, lab) for batch in batches_of(results, name)]
-    unassigned = sorted({p for log in logs for p, each in log.unowned.items() if not each.problem})
+    unassigned = sorted({path for log in logs for path in log.unowned})
     if not any(log.downloads for log in logs):  # earlier releases kept no log
         unassigned = files_without_owner(results / name / FILE_NAME)
     try:
@@ -112,7 +112,9 @@ def marks_command(
     if late and not (policy.rules.due and policy.penalty):
         _echo(f"Late according to import, with no penalty unless noted above: {', '.join(late)}")
     problems = [*_column_problems(planned), *_student_problems(planned, overwrite)]
-    problems += _listed("Files without an owner; answer in whose.csv and import again", unassigned)
+    problems += _listed(
+        "Files without an owner; answer in whose.csv or repair them, and import again", unassigned
+    )
     problems += _listed("Problems in the settings", warnings)
     if problems:
         _echo("", "Check these before you upload:", *problems)

@@ -19,6 +19,7 @@ from labs.node.disk import flush
 
 _MAX_FILE_BYTES = 64 << 20  # the size limit for a file written by the grading subprocess
 TEMP_PREFIX = ".new-"  # marks files that are still being written
+STAMP_START = "<!-- inputs: "  # precedes the digest of a report's inputs
 T = TypeVar("T")
 
 

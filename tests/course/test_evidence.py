@@ -392,7 +392,7 @@ def test_an_ungraded_version_matters_if_points_were_lost(code, cell, name):
     other = "class Lock: version = 2"
     files = {"alee/lock.py": f"{code}\nclass Lock: pass"}
     collect(zipped(files | {f"alee/{name}": other} if name else files, 10))
-    write(Path("submitted/alee"), {} if name else {"lock.py": other})
+    write(Path("submitted/alee"), {} if name else {"lock-late/lock.py": other})
     assert grade() == cell
 
 
@@ -470,9 +470,9 @@ def test_new_code_that_is_not_graded_is_a_doubt(name):
 )
 def test_an_implausible_allowance_holds_a_late_grade(old, new):
     configure(top='timezone = "UTC"\ngrace_hours_per_term = 12')
-    collect(zipped({attempt(4): FLAWED}, 5), "lock-first")
+    collect(zipped({attempt(2): FLAWED}, 5), "lock-first")
     collect(zipped({attempt(11): GOOD}, 12))
-    assert grade() == "80"
+    assert grade() == "90"
     Path("course.toml").write_text(Path("course.toml").read_text().replace(old, new))
     assert grade() == HELD
 
@@ -556,3 +556,17 @@ def test_a_decimal_comma_does_not_become_a_note():
     configure('checkoff_weight = 20\ncheckoff_scores = "scores.csv"')
     Path("scores.csv").write_text("student,lab,score,notes\nalee,lock,87,5,\n")
     assert run("grade-class submitted --lab lock").exit_code == 2
+
+
+def test_a_clone_of_a_classmates_repository_is_a_doubt():
+    config = '[remote "origin"]\n\turl = ../class/bkim.git\n\tfetch = +refs/heads/*'
+    write(Path(clones(GOOD, 10), "alee/.git"), {"config": config})
+    assert (collect("10"), grade()) == (3, HELD)
+
+
+def test_two_assignments_are_not_attempts_at_one():
+    name = "101-{0} - Anna Lee - Nov {0}, 2020 430 PM/lock.py".format
+    downloads = zipped({name(8): GOOD}, 10), zipped({name(9): FLAWED}, 11)
+    assert (collect(" ".join(downloads)), grade()) == (3, HELD)
+    shutil.rmtree("submitted/alee/lock")
+    assert (collect("10.zip"), grade()) == (0, "100")

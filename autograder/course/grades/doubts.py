@@ -1,7 +1,7 @@
 """The doubts about whether a student's directory has the work that the student submitted.
 
-They come from stored findings alone. `import` prints them and grading holds on them, so the two
-cannot disagree.
+They come only from the files and findings on disk. `import` prints them and grading holds on them, so
+no problem can be printed and then forgotten.
 """
 
 from __future__ import annotations
@@ -98,10 +98,8 @@ class Doubts:
                 if self._is_open(doubt, student, batch):
                     yield Hold(doubt.reason, doubt.remedy)
         imported = {each.status.participant for each in self.evidence.findings(student)} - {""}
-        if imported and self.evidence.statuses.get(student, Status()).participant not in (
-            "",
-            *imported,
-        ):
+        given = self.evidence.statuses.get(student, Status()).participant
+        if imported and given and given not in imported:
             reason = "the worksheet is for another assignment than the imported one"
             yield Hold(reason, "Use this assignment's worksheet")
         if student in self._candidates:

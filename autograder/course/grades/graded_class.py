@@ -9,11 +9,11 @@ from functools import cached_property
 from pathlib import Path
 
 from autograder.course.errors import CourseError
+from autograder.course.files import STAMP_START
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, open_term
 from autograder.course.grades.grade_migration import as_graded
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS
 from autograder.course.grades.page_stamps import (
-    STAMP_START,
     Cell,
     class_stamp,
     nbgrader_stamp,

@@ -9,7 +9,7 @@ from dataclasses import replace
 from datetime import datetime
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.catalog import LABS, Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
@@ -17,6 +17,7 @@ from autograder.course.lms.merging import lacking
 from autograder.course.submission_files import collect
 from autograder.course.submission_files.selection import all_versions
 from autograder.course.submissions.batches import Located
+from autograder.course.submissions.findings import DISTANT_PAST
 from autograder.course.submissions.receipts import (
     Receipt,
     hash_work,
@@ -25,10 +26,11 @@ from autograder.course.submissions.receipts import (
     unchanged,
     work_digest,
 )
-from autograder.course.submissions.students import collect_own
+from autograder.course.submissions.students import collect_own, is_real_directory
 from autograder.course.submissions.timestamps import TIMESTAMP, parse_date, timestamp_text
 from autograder.grading.fingerprints import is_handout_version
 
+_MUCH_NEARER = 3  # the ratio of an upload's distances from two due dates
 _SET_ASIDE = re.compile(r"(?<![a-z])(?:test|old|bak|backup|orig)", re.IGNORECASE)
 
 
@@ -80,56 +82,42 @@ def lost_batch(evidence: Evidence, found: Located, course: Path) -> Iterator[Hol
 
 def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
     """Yield a doubt if this lab's code went to another assignment, but its time or content fits here."""
-    due, own = (
-        evidence.rules.due,
-        parse_date(evidence.receipt(student).date, evidence.settings.zone),
-    )
+    lab, due, zone = evidence.lab, evidence.rules.due, evidence.settings.zone
+    own = parse_date(evidence.receipt(student).date, zone) or DISTANT_PAST
     for batch in evidence.logs:
         for directory, other, receipt in _other_assignments(evidence, batch / student):
-            rules, time = (
-                evidence.policies[other.assignment],
-                parse_date(receipt.date, evidence.settings.zone),
-            )
-            other_due = rules.extensions.get(student, rules.due)
-            is_nearer = time and due and other_due and 3 * abs(time - due) < abs(time - other_due)
-            is_foreign = receipt.versions and not receipt.versions[-1].files
-            if not (is_nearer or is_foreign) or (time and own and time <= own):
+            rules, time = evidence.policies[other.assignment], parse_date(receipt.date, zone)
+            fits = bool(receipt.versions and not receipt.versions[-1].files)
+            if time and due and (other_due := rules.extensions.get(student, rules.due)):
+                is_ahead = student in evidence.located and time < other_due
+                fits |= not is_ahead and _MUCH_NEARER * abs(time - due) < abs(time - other_due)
+            if not fits or (time and time <= own):
                 continue
-            if work_digest(directory, evidence.lab) not in ("", evidence.digest(student)):
+            if work_digest(directory, lab) not in ("", evidence.digest(student)):
                 reason = f"the upload for {other.assignment} may be meant for this assignment"
-                yield Hold(
-                    reason, f"Copy {directory} to {directory.with_name(evidence.lab.assignment)}"
-                )
+                yield Hold(reason, f"Copy {directory} to {directory.with_name(lab.assignment)}")
 
 
 def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
-    """Yield a doubt for an empty file, and for a version of the code under another name or path."""
+    """Yield a doubt for an empty imported file, and for code under another name or path."""
     lab, top = evidence.lab, found.student.folder
-    files, remedy = collect_own(found.directory, lab).files, "Keep only the version that counts"
-    rivals = (
-        _unused(files, lab) | dict(all_versions(found.directory, lab))
-        if evidence.sighting(found.student.label)
-        else {}
-    )
-    if found.directory != top and evidence.receipt(found.student.label).versions:
-        loose = collect(top, lab, {each.name for each in top.glob("*/")}).files
-        rivals |= {
-            f"a file outside {lab.assignment}/": text
-            for text in loose.values()
-            if text not in files.values()
-        }
-    for name in lab.files if evidence.sighting(found.student.label) else ():
+    if not evidence.sighting(found.student.label):
+        return
+    files = collect_own(found.directory, lab).files
+    for name in lab.files:
         if name in files and not files[name].strip(b" \n\0"):
             yield Hold(f"{name} is empty, so the upload may have failed", "Ask the student for it")
-    used = [files[name].strip() for name in files.keys() - _unused(files, lab).keys()]
+    unused = _unused(files, lab)
+    used = [text.strip() for name, text in files.items() if name not in unused]
+    outside = collect(top, lab, {*LABS, *evidence.policies}).files.values()
+    rivals = [*unused.items(), *all_versions(found.directory, lab)]
+    rivals += [(f"a file outside {lab.assignment}/", text) for text in outside]
     required = {each for name in lab.files for each in _classes(files.get(name, b""))}
-    for name, text in rivals.items():
+    for name, text in {text: (name, text) for name, text in rivals}.values():
         is_copy = text.strip() in used or is_handout_version(text.decode(errors="replace"))
         if _classes(text) & required and not (is_copy or _SET_ASIDE.search(name)):
-            yield Hold(
-                f"{name} may be another version of the code, but was not graded",
-                f"{remedy} in {top}",
-            )
+            reason = f"{name} may be another version of the code, but was not graded"
+            yield Hold(reason, f"Keep only the version that counts in {top}")
 
 
 def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:
@@ -157,12 +145,9 @@ def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:
 
 def _unused(files: Mapping[str, bytes], lab: Lab) -> dict[str, bytes]:
     """Return the student's own modules that no file imports."""
-    return {
-        name: text
-        for name, text in files.items()
-        if name.startswith(f"{lab.name}/")
-        and not lacking([name], {each: files[each] for each in files if each != name}, lab)
-    }
+    own = {name: text for name, text in files.items() if name.startswith(f"{lab.name}/")}
+    needed = lacking(own, {"": b"\n".join(files.values())}, lab)
+    return {name: text for name, text in own.items() if name not in needed}
 
 
 def _classes(code: bytes) -> set[bytes]:
@@ -170,7 +155,7 @@ def _classes(code: bytes) -> set[bytes]:
 
 
 def _other_assignments(evidence: Evidence, student: Path) -> Iterator[tuple[Path, Lab, Receipt]]:
-    for directory in sorted(student.glob("*/")):
+    for directory in sorted(filter(is_real_directory, student.glob("*"))):
         if directory.name in evidence.policies and directory.name != evidence.lab.assignment:
             other = evidence.settings.assignment(directory.name)
             with suppress(CourseError):  # that assignment's grade is held

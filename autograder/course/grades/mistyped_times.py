@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from datetime import datetime
+from datetime import datetime, timedelta
 
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
 from autograder.course.settings.deadlines import DAY, HOUR, format_time
-from autograder.course.submissions.timestamps import parse_date
+from autograder.course.submissions.timestamps import parse_date, read_time
 
 _MAX_WAIVER = 7 * DAY  # by which an upload that was marked late may precede the due date
 _MIN_CLASS = 4  # with fewer submissions, all of them may well be late
@@ -52,20 +52,24 @@ def _about_due(
     if uploaded < due and delay and delay[0] and evidence.receipt(student).late:
         reason = f"the upload is late on the platform, but earlier than {when}"
         yield Hold(reason, "Correct due or timezone")
-    if " 11:59" in when and due < uploaded < due + 12.1 * HOUR:
+    if " 11:59" in when and due < uploaded < due + timedelta(hours=12, minutes=1):
         yield Hold(f"the due date, {when}, is in the morning", "Write 23:59 for 11:59 PM")
 
 
 def _about_allowances(evidence: Evidence, student: str, due: datetime) -> Iterator[Hold]:
     """Yield the doubts about the extensions and grace hours of a student who was late."""
-    own = evidence.rules.extensions.get(student)
+    own, top = evidence.rules.extensions.get(student), evidence.located[student].student.folder
     if own and abs(own - due - 365 * DAY) < 60 * DAY:
         yield Hold(f"the extension ends a year later, on {own:%Y-%m-%d}", "Correct its year")
     for name, rules in evidence.policies.items() if not own else ():
-        if rules.due and rules.due < due < rules.extensions.get(student, due):
-            reason = f"the extension for {name} ends after this later assignment's due date"
+        earlier = read_time(top / name, evidence.settings.zone)
+        if (
+            earlier
+            and rules.due
+            and earlier <= rules.due < due < rules.extensions.get(student, due)
+        ):
+            reason = f"the unused extension for {name} ends after this later assignment's due date"
             yield Hold(reason, "Check which assignment it was granted for")
-    top = evidence.located[student].student.folder
     for file in top.glob(".*.receipt.json") if evidence.settings.grace_hours_per_term else ():
         if (name := file.name.split(".")[1]) not in evidence.policies and (top / name).is_dir():
             reason = f"{name} may have used grace hours, but is no longer in the settings"

@@ -7,12 +7,11 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.course.files import hash_files
+from autograder.course.files import STAMP_START, hash_files
 from autograder.course.grades.policy import Statement
 from autograder.course.settings.course_toml import LabSettings
 from autograder.course.settings.nbgrader_dates import DATABASE, query_file
 
-STAMP_START = "<!-- inputs: "
 _CELLS = """
     SELECT submission.student_id, cell.name,
         COALESCE(COALESCE(manual_score, auto_score) + COALESCE(extra_credit, 0), 0),

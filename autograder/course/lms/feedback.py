@@ -14,8 +14,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write
-from autograder.course.grades.page_stamps import STAMP_START
+from autograder.course.files import STAMP_START, atomic_write
 from autograder.course.lms.gradebook import directory_owners
 from autograder.course.lms.report import Upload
 from autograder.course.lms.roster import Person

@@ -169,7 +169,14 @@ class FindingsWriter:
 
     def _doubts(self, student: str, outcomes: Sequence[Outcome]) -> Iterator[Doubt]:
         yield from (self._doubt(student, each) for each in outcomes if each.level >= Level.CHECK)
-        for attempt in self._assignment.attempts[student]:
+        attempts = self._assignment.attempts[student]
+        if (
+            len({each.assignment for each in attempts}) > 1
+            and len({each.download for each in attempts}) > 1
+        ):
+            remedy = "Remove the student's directory, and import only this assignment's download"
+            yield Doubt("the downloads are for different assignments", remedy, is_lasting=True)
+        for attempt in attempts:
             yield from (Doubt(line(each, MAX_SENTENCE), IMPORT_AGAIN) for each in attempt.doubts)
             if attempt.place in self._assignment.unconfirmed:
                 reason = "the answer that assigns these files may be from another lab"
@@ -192,9 +199,11 @@ class FindingsWriter:
         entries = {_identity(each.entry) for each in outcomes}
         has_code = any(may_be_code(each.entry) for each in outcomes)
         old = [each for each in self._log.of(student).doubts if each.entry not in entries]
-        self._log.update(student, doubts=[each for each in old if each.is_lasting or not has_code])
+        is_fresh = student not in self._existing
+        kept = [each for each in old if (each.is_lasting and not is_fresh) or not has_code]
+        self._log.update(student, doubts=kept)
         for each in old:
-            if is_older(time, each.since):
+            if is_older(time, each.since) and not each.is_lasting:
                 self._add(student, each)
         for each in new:
             self._add(student, replace(each, since=time))

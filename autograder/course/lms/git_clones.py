@@ -13,6 +13,11 @@ _MAX_BYTES = 1 << 20
 
 def checkout_problem(clone: Path) -> str:
     """Return the reason why a clone's files may not be the last ones that were pushed, or ""."""
+    origin = re.search(
+        r'origin"]\s*url = \S*/(\w[\w.-]{0,99}?)(?:\.git)?\s', _read(clone, "config")
+    )
+    if origin and origin[1] != clone.name and _read(clone.with_name(origin[1]), "HEAD"):
+        return f"the clone was made from {origin[1]}"
     fetched = _read(clone, "FETCH_HEAD").splitlines()
     if (clone / ".git" / "FETCH_HEAD").is_file() and not fetched:
         return "the last fetch into the clone failed"

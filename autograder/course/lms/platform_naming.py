@@ -30,7 +30,7 @@ BLACKBOARD = re.compile(
     r"(?P<who>.+?)_attempt_(?P<date>\d{4}(?:-\d\d){5})(?:\.txt|_(?P<file>.+))\Z", re.DOTALL
 )
 BRIGHTSPACE = re.compile(
-    r"(?P<place>(?P<number>\d+)-\d+ - (?P<name>.+?) ?- "
+    r"(?P<place>(?P<number>\d+)-(?P<folder>\d+) - (?P<name>.+?) ?- "
     rf"(?P<date>{BRIGHTSPACE_TIME}))(?: - (?P<file>.+))?\Z",
     re.DOTALL,
 )
@@ -73,6 +73,7 @@ class Submission:
     match: Match | None = None
     date: str = ""
     doubts: list[str] = field(default_factory=list)
+    assignment: str = ""  # Brightspace's number for it
 
     @property
     def account(self) -> str:
@@ -244,6 +245,7 @@ def brightspace(entries: Sequence[Entry]) -> list[Submission]:
             who = {"name": name["name"], "brightspace": name["number"]}
             date = brightspace_date(name["date"])
             new = Submission(name["place"], entry.parts[:at], name["number"], [who], date=date)
+            new.assignment = name["folder"]
             found.add(new).files.append((path, entry))
     return list(found.values())
 
