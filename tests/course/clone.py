@@ -50,6 +50,7 @@ COPIED = (
     "pytest_distributed_systems_course.py",
 )  # fmt: skip
 INSTRUCTOR = Path(__file__).parent / "nbgrader" / "instructor.py"
+STARTUP = Path(__file__).parents[1] / "startup"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+/")
 
 
@@ -105,12 +106,14 @@ class Clone:
         """The instructor's environment, isolated from pytest and from the real user's settings."""
         kept = {k: v for k, v in os.environ.items() if not k.startswith(("PYTEST", "AUTOGRADER"))}
         places = {f"JUPYTER_{each}_DIR": str(self.home) for each in ("CONFIG", "RUNTIME", "DATA")}
-        return {
+        variables = {
             **kept,
             **places,
             "HOME": str(self.home),
             "PYTHONWARNINGS": "ignore",
         } | self.variables
+        paths = filter(None, [variables.get("PYTHONPATH"), str(STARTUP)])
+        return variables | {"PYTHONPATH": os.pathsep.join(paths)}
 
     @property
     def home(self) -> Path:
