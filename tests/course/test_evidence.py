@@ -570,3 +570,18 @@ def test_two_assignments_are_not_attempts_at_one():
     assert (collect(" ".join(downloads)), grade()) == (3, HELD)
     shutil.rmtree("submitted/alee/lock")
     assert (collect("10.zip"), grade()) == (0, "100")
+
+
+def test_a_late_flag_that_disappears_needs_an_extension():
+    collect(zipped({LATE: GOOD}, 11))
+    collect(zipped({LATE.replace("_LATE", ""): GOOD}, 12))
+    assert grade() == HELD
+    configure(EXTENDED)
+    assert grade() == "100"
+
+
+def test_a_late_push_in_another_batch_is_not_on_time():
+    collect(clones(FLAWED, 10))
+    collect(clones(GOOD, 12) + " --into late")
+    shutil.rmtree("submitted/alee/lock")
+    assert grade() == HELD

@@ -126,6 +126,10 @@ class Evidence:
         """Return the time of the last download that lacked a student's present code."""
         own = self.sighting(student)
         times = [DISTANT_PAST, own.lacked_at if own else None]
+        others = (each.sighting for each in self.findings(student) if each.sighting != own)
+        times += [
+            each.last.latest for each in others if each and each.files != self.digest(student)
+        ]
         if self._platforms[student] != self.main_platform:  # it came by email, for example
             arrived = own.first.latest if own else self.copied.get(student, ("", None))[1]
             taken = [

@@ -86,7 +86,8 @@ def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
     own = parse_date(evidence.receipt(student).date, zone) or DISTANT_PAST
     for batch in evidence.logs:
         for directory, other, receipt in _other_assignments(evidence, batch / student):
-            rules, time = evidence.policies[other.assignment], parse_date(receipt.date, zone)
+            rules = evidence.policies[other.assignment]
+            time = rules.submitted_at.get(student) or parse_date(receipt.date, zone)
             fits = bool(receipt.versions and not receipt.versions[-1].files)
             if time and due and (other_due := rules.extensions.get(student, rules.due)):
                 is_ahead = student in evidence.located and time < other_due

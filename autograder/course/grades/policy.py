@@ -141,7 +141,7 @@ class Policy:
             f"{key} of {self.assignment} names {name!r}, who has no submission."
             + "".join(
                 f" Did you mean {match!r}?"
-                for match in difflib.get_close_matches(name.lower(), students, 1)
+                for match in difflib.get_close_matches(name.lower().partition("@")[0], students, 1)
             )
             for name, key in unknown[:_MAX_UNKNOWN]
         ]

@@ -13,7 +13,6 @@ from autograder.course.lms.download_times import is_after
 from autograder.course.settings.nbgrader_dates import DATABASE, extended_deadlines, query_file
 from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST, is_older
 from autograder.course.submissions.receipts import (
-    ENTER_TIME,
     Arrival,
     UnknownTime,
     absent_time,
@@ -73,19 +72,33 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     If a download from the deadline lacked the code, it cannot be assumed to be on time. Nor is it
     certainly late, because that download may have had the wrong branch, for example.
     """
-    name, receipt = evidence.lab.assignment, evidence.receipt(student)
+    name, versions = evidence.lab.assignment, evidence.receipt(student).versions
+    same, seen, lacked_at = (
+        unchanged(versions),
+        evidence.sighting(student),
+        evidence.lacked_at(student),
+    )
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
-    is_vouched_for = any(each.late == "" for each in unchanged(receipt.versions))
-    seen, has_changed = evidence.sighting(student), receipt.versions != unchanged(receipt.versions)
-    if seen and seen.lacked_at and deadline and deadline < seen.lacked_at and has_changed:
-        is_vouched_for &= not is_older(seen.lacked_at, seen.first.earliest)
-    files = evidence.located[student].directory.glob("[Tt]ime*[Ss]tamp*")
-    if not is_vouched_for and any(each.suffix != ".py" for each in files):
-        return UnknownTime(f"the timestamp of {name} is misnamed", f"Name it {TIMESTAMP}")
-    if is_vouched_for or not deadline or is_older(evidence.lacked_at(student), deadline):
+    changed = UnknownTime(
+        f"the {name} submission has no time, and a download after the deadline lacked its code"
+    )
+    if not deadline:
         return absent_time(name)
-    reason = f"the {name} submission has no time, and a download after the deadline lacked its code"
-    return UnknownTime(reason, ENTER_TIME)
+    if all(each.late is None for each in same):  # no platform has called it on time
+        files = evidence.located[student].directory.glob("[Tt]ime*[Ss]tamp*")
+        if any(each.suffix != ".py" for each in files):
+            return UnknownTime(f"the timestamp of {name} is misnamed", f"Name it {TIMESTAMP}")
+        return absent_time(name) if is_older(lacked_at, deadline) else changed
+    if (
+        seen
+        and same != versions
+        and deadline < lacked_at
+        and is_older(lacked_at, seen.first.earliest)
+    ):
+        return changed
+    if seen and seen.was_late and seen.upload == same[0].upload and deadline == evidence.rules.due:
+        return UnknownTime(f"only an earlier download marked the {name} submission as late")
+    return absent_time(name)
 
 
 def platform_deadlines(evidence: Evidence) -> dict[str, datetime]:

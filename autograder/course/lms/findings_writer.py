@@ -99,6 +99,7 @@ class FindingsWriter:
             self._replace_doubts(student, doubts, own)
             if student in receipts:
                 new = self._sighting(student, attempts, receipts[student])
+                new = replace(new, was_late=new.was_late or bool(receipts[student].late))
                 self._log.update(student, sighting=new)
                 if old and student in self._existing and old.files != new.files:
                     self._check_order(student, attempts[-1], old)

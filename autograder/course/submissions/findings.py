@@ -61,6 +61,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
         first: The first download with that code.
         last: The newest download.
         lacked_at: The time of an earlier download that did not have that code yet.
+        was_late: Whether any download marked that code as late. A new due date removes the mark.
     """
 
     platform: str
@@ -69,6 +70,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     last: Interval
     upload: int = 0
     lacked_at: Moment | None = None
+    was_late: bool = False
 
 
 class Findings(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -109,7 +109,7 @@ FAULTS = {
     ),
     "late-push-is-on-time": Fault(
         time_bounds._undated,
-        "is_older(evidence.lacked_at(student), deadline)",
+        "is_older(lacked_at, deadline)",
         "True",
         scripted.test_push_after_the_deadline_is_not_on_time,
     ),
