@@ -271,11 +271,18 @@ def test_a_worksheet_with_a_newer_upload_holds_the_old_codes_grade(is_imported):
     assert (collect(moodle(GOOD, 12)), grade()) == (0, "80")
 
 
-def test_an_old_worksheet_does_not_date_a_new_download():
+@pytest.mark.parametrize(
+    ("status", "day", "cell"),
+    [(SUBMITTED, 9, "100"), (f"{SUBMITTED} - 1 day 11 hours late", 11, HELD)],
+)
+def test_an_old_worksheet_does_not_date_a_new_download(status, day, cell):
     worksheet(SUBMITTED, 9)
     date("roster.csv", 10)
     collect(moodle(GOOD, 12))
     assert grade() == HELD
+    worksheet(status, day)
+    collect("12.zip")
+    assert grade() == cell
 
 
 def test_a_dismissed_doubt_returns_only_with_other_code():

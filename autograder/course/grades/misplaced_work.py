@@ -107,7 +107,8 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
     files = collect_own(found.directory, lab).files
     for name in lab.files:
         if name in files and not files[name].strip(b" \n\0"):
-            yield Hold(f"{name} is empty, so the upload may have failed", "Ask the student for it")
+            remedy = "Restore the code, for example from an earlier upload, and enter submitted_at"
+            yield Hold(f"{name} is empty, so the upload may have failed", remedy)
     unused = _unused(files, lab)
     used = [text.strip() for name, text in files.items() if name not in unused]
     outside = collect(top, lab, {*LABS, *evidence.policies}).files.values()
@@ -117,7 +118,7 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
     for name, text in {text: (name, text) for name, text in rivals}.values():
         is_copy = text.strip() in used or is_handout_version(text.decode(errors="replace"))
         if _classes(text) & required and not (is_copy or _SET_ASIDE.search(name)):
-            reason = f"{name} may be another version of the code, but was not graded"
+            reason = f"another version of the code was graded instead of {name}"
             yield Hold(reason, f"Keep only the version that counts in {top}")
 
 

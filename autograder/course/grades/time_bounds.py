@@ -56,13 +56,17 @@ def _checked(time: datetime, evidence: Evidence, student: str) -> Arrival:
         bounds = possible_times(receipt.date, None)
         return UnknownTime(f"the time of {name} has no zone", "Set timezone", False, *bounds)
     seen = evidence.sighting(student)
-    described = receipt.findings.status_at if receipt.findings else None
-    if seen and seen.platform == "Moodle" and is_older(described, seen.first.earliest):
-        reason = f"the worksheet is older than the download of {name}"
-        return UnknownTime(reason, "Import a new worksheet", False, time, seen.first.latest)
-    if seen and seen.platform == "Moodle" and is_after(time, seen.first):
+    if not (seen and receipt.findings and seen.platform == "Moodle"):
+        return time
+    if is_after(time, seen.first):
         reason = f"the code of {name} was downloaded before its time in the worksheet"
         return UnknownTime(reason, latest=seen.first.latest)
+    if is_older(receipt.findings.status_at, seen.first.earliest):
+        reason = f"the worksheet is older than the download of {name}"
+        return UnknownTime(reason, "Import a new worksheet", False, time, seen.first.latest)
+    if is_older(seen.status_at, seen.first.earliest) and unchanged(receipt.versions)[1:]:
+        reason = f"two worksheets have different times for {name}"
+        return UnknownTime(reason, earliest=time, latest=seen.first.latest)
     return time
 
 

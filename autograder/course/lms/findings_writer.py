@@ -235,10 +235,14 @@ class FindingsWriter:
         files = same[0].files if same else work_digest(self._directory(student), self._lab)
         upload, last = same[0].upload if same else 0, self.times.of(attempts[-1])
         last = last.newer(old.last if old and student in self._existing else None)
-        if old and (old.files, old.upload) == (files, upload):
-            return replace(old, first=old.first if student in self._existing else last, last=last)
-        lacked_at = self._lacked_at(student, attempts, has_changed=same != receipt.versions)
-        return Sighting(attempts[-1].platform, files, last, last, upload, lacked_at)
+        new = Sighting(attempts[-1].platform, files, last, last, upload)
+        new = replace(new, status_at=self._log.of(student).status_at)
+        if not old or (old.files, old.upload) != (files, upload):
+            has_changed = same != receipt.versions
+            return replace(new, lacked_at=self._lacked_at(student, attempts, has_changed))
+        if student in self._existing:
+            return replace(old, last=last)
+        return replace(new, lacked_at=old.lacked_at)
 
     def _lacked_at(
         self, student: str, attempts: Sequence[Submission], has_changed: bool

@@ -62,6 +62,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
         last: The newest download.
         lacked_at: The time of an earlier download that did not have that code yet.
         was_late: Whether any download marked that code as late. A new due date removes the mark.
+        status_at: The time of the worksheet that came with the first download.
     """
 
     platform: str
@@ -71,6 +72,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     upload: int = 0
     lacked_at: Moment | None = None
     was_late: bool = False
+    status_at: Moment | None = None
 
 
 class Findings(msgspec.Struct, frozen=True, omit_defaults=True):
