@@ -79,15 +79,11 @@ class OpenNotebook:
 
     def type(self, text: str, source: str) -> None:
         """Replace a cell's source key by key, and run it."""
+        self.cell(text).locator(".cm-content").click()
+        # For 200 ms after a focus, CodeMirror ignores a selection at the start of the editor.
+        self.page.wait_for_timeout(250)
         keyboard = self.page.keyboard
-        editor = self.cell(text).locator(".cm-content").element_handle()
-        for _ in range(10):  # just after another cell has run, the editor can lose the selection
-            editor.click()
-            keyboard.press("Control+a")
-            keyboard.press("Backspace")
-            if not editor.text_content():
-                break
-        assert not editor.text_content()
+        keyboard.press("Control+a")
         for number, line in enumerate(source.splitlines()):
             for key in (
                 ("Enter", "Shift+Home") if number else ()
