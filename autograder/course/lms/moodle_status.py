@@ -16,13 +16,14 @@ from autograder.course.submissions.status import Status
 _STATES = {
     "draft": r"draft|\D+[(（]\D+[)）]",
     "reopened": "reopened|erneut geöffnet|rouvert|re-?abi?ert[ao]|reoberta|berrirekita|riaperto|"
-    "heropend|возобновлено|разрешен повторный ответ|.*重新[开開].|再オープン|다시 오픈됨",
+    "heropend|возобновлено|разрешен повторный ответ|.*重新[开開].|已开启重交|再オープン|다시 오픈됨",
     "none": "no submission|keine abgabe|pas de travail remis|s[ei]n en(?:trega|vío)|no s'ha tramès|"
     "ez dago bidalketarik|não submetido|nenhum envio|nessuna consegna|geen ingestuurde opdracht|"
-    "nova entrega|нет ответа.*|没有作业|尚未繳交|提出なし|제출이 없습니다.",
+    "nova entrega|нет ответа.*|没有作业|未提交|尚?未繳交|提出なし|제출이 없습니다.",
     "submitted": "submitted(?: for grading)?|zur bewertung abgegeben|remis pour évaluation|"
     "(?:enviado|entregado|submetido) para .*|s'ha tramès.*|kalifikat.* bidali.*|consegnato per .*|"
-    "opdracht ingestuurd.*|отправлено для .*|已提交.*|已經繳交.*|評定のため.*|채점을 위해.*",
+    "opdracht ingestuurd.*|отправлено для .*|ответы для оценки|已经?提交.*|已經?繳交.*|"
+    "評定のため.*|채점을 위해.*",
 }
 _DOUBTS = {
     "draft": "Moodle has a draft that was not submitted",
@@ -30,7 +31,7 @@ _DOUBTS = {
 }
 _IRRELEVANT = re.compile(
     "submission changes not allowed|graded|resubmitted|follow.up submission received|"
-    "assignment is overdue by.*|.* early|not (?:marked|graded)|in (?:marking|grading|review)|"
+    "assignment is overdue by.*|not (?:marked|graded)|in (?:marking|grading|review)|"
     "(?:marking|grading) completed|ready for release|released",
     re.IGNORECASE,
 )
@@ -61,6 +62,7 @@ def parse_status(text: str, time: str = "", is_english: bool = False) -> Status:
     doubt = _DOUBTS.get(state, "")
     if is_english and any(remark not in understood for remark in remarks):
         doubt = doubt or f"Moodle's status {text!r} is unknown"
+        delay = delay if late in understood else None
     if has_work is False:
         delay = None  # the number is the time since the deadline
     elif state == "submitted" and not (late or doubt):

@@ -1,8 +1,20 @@
-"""The values that Canvas can write into each field that we read.
+"""The values that Canvas can write into each field that we read, according to instructure/canvas-lms.
 
-The sources in instructure/canvas-lms are `lib/content_zipper.rb` (at 05e9653c) for file names, and
-`lib/gradebook_exporter.rb` (at 0140a2ef) for the gradebook. The export has points for every type of
-grading except a GPA scale, so it does not reveal a pass/fail or letter assignment.
+    file names    `get_filename`, `add_upload_submission` and `add_text_or_url` in
+                  lib/content_zipper.rb (at 05e9653c); only the latest attempt is included
+    LATE          `late?` in app/models/submission.rb, as the zip is packed. It uses the student's
+                  current due date (`recompute` in lib/submission_lifecycle_manager.rb), unless a
+                  grader has excused the student or set a status.
+    entry times   the time of packing: `add_attachment_to_zip` passes none, and the default of
+                  `Entry#initialize` in rubyzip's lib/zip/entry.rb (2.3.2) is the current time
+    gradebook     `csv_data` and `hidden_assignment_text` in lib/gradebook_exporter.rb (at 0140a2ef)
+
+If nobody has submitted since, `submission_zip` in lib/api/v1/submission.rb reuses a zip for an hour,
+or a day in newer versions. Flags and entry times can therefore be that much older than the download.
+
+The gradebook's labels are never translated. The translations of `Section` that we accept for other
+rosters are unsourced. The export has points for every type of grading except a GPA scale, so it does
+not reveal a pass/fail or letter assignment.
 """
 
 from __future__ import annotations

@@ -1,7 +1,15 @@
 """The values in each field that we read from Gradescope's export and its scores file.
 
 Gradescope's source is closed, and we know of no specification for either file. These values are from
-samples in other projects' importers, so the lists may be incomplete, and any other status is a doubt.
+other projects' importers, so the lists may be incomplete, and any other status is a doubt.
+
+    :submitters, :name           `GradescopeParser` in otter/metadata.py
+                                 (ucbds-infra/otter-grader at 00c54410)
+    Name, SID, Email, Lateness   `read` in gradelib/io/gradescope.py (eldridgejm/gradelib at ebbb3b35),
+                                 which reads the scores of a whole course
+
+Unsourced: Status, Submission Time, :sid, :email, :created_at and :history follow samples that we
+cannot cite.
 """
 
 from __future__ import annotations

@@ -1,9 +1,23 @@
 """The values that Moodle can write into each field that we read.
 
-The sources in moodle/moodle are `mod/assign/gradingtable.php` (at 0ade5ccf and 003699db) for the columns
-and the `col_*` functions, `format_time` in `lib/moodlelib.php`, `mod/assign/classes/downloader.php` for
-file names, and `mod/assign/feedback/offline/locallib.php` for the grades that an upload skips. The words
-are from the language packs in projectestac/moodle-langpacks, branch upstream_45.
+In moodle/moodle, the `col_*` functions are in `mod/assign/gradingtable.php` (at 0ade5ccf and 003699db).
+
+    Status                 `col_status`, which never uses the string `submittedearly`
+      durations            `format_time` in lib/moodlelib.php
+    Last modified          `col_timesubmitted`: a dash, or a time as in `strftimedaydatetime`
+      leading zeros        `timestamp_to_date_string` in calendar/type/gregorian/classes/structure.php
+    Due date               `col_duedate`: empty, or such a time
+    Maximum grade          `col_grademax`: empty, or a number
+    Grade can be changed   `col_gradecanbechanged`: Yes or No
+    skipped grades         mod/assign/feedback/offline/locallib.php
+    file names             `get_student_prefix` and `load_submissionplugin_filelist` in
+                           mod/assign/classes/downloader.php
+
+The words are from `assign.php`, `moodle.php`, `grades.php` and `langconfig.php` in
+projectestac/moodle-langpacks, branches upstream_28 to upstream_45. The American, Brazilian and
+traditional Chinese words, and `Abgabetermin`, are from other copies of `assign.php` of unknown versions.
+
+Unsourced: the states `Submitted`, `Draft` and `Sin envío`, which the parser also accepts.
 """
 # ruff: noqa: RUF001  (Cyrillic letters are intended)
 
@@ -18,6 +32,7 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.course.lms.gradebook import FinalGrade, Plan, plan, save
+from autograder.course.lms.moodle_status import parse_status
 from autograder.course.lms.roster import people_in
 from autograder.course.lms.statuses import status_of
 from autograder.course.lms.worksheet import contradicts
@@ -36,6 +51,7 @@ STATES = {
 MARKING = (
     "", "Graded", "Graded - resubmitted", "Graded - follow up submission received", "Not marked",
     "In marking", "Marking completed", "In review", "Ready for release", "Released",
+    "Graded - follow-up submission received", "Not graded", "In grading", "Grading completed",
 )  # fmt: skip
 GRADE, ZERO = FinalGrade("alee", 75, 100), FinalGrade("alee", 0, 100, is_absent=True)
 
@@ -93,7 +109,8 @@ def test_every_form_of_format_time(text: str, least: int, precision: int) -> Non
 
 
 @pytest.mark.parametrize(
-    "text", ["Withdrawn", f"{SUBMITTED} - Excused", f"{SUBMITTED} - Attempt 2"]
+    "text",
+    ["Withdrawn", *(f"{SUBMITTED} - {each}" for each in ("Excused", "Attempt 2", "1 day early"))],
 )
 def test_an_unknown_english_status_is_a_doubt(text: str) -> None:
     found = read(sheet(text))
@@ -169,6 +186,37 @@ def test_translations(words: str) -> None:
     assert read(row("Other words", time="-")) == Status("Other words", False)
 
 
+@pytest.mark.parametrize(
+    "words",
+    [
+        "未提交|已经提交|已开启重交",  # zh_cn, up to 3.6
+        "Нет ответа на задание|Ответы для оценки|Возобновлено",  # ru, up to 3.6
+        "Nova entrega|Entregado para cualificacións|Reaberto",  # gl, 4.1
+        "Ez dago bidalketarik|Kalifikatzeko bidalia|Berrirekita",  # eu, up to 3.11
+        "Ez dago bidalketarik|Kalifikatua izan dadin bidalita|Berrirekita",
+        "尚未繳交|已經繳交等待評分|已經重新開啟",  # zh_tw
+        "未繳交|已繳交，等待評分中|已經重新開啟",
+    ],
+)
+def test_states_in_other_language_packs(words: str) -> None:
+    none, submitted, reopened = map(parse_status, words.split("|"))
+    assert (none.has_work, submitted.has_work, submitted.delay) == (False, True, (0, 0))
+    assert "reopened" in reopened.doubt
+
+
+@pytest.mark.parametrize(
+    "time",
+    [
+        "Monday, 09 November 2026, 04:30 PM",  # with `nofixday` and `nofixhour`
+        "luns, 9 de novembro do 2026, 16:30",  # gl, 2.8
+        "maandag, 9 november 2026, 16:30 PM",  # nl, up to 3.8
+        "2026년 11월 9일, 월요일, 오후 4:30",  # ko, up to 3.6
+    ],
+)
+def test_other_forms_of_strftimedaydatetime(time: str) -> None:
+    assert read(sheet(time=time)).modified == ISO
+
+
 def test_an_override_in_col_duedate_counts_unless_there_is_an_extension() -> None:
     due = "Sunday, 8 November 2026, 12:00 AM"
     assert read(sheet(Due_date=due)).extension == "2026-11-08 00:00:00"
@@ -238,10 +286,7 @@ def test_only_a_real_column_of_the_gradebook_holds_points(kind: str) -> None:
 
 
 def test_an_absent_student_gets_no_zero_if_the_gradebook_shows_an_attempt() -> None:
-    blackboard = [
-        [["Username", "Lock"], ["alee", cell]] for cell in ("Needs Grading", "In Progress")
-    ]
-    for rows in (sheet(), sheet("Draft (not submitted)"), sheet("Reopened"), *blackboard):
+    for rows in (sheet(), sheet("Draft (not submitted)"), sheet("Reopened")):
         assert "import a new download" in planned(rows, ZERO).pending[0]
         assert planned(rows, FinalGrade("alee", 0, 100)).changes
     assert planned(sheet("No submission", "-"), ZERO).changes

@@ -1,8 +1,12 @@
 """The platforms, each of which shows a different part of the students' uploads.
 
-Moodle's statuses follow `col_status` in mod/assign/gradingtable.php (moodle/moodle, 003699db). File
-names are as in the tests of `import`. That a zip's entries have the time of the download is an
-assumption.
+tests/course/lms/test_*_values.py cite the sources of the file names, of Canvas's flag and entry times,
+and of Moodle's statuses, dates and durations. Moodle also dates a zip's entries as it packs them:
+`add_file_from_stored_file` in files/classes/local/archive_writer/zip_writer.php passes no time, so
+`defaultTo` in lib/zipstream/src/Option/File.php uses the current one.
+
+Unsourced: Blackboard's entry times. Simplified: Canvas never reuses a zip, and its deadlines end with
+their minute.
 """
 
 from __future__ import annotations
@@ -83,18 +87,20 @@ def write_files(top: Path, files: dict[str, bytes], time: datetime) -> None:
 def download(
     model: Model, name: str, platform: str, students: Iterable[str], all_attempts: bool
 ) -> Download:
-    """Download some students' work. Only Blackboard can include all attempts."""
+    """Download some students' work. Only Blackboard can include all attempts.
+
+    The other platforms export only the latest attempt, so a note comes with the unchanged code.
+    """
     result = Download(platform, model.now, _roster(model, name, platform))
     for student in students:
         if not (uploads := model.uploads_so_far(student, name)):
             continue
         if not (all_attempts and platform == "blackboard"):
             uploads = uploads[max(n for n, each in enumerate(uploads) if NOTE not in each.files) :]
-        if platform == "canvas":
-            deadline = model.deadline(student, name)
-            result.flagged |= {each for each in uploads if hours_after(deadline, each.time)}
+        if platform == "canvas" and hours_after(model.deadline(student, name), uploads[-1].time):
+            result.flagged.add(uploads[-1])
         result.files[student] = dict(_files(model, student, name, uploads, result))
-        result.uploads[student] = uploads if platform in ("blackboard", "canvas") else uploads[-1:]
+        result.uploads[student] = uploads if platform == "blackboard" else uploads[-1:]
     return result
 
 
@@ -102,11 +108,11 @@ def _files(
     model: Model, student: str, name: str, uploads: list[Upload], source: Download
 ) -> Iterator[tuple[str, bytes]]:
     for upload in uploads:
-        owner = _CANVAS_NAMES[student].format("_LATE" if upload in source.flagged else "")
+        owner = _CANVAS_NAMES[student].format("_LATE" if uploads[-1] in source.flagged else "")
         local = upload.time.astimezone(model.zone)
         prefix = {
             "blackboard": f"Lab_{student}_attempt_{local:%F-%H-%M-%S}_",
-            "canvas": f"{owner}_{upload.number}_",
+            "canvas": f"{owner}_{uploads[-1].number}_",
             "moodle": f"{_NAMES[student]}_{_participant(student, name)}_assignsubmission_file/",
             "git": f"labs-{student}/labs/{lab_of(name)}/",
             "exchange": f"{student}/{name}/",
