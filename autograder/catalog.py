@@ -7,6 +7,10 @@ import re
 from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from autograder.failure import Rule
 
 REPOSITORY = Path(__file__).resolve().parents[1]
 SUITES = REPOSITORY / "autograder" / "suites"
@@ -76,6 +80,18 @@ class Lab:
         if not self.has_suite:
             raise MissingSuite(f"the tests of lab {self.name} were not handed out in {REPOSITORY}.")
         return importlib.import_module(f"autograder.suites.{self.name}")
+
+    @property
+    def rules(self) -> list[Rule]:
+        """The rules of the lab's handout that its suite checks, in the handout's order.
+
+        Raises:
+            MissingSuite: If the lab was not handed out.
+        """
+        from autograder.failure import Rule  # msgspec is slow to import
+
+        module = importlib.import_module(f"{self.package.__name__}.requirements")
+        return [r for r in vars(module).values() if isinstance(r, Rule) and r.lab == self.name]
 
     @property
     def suite(self) -> list[Path]:

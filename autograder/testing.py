@@ -39,11 +39,12 @@ from autograder.cluster.runner.discovery import suite_of
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
 from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
-from autograder.cluster.runner.violation import Violation, assert_linearizable
+from autograder.cluster.runner.violation import Requirement, Violation, assert_linearizable
 from autograder.cluster.sessions import Session
 from autograder.cluster.trace import Event, Message, Trace
 from autograder.explorer.injector import no_faults
 from autograder.explorer.scenario import Scenario, scenario
+from autograder.failure import Failure, Kind, Rule
 from autograder.maelstrom.driver import Run, drive
 from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.nemesis import FAULTS
@@ -72,6 +73,7 @@ __all__ = [
     "Echo",
     "Event",
     "ExitStatus",
+    "Failure",
     "FileAccess",
     "First",
     "GCounter",
@@ -79,6 +81,7 @@ __all__ = [
     "Hold",
     "InstalledRule",
     "Kafka",
+    "Kind",
     "Lab",
     "Load",
     "Member",
@@ -88,6 +91,8 @@ __all__ = [
     "NodeFault",
     "Outcome",
     "PNCounter",
+    "Requirement",
+    "Rule",
     "Run",
     "Scenario",
     "Services",

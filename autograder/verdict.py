@@ -10,6 +10,8 @@ import enum
 
 import msgspec
 
+from autograder.failure import Failure, Kind
+
 FORMAT = 1  # the version of the JSON format; a file without `format` has this version
 # The prefix of the evidence for a test that this system cannot run, or that was skipped because the
 # submission used up the time limit.
@@ -48,6 +50,8 @@ class TestVerdict(msgspec.Struct, frozen=True):
             if that was not recorded.
         state: A summary of the final state of the nodes that the failure involves, if it was recorded.
         optional: Whether the test is `@optional`. It counts only if a course has given it points.
+        failure: The record of the reported run, or None if it did not fail or the verdict is older.
+        events: The length of the reported run, if it did not pass.
     """
 
     __test__ = False
@@ -67,6 +71,20 @@ class TestVerdict(msgspec.Struct, frozen=True):
     infinite_loop: bool | None = None
     state: str = ""
     optional: bool = False
+    failure: Failure | None = None
+    events: int = 0
+
+    @property
+    def expected(self) -> str:
+        """The requirement of the check that failed, or else the guarantee of the whole test."""
+        return (self.failure and self.failure.expected) or self.promise
+
+    @property
+    def citation(self) -> str:
+        """The rule that the failed check cites. A check without a requirement cites the test's rules."""
+        if self.failure is None or not self.failure.expected:
+            return self.rule
+        return self.failure.rule.citation if self.failure.rule else ""
 
     @property
     def counts(self) -> bool:
@@ -107,6 +125,12 @@ class LabVerdict(msgspec.Struct, frozen=True):
     def reported(self) -> list[TestVerdict]:
         """All verdicts, with the optional ones last."""
         return [*self.tests, *self.optional]
+
+    @property
+    def broken_guarantees(self) -> list[str]:
+        """The safety guarantees that were broken in tests that count, such as "mutual exclusion"."""
+        failures = (test.failure for test in self.tests if test.failure)
+        return list(dict.fromkeys(f.guarantee for f in failures if f.kind is Kind.SAFETY))
 
 
 class Provenance(msgspec.Struct, frozen=True):

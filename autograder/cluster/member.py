@@ -57,6 +57,7 @@ class Member:
     notes: list[Note] = field(default_factory=list)  # see `log`
     log_was_read: bool = False  # until then, no condition of the test depends on the output
     failed_tasks: dict[int, list[FailedTask]] = field(default_factory=dict)  # by incarnation
+    files: list[str] | None = None  # the student's files that it reports having imported
     state: State = State.DOWN
     up: bool = False
     paused: bool = False

@@ -192,7 +192,7 @@ class Scheduler:
     def _apply(self, member: Member, incarnation: int, report: Report) -> None:
         """Send a report's messages, record its output and schedule the node's next step."""
         member.clock = max(member.clock, report.now)
-        if report.notes or report.failed is not None:
+        if report.notes or report.failed is not None or report.files is not None:
             self._record_diagnostics(member, report)
         if self._cluster.states is not None:
             self._cluster.states.add(member, report, self._engine.now)
@@ -223,6 +223,8 @@ class Scheduler:
             self._cluster.transcript.record(member.id, report.notes, member.clock)
         if report.failed is not None:
             member.failed_tasks[member.starts] = report.failed[:MAX_FAILED]
+        if report.files is not None:
+            member.files = report.files
 
     def _mark_up(self, member: Member, handle: NodeHandle) -> None:
         """Mark a node as up if it is ready. By now it has read its disk and is waiting."""

@@ -73,7 +73,9 @@ class Trace:
         glossary: The meaning of each name that the test has invented, such as "T7", for failure messages.
         first_mistake: A broken rule that does not fail the run by itself. If a check fails later,
             this message replaces its own, which could blame correct behavior.
-        attribute: A function of a run's error and its message, which adds the layer that is at fault.
+        attribute: A function of a run's error and its message, which returns a new message.
+        diagnoses: Functions that receive the error of a failed run, and may return a `Violation`
+            to report instead: the earlier mistake that caused it. They cannot change a verdict.
     """
 
     def __init__(self) -> None:
@@ -84,6 +86,7 @@ class Trace:
         self.glossary: dict[str, str] = {}
         self.first_mistake = ""
         self.attribute: Callable[[Exception, str], str] | None = None
+        self.diagnoses: list[Callable[[Exception], Exception | None]] = []
 
     def add(
         self, now: int, kind: str, node: str, message: Message | None = None, detail: str = ""

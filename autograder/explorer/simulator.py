@@ -162,7 +162,7 @@ class Simulator:
         outcome = Outcome(
             seed, judgment.verdict, judgment.seen, engine.events, cluster.now, 0.0, cluster.trace,
             cluster.history, judgment.evidence, judgment.cycle, judgment.place,
-            infinite_loop=judgment.infinite_loop, warning=judgment.warning,
+            infinite_loop=judgment.infinite_loop, warning=judgment.warning, failure=judgment.failure,
             transcripts=() if cluster.transcript is None else (cluster.transcript,),
         )  # fmt: skip
         schedule = Schedule()

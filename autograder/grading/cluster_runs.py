@@ -24,12 +24,12 @@ from autograder.cluster.runner.decorators import (
     original_name,
     points_of,
 )
-from autograder.cluster.runner.judgment import STUB
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Outcome, Test, seeds_for, shortest_failure
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
+from autograder.failure import Failure, Kind
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.node_states import node_states, summarize_state
 from autograder.grading.optional_tests import fail, note_fallback
@@ -119,7 +119,11 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
         return session.passed_runs.pop(item.nodeid)
     [first] = seeds_for(name, session.seed, 1, session.secret)
     if problems:
-        return [Outcome(first, Verdict.FAIL, "; ".join(problems), 0, 0.0, 0.0)]
+        return [
+            Outcome(
+                first, Verdict.FAIL, "; ".join(problems), 0, 0.0, 0.0, failure=Failure(Kind.ERROR)
+            )
+        ]
     private = find_private_path(session.settings.root, lab) if lab else None
     if private and session.runner.sandbox() == "uid":
         reason = f"nodes run as another user, who cannot read {private}. Use chmod -R o+rX"
@@ -169,8 +173,8 @@ def _build_verdict(
     reported, max_points = shortest_failure(outcomes), points_of(item.obj)
     passed = reported.verdict is Verdict.PASS
     evidence = "" if passed else reported.seen
-    if is_optional(item.obj) and (stub := STUB.match(evidence)):
-        evidence = f"{NOT_ATTEMPTED} {stub[1]} is still a stub"
+    if is_optional(item.obj) and reported.failure and reported.failure.stub:
+        evidence = f"{NOT_ATTEMPTED} {reported.failure.stub} is still a stub"
     lower = lab_at_fault(evidence) if is_optional(item.obj) else ""
     return TestVerdict(
         name=item.name,
@@ -188,6 +192,8 @@ def _build_verdict(
         else cite_rules(item.obj, lab_name(item.path)),
         infinite_loop=reported.infinite_loop,
         optional=is_optional(item.obj),
+        failure=reported.failure,
+        events=0 if passed else reported.events,
     )
 
 
@@ -198,6 +204,8 @@ def _with_minimized_run(
     return msgspec.structs.replace(
         verdict,
         evidence=minimized.outcome.seen,
+        failure=minimized.outcome.failure,
+        events=minimized.outcome.events,
         command=command,
         smaller=describe_reduction(failed, minimized),
     )

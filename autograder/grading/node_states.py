@@ -12,7 +12,6 @@ from typing import cast
 import pytest
 
 from autograder.cluster.replay_plan import Plan
-from autograder.cluster.runner.judgment import STUB
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
 from autograder.cluster.shrinking.search import cost_of
@@ -63,7 +62,7 @@ class NodeStates:
             return outcome
         if runner.settings.clock != "virtual":
             return outcome
-        if self.seconds_left < math.inf and STUB.match(outcome.seen):
+        if self.seconds_left < math.inf and outcome.failure and outcome.failure.stub:
             return outcome  # the message is enough, so the budget is kept for real failures
         # The run's real time would include its other variants, the zygotes' start and any stall.
         cost = cost_of(replace(outcome, events=len(outcome.trace.events)))

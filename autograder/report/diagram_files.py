@@ -16,11 +16,12 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
     """Combine a test's verdict and its failing run into a `Scene`, the input for a diagram."""
     return Scene(
         title=verdict.name,
-        promise=verdict.promise,
+        promise=verdict.expected,
         seen=verdict.evidence,
         command=verdict.command,
         minimized=verdict.smaller,
-        rule=verdict.rule,
+        rule=verdict.citation,
+        failure=outcome.failure,
         verdict=verdict.verdict,
         events=outcome.trace.events,
         operations=list(outcome.history),

@@ -12,6 +12,7 @@ from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
+from autograder.failure import Failure
 from autograder.verdict import Verdict
 
 
@@ -34,6 +35,7 @@ class Scene:
         rule: The handout rules that the test enforces.
         states: The nodes' state after each step, if it was recorded.
         fields: The names of the only fields to show, for a figure. By default, the reader chooses.
+        failure: The record of the failure, if there is one.
     """
 
     title: str
@@ -50,6 +52,7 @@ class Scene:
     rule: str = ""
     states: States | None = None
     fields: Sequence[str] = ()
+    failure: Failure | None = None
 
 
 @dataclass

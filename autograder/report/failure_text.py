@@ -27,9 +27,9 @@ _GLUE = "\0"  # replaces the spaces at which a line must not break
 def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
     """Format a failure: the expected and observed behavior, and how to repeat the run."""
     return format_fields(
-        ("expected", verdict.promise),
+        ("expected", verdict.expected),
         ("observed", block(verdict.evidence, MAX_EVIDENCE)),
-        ("handout", verdict.rule),
+        ("handout", verdict.citation),
         ("state", state_with_hint(verdict.state, "" if picture else verdict.command)),
         ("repeat", verdict.command),
         ("minimized", verdict.smaller),

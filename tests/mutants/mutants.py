@@ -4,11 +4,18 @@ Each mutant is a file `tests/mutants/LAB/NAME.toml`:
 
     title = "The bug, in one sentence."
     caught_by = ["test_that_must_fail"]
+    breaks = ["3", "Log Matching"]
 
     [[edits]]
     file = "LAB/worker.py"
     old = "text that occurs exactly once in the solution"
     new = "its replacement"
+
+`breaks` lists the rules that the bug breaks, by `Rule.key`, and a failure must cite one of them. A
+rule of a lower lab is written as "raft: 6". These lists are model-labelled. A mutant with
+`safe = true` only stalls, wastes or deviates, so it must get no safety failure. If the bug itself
+causes an error in the program, `crashes` lists the types of the exceptions, with "other" for an
+error without one, such as an infinite loop.
 
 With `processes = true`, the mutant never runs on the inline host. With `design = "NAME"`, the edits
 apply to the alternative solution `tests/suites/designs/NAME` instead of the reference. A mutant for
@@ -57,6 +64,9 @@ class Recipe(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     # Set for a mutant that would harm the test's own process, for example by leaking open files.
     processes: bool = False
     design: str = ""
+    breaks: list[str] = []
+    safe: bool = False
+    crashes: list[str] = []
 
 
 class Mutant(msgspec.Struct, frozen=True):

@@ -18,16 +18,9 @@ from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test, seed
 from autograder.suites.support.marks import needs_crash_points, needs_processes
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
+from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import SOLUTIONS, Mutant
 
-# These errors mean that the edit is broken, so the test did not catch the intended bug.
-_BROKEN_EDIT_ERRORS = (
-    "SyntaxError",
-    "IndentationError",
-    "NameError",
-    "UnboundLocalError",
-    "ImportError",
-)
 INLINE_TIME_LIMIT = 60.0  # seconds; above the longest finite run, which would otherwise run twice
 
 
@@ -73,12 +66,14 @@ class HybridRunner:
         inline = inline and not mutant.recipe.processes
         if inline and mutant.lab == "mapreduce":
             has_crashes = needs_crash_points.mark in getattr(test, "pytestmark", ())
-            reason = _survival_reason(self.run(test, seed, root, inline=True))
+            reason = _survival_reason(mutant, self.run(test, seed, root, inline=True))
             if reason or not has_crashes:
                 return reason
-        elif inline and not _survival_reason(self.run(test, seed, root, inline=True)):
-            return ""
-        return _survival_reason(self.run(test, seed, root, inline=False))
+        elif inline:
+            outcome = self.run(test, seed, root, inline=True)
+            if outcome.verdict is Verdict.FAIL:
+                return _survival_reason(mutant, outcome)
+        return _survival_reason(mutant, self.run(test, seed, root, inline=False))
 
     def close(self) -> None:
         """Stop the zygotes."""
@@ -118,11 +113,11 @@ def run_with_time_limit(run: Callable[[], Outcome]) -> Outcome | None:
     return None if interrupted else outcome
 
 
-def _survival_reason(outcome: Outcome) -> str:
+def _survival_reason(mutant: Mutant, outcome: Outcome) -> str:
     """Return why a run does not count as catching its mutant, or "" if it does."""
     if outcome.verdict is Verdict.PASS:
         return "passed"
     if outcome.verdict is Verdict.UNKNOWN:
         return f"undecided: {outcome.seen}"
-    sign = next((sign for sign in _BROKEN_EDIT_ERRORS if sign in outcome.seen), None)
-    return f"failed because the edit is broken: {outcome.seen}" if sign else ""
+    problem = misdiagnosis(mutant, outcome)
+    return problem and f"{problem}: {outcome.seen}"

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar
 
+from autograder.failure import RULES as RULES
+
 TestT = TypeVar("TestT", bound=Callable[..., Any])
-RULES = "Rules"  # the heading of a handout's numbered rules
 # An optional test that repeats another test has that test's name and seeds, with one of these suffixes.
 WITHOUT_FALLBACK = "_without_fallback"
 ON_OWN_LAYERS = "_on_own_layers"  # such a test runs only on request

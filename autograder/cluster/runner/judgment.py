@@ -18,16 +18,16 @@ from autograder.cluster.errors import (
     Unfinished,
     Unsupported,
 )
+from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
-from autograder.cluster.runner.violation import Violation
+from autograder.cluster.runner.violation import Violation, first_exception
 from autograder.cluster.sessions import RAISED_BY
+from autograder.failure import Failure
 from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import Verdict
 from labs.node.errors import NodeError
 
-# the failure of a stub
-STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours to write)")
 _LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
 _MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure message
 
@@ -43,6 +43,7 @@ class Judgment(NamedTuple):
     infinite_loop: bool = False
     warning: str = ""
     check_failed: bool = False
+    failure: Failure | None = None
 
 
 def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]) -> Judgment:
@@ -53,23 +54,9 @@ def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
         try:
             cluster.run(test(cluster))
         except ExceptionGroup as group:  # from a TaskGroup in the test
-            raise _first_exception(group) from None
-    except NodeFault as fault:
-        seen = _explain(cluster, fault, f"{fault}\n{fault.traceback}".rstrip())
-        return Judgment(
-            Verdict.FAIL, seen, place=_failure_location(fault), infinite_loop=fault.infinite_loop
-        )
-    except Violation as error:
-        seen = _explain(cluster, error, failure_message(error))
-        place = _failure_location(error)
-        return Judgment(Verdict.FAIL, seen, error.evidence, error.cycle, place, check_failed=True)
-    except (AssertionError, Unfinished, NodeError) as error:
-        return Judgment(
-            Verdict.FAIL,
-            _explain(cluster, error, failure_message(error)),
-            place=_failure_location(error),
-            check_failed=isinstance(error, AssertionError),
-        )
+            raise first_exception(group) from None
+    except (AssertionError, NodeFault, Unfinished, NodeError) as error:
+        return _judge_failure(cluster, error)
     except Unsupported:
         raise
     except HarnessFault as fault:
@@ -79,22 +66,45 @@ def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
     return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
 
 
-def _explain(cluster: Cluster, error: Exception, message: str) -> str:
-    """Add the nodes' tasks and output to the message of the error that ended a run."""
-    if cluster.trace.first_mistake and not isinstance(error, NodeFault):
-        message = cluster.trace.first_mistake
+def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:
+    """Explain the error that ended a run, or the earlier mistake that the suite finds behind it."""
+    cause = error
+    for find_cause in cluster.trace.diagnoses:
+        try:
+            cause = find_cause(cause) or cause
+        except Exception:
+            return Judgment(Verdict.UNKNOWN, f"internal error:\n{traceback.format_exc()}")
+    failure = diagnose(cluster, cause)
+    return Judgment(
+        Verdict.FAIL,
+        _explain(cluster, cause, error, failure),
+        cause.evidence if isinstance(cause, Violation) else (),
+        cause.cycle if isinstance(cause, Violation) else (),
+        _failure_location(error),
+        infinite_loop=isinstance(error, NodeFault) and error.infinite_loop,
+        check_failed=isinstance(error, AssertionError),
+        failure=failure,
+    )
+
+
+def _explain(cluster: Cluster, cause: Exception, error: Exception, failure: Failure) -> str:
+    """Add the nodes' tasks and output to the message of the cause of an error."""
+    if isinstance(cause, NodeFault):
+        message = f"{cause}\n{cause.traceback}".rstrip()
+    else:
+        message = cluster.trace.first_mistake or failure_message(cause)
     if cluster.trace.attribute is not None:
-        message = cluster.trace.attribute(error, message)
+        message = cluster.trace.attribute(cause, message)
     tasks = describe_tasks(cluster.members.values(), error)
-    notes = [*_glossary(cluster, message), *_early_exit(cluster, error, message)]
+    notes = [*_glossary(cluster, message), *_early_exit(cluster, error, failure, message)]
     return with_output(cluster, "\n".join([message, *notes, *tasks]))
 
 
-def _early_exit(cluster: Cluster, error: Exception, message: str) -> list[str]:
+def _early_exit(cluster: Cluster, error: Exception, failure: Failure, message: str) -> list[str]:
     """Return a line about `main` if the failure is that a server has ended without an error."""
     if cluster.host.name == "command" or not (isinstance(error, NodeFault) or is_timeout(error)):
         return []
-    for word in re.findall(r"\w+", message.partition("\n")[0]):
+    for word in [*failure.involved, *re.findall(r"\w+", message.partition("\n")[0])]:
         member = cluster.members.get(word)
         status = member.exit_status if member and member.program.sessions is None else None
         if status is not None and status.code == 0:
@@ -108,13 +118,6 @@ def _glossary(cluster: Cluster, message: str) -> list[str]:
     words = dict.fromkeys(re.findall(r"\w+", message) if meanings else ())
     used = [f"{word} is {meanings[word]}" for word in words if word in meanings]
     return [f"({'; '.join(used)})"] if used else []
-
-
-def _first_exception(error: Exception) -> Exception:
-    """Return the first exception in a possibly nested exception group."""
-    while isinstance(error, ExceptionGroup):
-        error = error.exceptions[0]
-    return error
 
 
 def _failure_location(error: Exception) -> str:

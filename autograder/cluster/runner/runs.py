@@ -28,7 +28,7 @@ from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.decorators import fallback_of
-from autograder.cluster.runner.judgment import STUB, judge
+from autograder.cluster.runner.judgment import judge
 from autograder.cluster.runner.secret import PUBLIC
 from autograder.cluster.runner.variants import Variant, variants_of
 from autograder.cluster.sandbox import SANDBOX_LEVELS, confinements, scratch_directory
@@ -36,6 +36,7 @@ from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
 from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
+from autograder.failure import Failure, Kind
 from autograder.verdict import Verdict
 from labs.node.hosts.preload import ProvidedFiles
 
@@ -43,7 +44,8 @@ Test = Callable[[Cluster], Coroutine[Any, Any, None]]
 TIME_LIMIT = 3_600.0  # virtual seconds
 WALL_LIMIT = 120.0  # real seconds
 EVENT_LIMIT = 2_000_000
-_SLOW_FAILURE = 2.0  # real seconds; after a slower failure, the remaining seeds are skipped
+_SLOW_FAILURE = 2.0  # real seconds
+_LONG_FAILURE = 50_000  # events, which take about as long
 
 
 CLOCKS = {  # the clocks that each host supports, default first
@@ -120,6 +122,7 @@ class Outcome:
         variant: The index of the variant that ran last.
         used_fallback: Whether the test's fallback ran.
         states: The nodes' state after each step, if the run was replayed to record it.
+        failure: The rule that a failed run broke, and the node at fault.
     """
 
     seed: int
@@ -141,11 +144,17 @@ class Outcome:
     variant: int = field(default=0, repr=False, compare=False)
     used_fallback: bool = field(default=False, repr=False, compare=False)
     states: States | None = field(default=None, repr=False, compare=False)
+    failure: Failure | None = field(default=None, repr=False, compare=False)
 
     @property
     def digest(self) -> str:
         """The hash of the run's trace."""
         return self.trace.digest()
+
+    @property
+    def is_unsafe(self) -> bool:
+        """Whether the run broke a safety rule."""
+        return self.failure is not None and self.failure.kind is Kind.SAFETY
 
     def without_trace(self) -> Outcome:
         """Return a copy without the trace, history and evidence, to save memory."""
@@ -194,9 +203,7 @@ class Runner:
             outcomes.append(outcome)
             reported = shortest_failure(outcomes)
             outcomes = [other if other is reported else other.without_trace() for other in outcomes]
-            if outcome.verdict is not Verdict.PASS and outcome.real_seconds > _SLOW_FAILURE:
-                break
-            if outcome.verdict is Verdict.FAIL and STUB.match(outcome.seen):
+            if _skips_other_seeds(outcome):
                 break
         return outcomes
 
@@ -303,6 +310,7 @@ class Runner:
             transcripts=() if cluster.transcript is None else (cluster.transcript,),
             warning=judgment.warning,
             check_failed=judgment.check_failed,
+            failure=judgment.failure,
         )
 
     def cluster(
@@ -390,6 +398,21 @@ class Runner:
             self._folder = None
 
 
+def _skips_other_seeds(outcome: Outcome) -> bool:
+    """Return whether a run failed at a stub, or was too expensive to try the remaining seeds.
+
+    Another seed could still reveal a safety failure, which may cap the score. So real time decides
+    only if the run has one already, has no verdict, or ended at a resource limit.
+    """
+    failure, is_slow = outcome.failure, outcome.real_seconds > _SLOW_FAILURE
+    if failure is None:
+        return outcome.verdict is not Verdict.PASS and is_slow
+    if failure.stub or outcome.events > _LONG_FAILURE:
+        return True
+    is_at_limit = failure.kind is Kind.ERROR and not failure.exception
+    return is_slow and (failure.kind is Kind.SAFETY or is_at_limit or outcome.infinite_loop)
+
+
 def _variant_seed(seed: int, number: int) -> int:
     return seed_for_run(seeds.derive(seed, "variant", number), seed) if number else seed
 
@@ -404,9 +427,12 @@ def _fingerprint(root: Path) -> object:
 
 
 def shortest_failure(outcomes: list[Outcome]) -> Outcome:
-    """Return the run to report: the failure with the fewest events, or the first run if all passed."""
+    """Return the run to report: the failure with the fewest events, or the first run if all passed.
+
+    A safety failure takes precedence over any other.
+    """
     for verdict in (Verdict.FAIL, Verdict.UNKNOWN):
         matching = [outcome for outcome in outcomes if outcome.verdict is verdict]
         if matching:
-            return min(matching, key=lambda outcome: outcome.events)
+            return min(matching, key=lambda outcome: (not outcome.is_unsafe, outcome.events))
     return outcomes[0]

@@ -9,11 +9,12 @@ import re
 import time
 from collections.abc import Iterable, Iterator
 
-from autograder.cluster.errors import NodeFault, Unfinished
+from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.base import Inspectable, RanAhead
 from autograder.cluster.member import Member
+from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.failure import Kind
 from autograder.sanitize import block, line
-from labs.node.errors import CallTimeout
 from labs.node.hosts.control import FailedTask, Tasks, WaitingTasks
 from labs.node.hosts.waiting_tasks import MAX_FRAMES
 
@@ -26,7 +27,7 @@ MAX_WAITING_CHARS = 3_000
 MAX_TRACEBACK_CHARS = 800
 _MAX_LINE_CHARS = 200
 _MAX_NAMES = 10  # nodes named on one line
-# Many checks sleep and then assert, so only their message shows that a deadline has passed.
+# A plain `assert` after a sleep has no record, so only its message shows that a deadline has passed.
 _DEADLINE = re.compile(
     r"\b(?:within|after|for|in|than|took|every) \d[\d.,]* m?s\b|\d m?s (?:after|later|ago)\b"
     r"|timed out|Timeout|\bstill\b|\bno reply\b"
@@ -64,9 +65,10 @@ def without_tasks(seen: str) -> str:
 
 def is_timeout(error: Exception) -> bool:
     """Return whether a test failed because an expected event did not happen in time."""
-    causes = error, error.__context__
-    if any(isinstance(cause, Unfinished | TimeoutError | CallTimeout) for cause in causes):
+    if timed_out(error):
         return True
+    if record := record_of(error):
+        return record.kind is Kind.PROGRESS
     return _DEADLINE.search(str(error)[:1_000].partition("\n")[0]) is not None
 
 

@@ -1,19 +1,35 @@
-"""Test failures that carry their evidence: the operations that violate a guarantee."""
+"""Requirements of a handout, and the exception with which a check reports a broken one."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from typing import TypedDict, Unpack
 
 from autograder.checkers import Model, Operation, check
 from autograder.checkers.finding import Dependency
-from autograder.cluster.errors import HarnessFault
+from autograder.cluster.errors import HarnessFault, Unfinished
+from autograder.failure import Failure, Kind, Rule
 from autograder.verdict import Verdict
+from labs.node.errors import CallTimeout, NodeError
+
+_RECORD = "failure_record"  # the attribute of an exception that holds its `Failure`
+
+
+class Facts(TypedDict, total=False):
+    """The fields of a `Failure` that a check supplies."""
+
+    at_fault: str
+    involved: Iterable[str]
+    files: Iterable[str]
+    details: Mapping[str, int | str]
 
 
 class Violation(AssertionError):
     """A failed check, with the operations that the diagram should highlight.
 
-    Raise this instead of a plain `AssertionError` when specific operations demonstrate the failure.
+    `Requirement.broken` creates one that also cites a rule and names the node at fault.
 
     Args:
         sentence: The failure message: the observed behavior, then the expected one.
@@ -22,11 +38,104 @@ class Violation(AssertionError):
     """
 
     def __init__(
-        self, sentence: str, evidence: Iterable[Operation], cycle: Iterable[Dependency] = ()
+        self, sentence: str, evidence: Iterable[Operation] = (), cycle: Iterable[Dependency] = ()
     ) -> None:
         super().__init__(sentence)
         self.evidence = tuple(evidence)
         self.cycle = tuple(cycle)
+
+
+@dataclass(frozen=True)
+class Requirement:
+    """One demand of a handout's rule. A rule may make several demands of different kinds.
+
+    Each method takes the fields `at_fault`, `involved`, `files` and `details` of `Failure` as keyword
+    arguments. Pass `at_fault` only if no bug in another program could have caused the observation.
+    If only one node runs the student's code, it is at fault by default.
+
+    Attributes:
+        rule: The rule, or None if the check cannot distinguish between several.
+        kind: The kind of a failure to meet the requirement.
+        expected: The requirement in one sentence, which a report shows as "expected".
+        guarantee: For a safety requirement, a phrase that follows "breaks" next to the score.
+    """
+
+    rule: Rule | None
+    kind: Kind
+    expected: str
+    guarantee: str = ""
+
+    def __post_init__(self) -> None:
+        if (self.kind is Kind.SAFETY) != bool(self.guarantee):
+            raise ValueError("a requirement has a guarantee if and only if its kind is SAFETY")
+
+    def broken(
+        self,
+        sentence: str,
+        evidence: Iterable[Operation] = (),
+        cycle: Iterable[Dependency] = (),
+        **facts: Unpack[Facts],
+    ) -> Violation:
+        """Return the `Violation` for a check to raise."""
+        violation = Violation(sentence, evidence, cycle)
+        attach_record(violation, self._record(facts))
+        return violation
+
+    def check(self, condition: object, sentence: str, **facts: Unpack[Facts]) -> None:
+        """Raise a `Violation` unless the condition is true."""
+        if not condition:
+            raise self.broken(sentence, **facts)
+
+    @contextmanager
+    def checking(self, **facts: Unpack[Facts]) -> Iterator[None]:
+        """Cite this requirement for any failed `assert`, deadline or request in a `with` block.
+
+        A failure that already has a requirement keeps it. A safety requirement applies only to
+        assertions, and never to a timeout or an error reply.
+        """
+        try:
+            yield
+        except (AssertionError, NodeError, ExceptionGroup) as raised:
+            error = first_exception(raised)
+            is_wrong_result = isinstance(error, AssertionError) and not timed_out(error)
+            if record_of(error) is None and (is_wrong_result or self.kind is not Kind.SAFETY):
+                attach_record(error, self._record(facts))
+            raise
+
+    def _record(self, facts: Facts) -> Failure:
+        return Failure(
+            self.kind,
+            self.rule,
+            self.expected,
+            self.guarantee,
+            involved=tuple(facts.get("involved", ())),
+            at_fault=facts.get("at_fault", ""),
+            files=tuple(facts.get("files", ())),
+            details=dict(facts.get("details", {})),
+        )
+
+
+def attach_record(error: BaseException, failure: Failure) -> None:
+    """Store a failure's record in the exception that reports it."""
+    vars(error)[_RECORD] = failure
+
+
+def record_of(error: BaseException) -> Failure | None:
+    """Return the record that a check attached to an exception, if it attached one."""
+    return vars(error).get(_RECORD)
+
+
+def timed_out(error: BaseException) -> bool:
+    """Return whether an exception is a timeout, or was raised in response to one."""
+    causes = error, error.__context__
+    return any(isinstance(cause, Unfinished | TimeoutError | CallTimeout) for cause in causes)
+
+
+def first_exception(error: Exception) -> Exception:
+    """Return the first exception in a possibly nested exception group."""
+    while isinstance(error, ExceptionGroup):
+        error = error.exceptions[0]
+    return error
 
 
 def assert_linearizable(history: Iterable[Operation], model: Model) -> None:

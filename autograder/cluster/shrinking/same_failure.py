@@ -1,4 +1,4 @@
-"""The comparison of two failures: same location, and same message apart from names and numbers."""
+"""The comparison of two failures: same rule and location, and same message apart from names and numbers."""
 
 from __future__ import annotations
 
@@ -19,9 +19,14 @@ def same_failure(one: Outcome, other: Outcome) -> bool:
     """Return whether two runs failed in the same way."""
     return (
         one.verdict is other.verdict is Verdict.FAIL
+        and _requirement(one) == _requirement(other)
         and one.place == other.place
         and normalize_message(one.seen) == normalize_message(other.seen)
     )
+
+
+def _requirement(outcome: Outcome) -> object:
+    return outcome.failure and (outcome.failure.kind, outcome.failure.rule)
 
 
 def normalize_message(seen: str) -> str:

@@ -170,6 +170,7 @@ class Report(msgspec.Struct, array_like=True):
         failed: The incarnation's failed tasks, or None if they have not changed.
         earlier: The reports of this step that the node has not sent yet, oldest first.
         state: The changes to the node's state, if `Start.recorded` asks for them.
+        files: The files in `Start.own` that the node has imported, or None if they have not changed.
     """
 
     now: int
@@ -181,6 +182,7 @@ class Report(msgspec.Struct, array_like=True):
     failed: list[FailedTask] | None = None
     earlier: list[Report] = []
     state: StepState | None = None
+    files: list[str] | None = None
 
     @property
     def continues_at(self) -> int:

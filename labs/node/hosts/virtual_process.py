@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -18,6 +19,7 @@ from labs.node.hosts.control import (
 )
 from labs.node.hosts.disk_forecast import SUCCESS, DiskForecast
 from labs.node.hosts.failed_tasks import FailedTasks, WatchingLoop
+from labs.node.hosts.load import module_name
 from labs.node.hosts.process import Process
 from labs.node.hosts.state_recorder import StateRecorder
 from labs.node.hosts.virtual_loop import microseconds, running
@@ -39,6 +41,9 @@ class Stepped(Process):
         self._pauses = 0  # consecutive pauses forced by polling the clock
         self._sent_bytes = 0  # since the last report
         self._earlier: list[Report] = []
+        self._own = start.own
+        self._files: list[str] | None = None  # as last reported
+        self._module_count = 0  # when `_files` was computed
         if start.recorded:
             self.recorder = StateRecorder(start.id, self.loop, self.roots)
 
@@ -68,9 +73,16 @@ class Stepped(Process):
             report.state = self.recorder.take(
                 waits is None or isinstance(waits, int | control.Ended)
             )
+        if len(sys.modules) != self._module_count:
+            report.files = self._changed_files()
         if self._earlier:
             report.earlier, self._earlier = self._earlier, []
         return report
+
+    def _changed_files(self) -> list[str] | None:
+        self._module_count, before = len(sys.modules), self._files
+        self._files = [file for file in self._own if module_name(file) in sys.modules]
+        return None if self._files == before else self._files
 
     def run_ahead(self, waits: Sleep | control.FileOperation | DiskOperation) -> None:
         """Keep a report for later, and continue as if the wait were already over."""

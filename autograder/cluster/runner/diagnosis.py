@@ -1,0 +1,117 @@
+"""Completion of a failure's record with the facts that the cluster has observed.
+
+A node that raises an exception may be correct: a worker finds no file if the coordinator starts a
+reduce task early. So it is at fault only if no other program could have caused the exception.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from autograder.cluster.cluster import Cluster
+from autograder.cluster.errors import NodeFault
+from autograder.cluster.member import Member
+from autograder.cluster.runner.recent_faults import recent_faults
+from autograder.cluster.runner.violation import Violation, record_of, timed_out
+from autograder.failure import Failure, Kind
+from labs.node.errors import NodeError
+from labs.node.hosts.load import split_program
+
+# A node reports an exception as text, in the form "file:line: Type: message".
+_EXCEPTION = re.compile(r"(?:^|: )([A-Z]\w{0,80})(?=: |$)")
+STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours to write)")
+# Exceptions that no message or file from another program can cause.
+_LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
+_NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
+
+
+def diagnose(cluster: Cluster, error: Exception) -> Failure:
+    """Return the complete record of the error that ended a run."""
+    failure = _with_exception(cluster, error, _base_record(error))
+    if failure.kind is not Kind.UNCLASSIFIED:
+        failure = _with_program(cluster, failure)
+    evidence = error.evidence if isinstance(error, Violation) else ()
+    involved = (failure.at_fault, *failure.involved, *(operation.client for operation in evidence))
+    return replace(
+        failure,
+        involved=tuple(dict.fromkeys(filter(None, involved))),
+        faults=() if failure.stub else recent_faults(cluster.trace.events, evidence),
+    )
+
+
+def _base_record(error: Exception) -> Failure:
+    if isinstance(error, NodeFault):
+        return Failure(Kind.ERROR, expected=_NO_ERROR, involved=(error.node,))
+    record = record_of(error)
+    if timed_out(error) and (record is None or record.kind is Kind.SAFETY):
+        return Failure(Kind.PROGRESS)
+    return record or Failure(Kind.ERROR if isinstance(error, NodeError) else Kind.UNCLASSIFIED)
+
+
+def _with_exception(cluster: Cluster, error: Exception, failure: Failure) -> Failure:
+    """Add the first unexpected exception. A stub explains the failure, whichever check noticed it."""
+    exceptions = list(_exceptions(cluster, error))
+    for node, summary in exceptions:
+        if stub := STUB.match(summary):
+            return Failure(Kind.ERROR, at_fault=node, exception="NotImplementedError", stub=stub[1])
+    if not exceptions:
+        return failure
+    node, summary = exceptions[0]
+    name = match[1] if (match := _EXCEPTION.search(summary)) else ""
+    if isinstance(error, NodeFault):
+        is_alone = len(_programs(cluster)) == 1
+        if is_alone or error.infinite_loop or name in _LOCAL_EXCEPTIONS:
+            failure = replace(failure, at_fault=node)
+    return replace(failure, exception=name)
+
+
+def _exceptions(cluster: Cluster, error: Exception) -> Iterator[tuple[str, str]]:
+    """Yield the node and the summary of a node's fault, and of each task that died of a bug."""
+    if isinstance(error, NodeFault):
+        yield error.node, str(error).partition("\n")[0]
+    for member in cluster.members.values():
+        for tasks in member.failed_tasks.values():
+            yield from ((member.id, task.summary) for task in tasks if not task.routine)
+
+
+def _with_program(cluster: Cluster, failure: Failure) -> Failure:
+    """Add the files of the node at fault. If only one node or program is the student's, blame it."""
+    members = cluster.members | {session.id: session.member for session in cluster.sessions}
+    if failure.at_fault in members:
+        return replace(failure, files=failure.files or _files(cluster, members[failure.at_fault]))
+    # The test's own fakes are never at fault.
+    failure = replace(failure, at_fault="", involved=(failure.at_fault, *failure.involved))
+    programs = _programs(cluster)
+    if failure.files:
+        programs = {files: ids for files, ids in programs.items() if {*files} & {*failure.files}}
+    if len(programs) != 1:
+        return failure
+    [(files, ids)] = programs.items()
+    return replace(failure, files=failure.files or files, at_fault=ids[0] if len(ids) == 1 else "")
+
+
+def _programs(cluster: Cluster) -> dict[tuple[str, ...], list[str]]:
+    """Group the nodes and clients by the student's files that they run."""
+    programs: dict[tuple[str, ...], list[str]] = {}
+    for member in cluster.members.values():
+        files = _files(cluster, member)
+        if files or member.files is None:  # unknown files may be the student's
+            programs.setdefault(files, []).extend(member.program.clients or [member.id])
+    return programs
+
+
+def _files(cluster: Cluster, member: Member) -> tuple[str, ...]:
+    """Return the student's files that a node has loaded, with its main file first."""
+    sessions = member.program.sessions
+    main, _ = split_program(sessions.program if sessions else member.program.path)
+    is_own = main in cluster.own or (main.endswith(".py") and _is_own_program(cluster, main))
+    loaded = [file for file in cluster.own if file in (member.files or ()) and file != main]
+    return (main, *loaded) if is_own else tuple(loaded)
+
+
+def _is_own_program(cluster: Cluster, file: str) -> bool:
+    """Return whether a file outside the labs' lists is neither provided nor one of a suite's."""
+    return not (cluster.given / file).exists()

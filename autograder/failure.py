@@ -1,0 +1,98 @@
+"""The record of a failed check, which diagrams, reports and the score cap read.
+
+The structs are stored in verdicts, so their field names must not change.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+RULES = "Rules"  # the heading of a handout's numbered rules
+INVARIANTS = "What must always hold"  # the heading of its unnumbered ones
+
+
+class Kind(enum.Enum):
+    """The kind of a failure. The members are in the order in which reports show them.
+
+    Attributes:
+        SAFETY: A wrong result or lost data, or a protocol step that permits either.
+        ERROR: An exception, an unfinished stub, an infinite loop or an exceeded resource limit.
+        PROGRESS: An expected event did not happen in time.
+        COST: The program used too many messages, or too much time or space.
+        DEVIATION: The program departs from the handout without harm, as with a file's name.
+        UNCLASSIFIED: A plain `assert` failed.
+    """
+
+    SAFETY = "safety"
+    ERROR = "error"
+    PROGRESS = "progress"
+    COST = "cost"
+    DEVIATION = "deviation"
+    UNCLASSIFIED = "unclassified"
+
+    @property
+    def rank(self) -> int:
+        """The kind's position in reports."""
+        return list(Kind).index(self)
+
+
+class Rule(msgspec.Struct, frozen=True):
+    """A numbered rule, an invariant or a whole section of a lab's handout.
+
+    Attributes:
+        lab: The name of the lab.
+        title: The words in bold that begin the rule.
+        number: The rule's number, or 0 if it has none.
+        section: The heading above the rule, without its number.
+    """
+
+    lab: str
+    title: str
+    number: int = 0
+    section: str = RULES
+
+    @property
+    def key(self) -> str:
+        """An identifier within the lab, such as "3", "Broadcast 3" or "Log Matching"."""
+        if not self.number:
+            return self.title
+        return str(self.number) if self.section == RULES else f"{self.section} {self.number}"
+
+    @property
+    def citation(self) -> str:
+        """A reference such as "rule 3 (Retries) in labs/kv/README.md"."""
+        section = "" if self.section == RULES else f'"{self.section}" '
+        name = f"{section}rule {self.number} ({self.title})" if self.number else f'"{self.title}"'
+        return f"{name} in labs/{self.lab}/README.md"
+
+
+class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The facts about a failed run. A field is empty if the check cannot know its value.
+
+    Attributes:
+        kind: The kind of the failure.
+        rule: The rule that the program broke.
+        expected: The requirement that the failed check enforces, in one sentence.
+        guarantee: For a safety failure, a phrase that follows "breaks", such as "mutual exclusion".
+        involved: The IDs of the nodes and clients that the failure concerns. They may be correct.
+        at_fault: The ID of the node or client that broke the rule.
+        files: The student's files that make up the program at fault, even if its node is unknown.
+        faults: Descriptions of the faults that the test had just injected, oldest first.
+        exception: The type of an unexpected exception in the program or in a background task.
+        stub: The unfinished method that raised that exception.
+        details: Values that the lab's diagram highlights, such as a log index or a shard.
+    """
+
+    kind: Kind
+    rule: Rule | None = None
+    expected: str = ""
+    guarantee: str = ""
+    involved: tuple[str, ...] = ()
+    at_fault: str = ""
+    files: tuple[str, ...] = ()
+    faults: tuple[str, ...] = ()
+    exception: str = ""
+    stub: str = ""
+    details: dict[str, int | str] = {}
