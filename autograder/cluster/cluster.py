@@ -117,6 +117,13 @@ class Cluster(Simulation):
         """Record an event in the trace that concerns the whole cluster rather than one node."""
         self.trace.add(self.engine.now, kind, "", detail=detail)
 
+    def injected(self, fault: str) -> None:
+        """Record a fault that the test simulates itself, such as "the disk of n1 is full".
+
+        A failure report lists it with the cluster's own recent faults.
+        """
+        self.trace.injected.append(Event(self.engine.now, "injected", "", detail=fault))
+
     def deliver_at(self, when: int, message: Message) -> None:
         """Deliver a message at the virtual time `when`, in microseconds, bypassing the network."""
         self.scheduler.deliver_at(when, message)

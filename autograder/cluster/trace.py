@@ -74,6 +74,7 @@ class Trace:
         first_mistake: A broken rule that does not fail the run by itself. If a check fails later,
             this message replaces its own, which could blame correct behavior.
         attribute: A function of a run's error and its message, which returns a new message.
+        injected: The faults that have no event of their own; see `Cluster.injected`.
         diagnoses: Functions that receive the error of a failed run, and may return a `Violation`
             to report instead: the earlier mistake that caused it. They cannot change a verdict.
     """
@@ -86,6 +87,7 @@ class Trace:
         self.glossary: dict[str, str] = {}
         self.first_mistake = ""
         self.attribute: Callable[[Exception, str], str] | None = None
+        self.injected: list[Event] = []
         self.diagnoses: list[Callable[[Exception], Exception | None]] = []
 
     def add(
