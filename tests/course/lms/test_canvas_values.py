@@ -9,7 +9,7 @@
                   `Entry#initialize` in rubyzip's lib/zip/entry.rb (2.3.2) is the current time
     gradebook     `csv_data` and `hidden_assignment_text` in lib/gradebook_exporter.rb (at 0140a2ef)
 
-If nobody has submitted since, `submission_zip` in lib/api/v1/submission.rb reuses a zip for an hour,
+Unless there is a new upload, `submission_zip` in lib/api/v1/submission.rb reuses a zip for an hour,
 or a day in newer versions. Flags and entry times can therefore be that much older than the download.
 
 The gradebook's labels are never translated. The translations of `Section` that we accept for other
