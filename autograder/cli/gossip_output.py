@@ -123,7 +123,7 @@ def _new_table(*headings: str) -> Table:
     """Create a table with a column of names followed by columns of numbers."""
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
     for number, heading in enumerate(headings):
-        table.add_column(heading, justify="right" if number else "left")
+        table.add_column(heading, justify="right" if number else "left", overflow="fold")
     return table
 
 

@@ -12,7 +12,8 @@ from pathlib import Path
 import click
 import msgspec
 from rich import box
-from rich.console import Console
+from rich.console import Console, Group
+from rich.padding import Padding
 from rich.progress import BarColumn, MofNCompleteColumn, TextColumn, TimeElapsedColumn
 from rich.progress import Progress as Bars
 from rich.table import Table
@@ -302,10 +303,10 @@ def labs_command() -> None:
             box=box.SIMPLE_HEAD,
             pad_edge=False,
         )
-        table.add_column("test", no_wrap=True)
-        table.add_column("points", justify="right")
-        table.add_column("guarantee")
+        table.add_column("points", justify="right", no_wrap=True)
+        table.add_column("test and guarantee", overflow="fold")
         for test in tests:
-            table.add_row(test.name, str(test.points) if test.counts else "optional", test.promise)
+            entry = Group(Text(test.name, "bold"), Padding(Text(test.promise), (0, 0, 0, 2)))
+            table.add_row(str(test.points) if test.counts else "optional", entry)
         console.print(table)
         console.print("files to submit: " + ", ".join(lab.files))

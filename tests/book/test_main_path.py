@@ -51,7 +51,8 @@ def test_lab_that_is_added_as_the_guide_says_is_no_extra(tmp_path, before):
 
 def test_labs_command_follows_the_path(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
-    output = CliRunner().invoke(autograder, ["labs"]).output
+    output = CliRunner().invoke(autograder, ["labs"], env={"COLUMNS": "80"}).output
+    assert "…" not in output
     assert re.findall(r"(?m)^(\w+): .* points \((.*)\)", output) == LABELS
 
 

@@ -187,7 +187,8 @@ def _server_table(demo: Demo) -> Table:
 
 
 def _group_table(demo: ShardedDemo) -> Table:
-    table = Table("group", "leader", "down", "shards")
+    table = Table("group", "leader", "down")
+    table.add_column("shards", overflow="fold")
     rows = {"configuration": (demo.groups[0], "")}
     for name, servers in demo.named.items():
         rows[f"group {name}"] = servers, _SHARD_SYMBOL * demo.shards[name]

@@ -91,9 +91,9 @@ def _verdict_lines(result: Result) -> Iterator[str]:
 def print_comparison(console: Console, results: Sequence[Result]) -> None:
     """Print a table that compares the results of several backends."""
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False)
-    table.add_column("measured")
+    table.add_column("measured", overflow="fold")
     for result in results:
-        table.add_column(Text(result.storage), justify="right")
+        table.add_column(Text(result.storage), justify="right", overflow="fold")
     for name, values in zip(
         _COMPARISON_ROWS, zip(*map(_comparison_column, results), strict=True), strict=True
     ):
@@ -179,9 +179,9 @@ def _client_table(title: str, stats_by_client: Mapping[str, ClientStats]) -> Tab
     table = Table(
         title=Text(title), title_justify="left", box=box.SIMPLE_HEAD, padding=(0, 0, 0, 1)
     )
-    table.add_column("client", no_wrap=True, max_width=20)
+    table.add_column("client", overflow="fold", max_width=20)
     for heading in _COLUMNS.values():
-        table.add_column(heading, justify="right")
+        table.add_column(heading, justify="right", overflow="fold")
     for name, stats in [*stats_by_client.items(), ("all", total_stats(stats_by_client))]:
         table.add_row(Text(name), *(str(getattr(stats, field)) for field in _COLUMNS))
     return table
