@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from pathlib import Path
 
 import pytest
 
@@ -11,6 +12,7 @@ from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Test
 from autograder.suites.replicated.group import CLERK, start_group
+from autograder.suites.support.fake_raft import FAKE_RAFT, start_server
 from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.verdict import Verdict
@@ -59,3 +61,33 @@ async def a_leader_without_a_majority_steps_down_in_its_term(cluster: Cluster) -
 def test_simulated_group(test: Test) -> None:
     outcome = run_on(REPOSITORY / "solutions", test, USUAL_SEED, host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+@pytest.mark.parametrize(
+    ("call", "warning"),
+    [
+        ("submit({'id': uuid.uuid4()})", "submit expected a JSON value (Object of type UUID"),
+        ("submit([{1}])", "submit expected a JSON value (Object of type set"),
+        ("submit({uuid.uuid4(): 1})", "submit expected a JSON value (keys must be"),
+        ("compact(0, b'x')", "the snapshot has type bytes; expected a string"),
+        ("submit(('put', {1: 2}))", ""),
+    ],
+)
+def test_a_converted_value_is_only_a_warning(tmp_path: Path, call: str, warning: str) -> None:
+    (tmp_path / "app").mkdir()
+    (tmp_path / "app/node.py").write_text(f"""import uuid, labs.node
+class Server(labs.node.Node):
+    def __init__(self, raft): self.raft = raft(self, None)
+    async def poke(self): self.raft.{call}
+""")
+
+    async def test(cluster: Cluster) -> None:
+        peers = "n1", "n2"
+        server = await start_server(cluster, "app/node.py:Server", "n1", peers, raft=FAKE_RAFT)
+        await server.lead()
+        await cluster.ask(server.member, "poke")
+        raise AssertionError("the end")
+
+    seen = run_on(tmp_path, test, host="inline").seen
+    assert seen.startswith("the end")
+    assert f"app/node.py:4: {warning}" in seen if warning else "app/node.py" not in seen

@@ -79,6 +79,13 @@ def notify_test(node: Node, *words: object) -> None:
         note(TOLD, encode_json(words).decode())
 
 
+def warn_student(node: Node, text: str) -> None:
+    """Log a warning about the program's current line, which a failure report shows."""
+    host: Any = node._wiring.host
+    if hasattr(host, "advise"):
+        host.advise(f"{place}: {text}" if (place := host.caller()) else text)
+
+
 def _find_method(thing: object, name: str) -> Any:
     """Return an object's async method, or raise `UsageError` if it is missing or not async."""
     cls = type(thing)

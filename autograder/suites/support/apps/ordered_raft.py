@@ -3,6 +3,9 @@
 It runs no consensus protocol. The test sends it *orders*, such as ("follow", term), which bypass
 the network, and it reports each change back. It may do anything that a correct Raft may do, such as
 skip an index or step down within a term.
+
+Its reports convert some values that a real Raft rejects, such as a UUID. That causes only a warning,
+because a program that tolerates the conversion keeps its points.
 """
 
 from __future__ import annotations
@@ -12,7 +15,7 @@ from typing import Any
 
 from labs.node import Node, Part, Unavailable
 from labs.node.hosts.load import load
-from labs.node.hosts.sessions import notify_test
+from labs.node.hosts.sessions import notify_test, warn_student
 from labs.node.messages import encode_json
 
 Place = load("raft/machine.py:Place")
@@ -56,6 +59,10 @@ class Ordered(Part):
             return None
         if self._rejects_commands:
             raise Unavailable("the disk is full")
+        try:
+            json.dumps(command)
+        except (TypeError, ValueError, RecursionError) as error:
+            self._warn(f"submit expected a JSON value ({error!s:.62})")
         self._last += 1
         notify_test(self.node, "submitted", self._last, self.term, command)
         place = Place(self._last, self.term)
@@ -72,12 +79,18 @@ class Ordered(Part):
             notify_test(self.node, "filled", True)
             self._no_room = Unavailable("the disk is full")
             raise self._no_room
+        if not isinstance(snapshot, str):
+            self._warn(f"the snapshot has type {type(snapshot).__name__}; expected a string")
         notify_test(self.node, "compacted", index, snapshot)
         if self._snapshot_index < index <= self._applied:
             self._snapshot_index = index
             self._sizes = {
                 position: size for position, size in self._sizes.items() if position > index
             }
+
+    def _warn(self, problem: str) -> None:
+        effect = "A real Raft rejects it; the test's fake may hand back a different value."
+        warn_student(self.node, f"{problem}. {effect}")
 
     # ---- for the test ----------------------------------------------------------------------------
 

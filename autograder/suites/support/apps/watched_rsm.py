@@ -10,7 +10,7 @@ from typing import Any
 
 from labs.node import Node, RPCError, Unavailable, UsageError
 from labs.node.hosts.load import load
-from labs.node.hosts.sessions import notify_test
+from labs.node.hosts.sessions import notify_test, warn_student
 
 MAX_LOG = 4_000  # bytes
 RETURN_LIMIT = 2.0  # seconds; twice as long as `submit` may wait without a reason
@@ -116,7 +116,11 @@ class Machine:
 
     def snapshot(self) -> str:
         """Return the student's snapshot, preceded by the number of commands that it covers."""
-        return f"{self._count} {self._machine.snapshot()}"
+        snapshot = self._machine.snapshot()
+        if not isinstance(snapshot, str):
+            problem = f"the snapshot has type {type(snapshot).__name__}; expected a string"
+            warn_student(self._node, f"{problem}. The test converts it with str().")
+        return f"{self._count} {snapshot}"
 
     def restore(self, snapshot: str) -> None:
         """Load a snapshot."""
