@@ -141,7 +141,8 @@ class Simulation:
     def _launch(self, member: Member) -> None:
         self._starts += 1
         incarnation = member.begin_incarnation(self.engine.now)
-        self.trace.add(self.engine.now, "start", member.id, detail=member.program.path)
+        path, peers = member.program.path, member.program.peers
+        self.trace.add(self.engine.now, "start", member.id, detail=path, peers=peers)
         member.handle = self.host.spawn(
             self._start_frame(member),
             partial(self.scheduler.handle_report, member, incarnation),
@@ -198,7 +199,7 @@ class Simulation:
         member.disk.roll_back()
         member.disk.free_locks()
         if self.states is not None:
-            self.states.end_incarnation(member, self.engine.now)
+            self.states.end_incarnation(member, self.engine.now, is_exit=kind == "exit")
         member.exit_status = status if code is None else ExitStatus(code, None, status.output)
         if status.output:
             member.notes.append(Note(self.engine.now, "err", status.output))

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Mapping
 from autograder.cluster.disk import File
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.member import Member
-from autograder.cluster.states import DISK, Field, States, Step, Version
+from autograder.cluster.states import DISK, SECTIONS, Field, States, Step, Version
 from autograder.cluster.trace import Event
 from autograder.sanitize import line
 from labs.node.disk import DiskOperation
@@ -73,6 +73,8 @@ class StateLog:
                 self.states.processes[id] = member.id
         received = self._received.pop(member.id, [])
         self._add_step(Step(member.id, now, now, received, is_start=not member.up))
+        if not member.up:
+            self._clear_memory(member)
         if self._before_step is not None:
             self._before_step(self._current[member.id])
 
@@ -98,14 +100,18 @@ class StateLog:
         self._record_disk(member)
         del self._current[member.id]
 
-    def end_incarnation(self, member: Member, now: int) -> None:
-        """Record that a node has lost its memory."""
+    def end_incarnation(self, member: Member, now: int, is_exit: bool = False) -> None:
+        """Record that a node has crashed and lost its memory, or has exited with its last values."""
         self._received.pop(member.id, None)
-        self._add_step(Step(member.id, now, now, is_down=True))
+        self._add_step(Step(member.id, now, now, is_down=True, is_exit=is_exit))
+        self._clear_memory(member, keep_fields=is_exit)
+        self._record_disk(member)
+
+    def _clear_memory(self, member: Member, keep_fields: bool = False) -> None:
         for id in {member.id, *recorded_ids(member)}:
             for path in _paths_in_memory(self.states.owners[id], (id,)):
-                self._apply(self._current[member.id], Change(path, None))
-        self._record_disk(member)
+                if path[1] in SECTIONS or not keep_fields:
+                    self._apply(self._current[member.id], Change(path, None))
 
     def _add_step(self, step: Step) -> None:
         self._current[step.node] = len(self.states.steps)

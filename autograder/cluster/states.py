@@ -81,7 +81,7 @@ class Field:
 
 @dataclass
 class Step:
-    """One step of a node, or its crash.
+    """One step of a node, or its crash or exit.
 
     Attributes:
         node: The ID of the node.
@@ -92,6 +92,7 @@ class Step:
         changed: The fields that it changed.
         is_start: Whether this is the node's first step after a start or a restart.
         is_down: Whether this is the end of the node's process.
+        is_exit: Whether that end is an exit, after which the fields keep their last values.
     """
 
     node: str
@@ -102,6 +103,7 @@ class Step:
     changed: list[Field] = field(default_factory=list)
     is_start: bool = False
     is_down: bool = False
+    is_exit: bool = False
 
 
 @dataclass

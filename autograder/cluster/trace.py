@@ -53,6 +53,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
         node: The ID of the node, or "" if the event concerns no single node.
         message: The message, for a message event.
         detail: A description for diagrams.
+        peers: The node's `peers`, for a `start` event.
     """
 
     now: int
@@ -60,6 +61,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
     node: str
     message: Message | None = None
     detail: str = ""
+    peers: tuple[str, ...] = ()
 
 
 class Trace:
@@ -91,10 +93,16 @@ class Trace:
         self.diagnoses: list[Callable[[Exception], Exception | None]] = []
 
     def add(
-        self, now: int, kind: str, node: str, message: Message | None = None, detail: str = ""
+        self,
+        now: int,
+        kind: str,
+        node: str,
+        message: Message | None = None,
+        detail: str = "",
+        peers: tuple[str, ...] = (),
     ) -> None:
         """Append an event."""
-        event = Event(now, kind, node, message, detail)
+        event = Event(now, kind, node, message, detail, peers)
         self.events.append(event)
         for watcher in self.watchers:
             watcher(event)

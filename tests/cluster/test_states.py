@@ -14,6 +14,7 @@ from autograder.cluster.runner.recording import DIFFERS, with_states
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.state_log import StateLog
 from autograder.report.states import text
+from autograder.suites.mapreduce.workers import make_app
 from autograder.testing import DIE, Verdict, run_test, variants
 from labs.node.hosts.control import Change, Report, StepState
 
@@ -147,6 +148,86 @@ class Server(Node):
     states = record(source, test, "inline").states
     has_line = {field.name: bool(field.line(1)) for field in states.owners["n1"].values(1)}
     assert has_line == {"before": False, "between": False, "own": True}
+
+
+@pytest.mark.parametrize(
+    ("change", "has_line"),
+    [
+        ("items += [2]", True),
+        ("seen |= {2}", True),
+        ("seen -= {1}", True),
+        ("items *= 2", False),
+        ("push(2)", False),
+        ("counts['new']", False),
+        ("self.count(items.pop())", False),
+        ("asyncio.get_running_loop().call_soon(push, 2)", False),
+    ],
+)
+def test_a_change_through_an_alias_has_its_own_line_or_none(record, change, has_line):
+    source = f"""
+    class Server(Node):
+        def __init__(self):
+            self.data = [1], {{1}}, collections.defaultdict(int)
+
+        def count(self, value):
+            self.last = value
+
+        async def poke(self):
+            items, seen, counts = self.data
+            push = items.append
+            {change}
+            self.first = 1
+            self.second = await asyncio.sleep(0)
+    """
+    found = record(source, poke).states.owners["n1"].children
+    assert found["data"].text(0) != found["data"].text(1)
+    assert found["data"].line(1).partition("  ")[2] == (change if has_line else "")
+    assert found["first"].line(1).endswith("self.first = 1")
+
+
+@HOSTS
+def test_an_exited_node_shows_its_last_values_until_it_restarts(record, host):
+    source = """
+    class Server(Node):
+        def __init__(self):
+            self.done, self.same = 0, 0
+
+        async def main(self):
+            asyncio.get_running_loop().call_later(5, print)
+            await asyncio.sleep(1)
+            self.done = self.extra = 1
+    """
+
+    async def test(cluster):
+        cluster.must_stay_up = False
+        server = await cluster.start("app/node.py:Server")
+        await asyncio.sleep(2)
+        await cluster.restart(server)
+        await asyncio.sleep(2)
+
+    states = record(source, test, host).states
+    heading, *values = text.summary(states, []).splitlines()
+    assert heading.startswith("n1 exited at 3.0")
+    assert values == ["  done = 1", "  same = 0", "  extra = 1"]
+    heading, *values = text.describe_owner(states, "n1", 2, in_full=False)
+    assert heading.startswith("n1 (exited at 1.0")
+    assert len(values) == 3
+    assert fields(states, step=3) == {"done": "0", "same": "0"}
+    assert "  done = 0 (was 1 before the exit)" in text.describe_step(states, 3)
+
+
+def test_the_suites_application_is_not_part_of_a_workers_state(record):
+    source = """
+    class Server(Node):
+        def __init__(self, app):
+            self.app, self.own = app, 1
+    """
+
+    async def test(cluster):
+        app = make_app("witness.py:Witness", nonce="1", naps={})
+        await cluster.start("app/node.py:Server", app=app)
+
+    assert fields(record(source, test).states) == {"own": "1"}
 
 
 def test_a_summary_shows_a_hidden_change_and_omits_unmodified_objects(record):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 from syrupy.assertion import SnapshotAssertion
 
 from autograder.report.diagram import draw
@@ -63,7 +64,7 @@ class Servers(RunBuilder):
 
 
 def group_of(*servers: str) -> Servers:
-    return Servers(started(*servers).events)
+    return Servers([replace(event, peers=servers) for event in started(*servers).events])
 
 
 def log(group: GroupHistory, server: str, at: float) -> list[tuple[int, int, Any]]:
@@ -280,3 +281,13 @@ def test_implausible_indexes_are_ignored(number: int) -> None:
     story.appends(1, "n1", "n2", 1, (number, 1), (1, "a"))
     story.happens(5, "told", "n1", f'["applied",{number},1,"a"]')
     assert draw(story.scene("test")).drawing.board is None
+
+
+def test_a_silent_server_counts_toward_the_size_of_the_group() -> None:
+    run = group_of("n1", "n2", "n3")
+    run.votes(1, "n1", "n2", 1)
+    run.appends(5, "n1", "n2", 1, (0, 0), (1, "a"))
+    run.applies(9, "n1", 1, 1, "a")
+    labels = "\n".join(row.text for row in run.draw().rows)
+    assert "with 2 of 3 votes" in labels
+    assert "stored on 2 of 3 servers" in labels

@@ -76,7 +76,7 @@ def page_data(
     def describe(index: int) -> list[int]:
         step = states.steps[index]
         ran = "" if only else "\n".join(step.ran)
-        return [text(step.node), step.begin, text(ran), int(step.is_down)]
+        return [text(step.node), step.begin, text(ran), step.is_down + step.is_exit]
 
     return {
         "fields": [list(encode(field)) for field in fields],

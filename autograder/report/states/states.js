@@ -3,6 +3,7 @@
 {
   const make = htmlElement;
   const PART = 1, LISTED = 3; // kinds of version
+  const EXIT = 2; // how a step ends its process: 0 is not at all, and 1 is a crash
   const MAX_CHANGES = 40, NARROW_BOX = 125, CHAR_WIDTH = 7.3; // changes per step, pixels, pixels
 
   const button = (key, onclick, attributes, ...children) => make("button", { type: "button", "data-key": key, onclick, ...attributes }, ...children);
@@ -39,7 +40,7 @@
     constructor(data, page) {
       Object.assign(this, { data, page, fields: [], byPath: new Map(), pins: new Set(data.pins), toggled: new Set() });
       const { texts } = data;
-      this.steps = data.steps.map(([node, begin, ran, isDown]) => ({ node: texts[node], begin, ran: texts[ran], isDown, listed: [] }));
+      this.steps = data.steps.map(([node, begin, ran, end]) => ({ node: texts[node], begin, ran: texts[ran], isDown: end > 0, isExit: end === EXIT, listed: [] }));
       const latest = new Map(); // by node. A restart is compared with the step before the crash.
       this.steps.forEach((step, n) => {
         const previous = latest.get(step.node);
@@ -127,14 +128,14 @@
       return !isRestart || field.differs(baseline, version.step);
     }
 
-    isDown(id) {
+    lastStep(id) {
       const node = this.data.processes[id];
-      return this.steps.findLast((step, n) => n <= this.cursor && step.node === node)?.isDown;
+      return this.steps.findLast((step, n) => n <= this.cursor && step.node === node);
     }
 
     drawBox(id, element) {
       const pinned = [...this.pins].map((path) => this.byPath.get(`${id}\n${path}`)).filter(Boolean), { isFigure } = this.data;
-      const width = element.clientWidth, isNarrow = !isFigure && width < NARROW_BOX, isDown = pinned.length && this.isDown(id);
+      const width = element.clientWidth, isNarrow = !isFigure && width < NARROW_BOX, isDown = pinned.length && this.lastStep(id)?.isDown;
       element.classList.toggle("narrow", isNarrow);
       element.classList.toggle("tall", isFigure);
       element.replaceChildren(...pinned.map((field) => {
@@ -170,8 +171,10 @@
         return make("li", {}, button(`c${field.id}`, () => this.follow(field, 0), { class: "changed", title: field.path }, make("b", {}, name), ` ${value}`), ...(line ? [make("i", {}, ...withCodeLinks(line))] : []));
       });
       const more = step.listed.length - changes.length, ran = step.ran ? ` ran ${step.ran.split("\n").map((name) => name.replace(/, (.*)/, " ($1)")).join(", ")}` : "";
+      const ended = step.isExit ? " exited." : " went down, and lost its memory.";
+      const previousEnd = this.steps[step.baseline + 1].isExit ? "exit" : "crash";
       return [
-        make("p", {}, make("span", { class: "state-title" }, `${step.node} at ${seconds(step)}`), ...withCodeLinks(step.isDown ? " went down, and lost its memory." : step.isRestart ? ` restarted${ran && ` and${ran}`}. Old values are from before the crash.` : ran)),
+        make("p", {}, make("span", { class: "state-title" }, `${step.node} at ${seconds(step)}`), ...withCodeLinks(step.isDown ? ended : step.isRestart ? ` restarted${ran && ` and${ran}`}. Old values are from before the ${previousEnd}.` : ran)),
         make("ul", {}, ...changes), ...(more ? [note(`And ${more} more changes.`)] : changes.length || step.isDown ? [] : [note("No field changed.")]),
         ...(hasState ? [] : [note(omitted)]),
       ];
@@ -191,7 +194,9 @@
     note() {
       const timers = this.owners.get(this.data.processes[this.owner])?.children.find((field) => field.name === "(timers)");
       const hasTimer = timers?.children.some((field) => field.text(this.cursor) !== null);
-      const text = this.isDown(this.owner) ? `${this.owner} is down.` : hasTimer ? "" : "No timer is pending.";
+      const { isDown, isExit } = this.lastStep(this.owner) ?? {};
+      const status = isExit ? "has exited. These are its last recorded values" : "is down";
+      const text = isDown ? `${this.owner} ${status}.` : hasTimer ? "" : "No timer is pending.";
       return [text, this.data.notice].filter(Boolean).map((each) => make("p", { class: "state-note" }, each));
     }
 

@@ -26,12 +26,13 @@ def summary(states: States, involved: Sequence[str]) -> str:
 
 def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
     owner = states.owners[id]
-    if _is_down(states, id, last):
+    exited = _describe_exit(states, id, last)
+    if _is_down(states, id, last) and not exited:
         yield f"{id} is down"
         return
     fields = telling_fields(owner, last, MAX_FIELDS)
     omitted = sum(1 for _ in owner.values(last)) - len(fields)
-    yield f"{id} at the end" + (
+    yield f"{id} {exited or 'at the end'}" + (
         f" ({len(fields)} of {len(fields) + omitted} fields):" if omitted else ":"
     )
     names = [field.name for field in fields]
@@ -46,7 +47,7 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
         yield f"  timer due at {timer.text(last)}: {timer.name}"
     if len(timers) > MAX_TIMERS:
         yield f"  (and more timers, from {len(timers)} lines in all)"
-    if not timers:
+    if not timers and not exited:
         yield "  no timer is pending"
 
 
@@ -66,6 +67,14 @@ def _is_down(states: States, id: str, step: int) -> bool:
     return latest is None or states.steps[latest].is_down
 
 
+def _describe_exit(states: States, id: str, step: int) -> str:
+    """Return the heading for the fields of a node that has exited by a step, or else ""."""
+    latest = states.last_step(id, step)
+    if latest is None or not states.steps[latest].is_exit:
+        return ""
+    return f"exited at {states.steps[latest].begin / 1e6:.6f} s; last recorded values"
+
+
 def _children(field: Field | None, step: int) -> list[Field]:
     children = field.children.values() if field else ()
     return [child for child in children if child.text(step) is not None]
@@ -74,7 +83,8 @@ def _children(field: Field | None, step: int) -> list[Field]:
 def describe_change(states: States, field: Field, step: int) -> str:
     """Describe how a step changed a field, without the line that did."""
     old, new = field.text(states.baseline(step)), field.text(step)
-    when = " before the crash" if states.steps[step].is_start else ""
+    end = "exit" if states.steps[states.baseline(step) + 1].is_exit else "crash"
+    when = f" before the {end}" if states.steps[step].is_start else ""
     owner = "" if field.owner == states.steps[step].node else f"{field.owner}."
     if new is None:
         return f"{owner}{field.path} removed (was {old})"
@@ -86,7 +96,7 @@ def describe_step(states: States, index: int) -> Iterator[str]:
     step = states.steps[index]
     messages = ", ".join(f"#{number}" for number in step.received)
     action = "went down" if step.is_down else f"received {messages}" if messages else "took a step"
-    action = "started" if step.is_start else action
+    action = "started" if step.is_start else "exited" if step.is_exit else action
     yield f"{step.node} {action} at {step.begin / 1e6:.6f} s"
     yield from (f"  ran {name}" for name in step.ran)
     changes = states.changes(index)
@@ -106,7 +116,8 @@ def describe_owner(states: States, id: str, step: int, in_full: bool) -> Iterato
     With `in_full`, a value whose description is cut is followed by its items, and a file by its lines.
     """
     owner, process = states.owners[id], states.owners[states.processes[id]]
-    yield f"{line(id, 40)}{' (not running)' if _is_down(states, id, step) else ''}:"
+    status = _describe_exit(states, id, step) or "not running"
+    yield line(id, 40) + (f" ({status}):" if _is_down(states, id, step) else ":")
     fields = list(owner.values(step))
     expanded = set(essential_fields(fields) or fields) if in_full else set()
     for field in fields:

@@ -1,8 +1,8 @@
 """Recording of a node's state after each step, and of the lines of the program that changed it.
 
 A trace function sees each call. It follows a function line by line only if the function has a line
-that can modify an object, and looks for changes after such a line. If a test's helper program has run since
-the last look, it also looks before the line, so that the line is not blamed for the helper's changes.
+that visibly modifies an object, and looks for changes after such a line. Any other code may modify one
+too, for example through an alias of a method, so it also looks before the line. Those changes get no line.
 """
 
 from __future__ import annotations
@@ -34,6 +34,8 @@ _MAX_WAITING = 200  # tasks and timers that are looked at
 _MAX_TIMES = 5  # due times that are listed for the timers from one line
 _MAX_SOURCE_CHARS = 120
 _STORES = frozenset({"STORE_ATTR", "STORE_SUBSCR", "STORE_SLICE", "DELETE_ATTR", "DELETE_SUBSCR"})
+_IN_PLACE = range(13, 26)  # the arguments of BINARY_OP for `+=`, `|=` and so on
+_CONSTANTS = ("LOAD_CONST", "LOAD_SMALL_INT")
 # The instructions that load a name, with the number of flag bits below its index.
 _NAME_SHIFTS = {"LOAD_METHOD": 0, "LOAD_GLOBAL": 1, "LOAD_ATTR": int(sys.version_info >= (3, 12))}
 _MUTATORS = frozenset(
@@ -55,7 +57,6 @@ class StateRecorder:
         self._id, self._loop, self._roots = id, loop, roots
         self._tree = StateTree({})
         self._is_attached = self._is_running = False
-        self._is_stale = False  # whether a helper program has run since the last look
         self._lines_left = MAX_TRACED_LINES
         self._ran: list[str] = []
         self._entry = 0  # the ID of the frame that `_ran` names last, while tasks are being resumed
@@ -87,7 +88,7 @@ class StateRecorder:
 
         def collect() -> None:
             self._job = None
-            self._look("")
+            self._look("", is_final=True)
             state.changes = self._tree.take()
             if is_idle:
                 state.changes += self._section(TIMERS, self._timers())
@@ -106,10 +107,9 @@ class StateRecorder:
         if getattr(sys.gettrace(), "__self__", None) is self:
             sys.settrace(None)
 
-    def _look(self, line: str) -> None:
-        self._is_stale = False
+    def _look(self, line: str, is_final: bool = False) -> None:
         with suppress(RecursionError):  # the stack is nearly full; a later look will succeed
-            cost = 1 + self._tree.update(line) // _DESCRIPTIONS_PER_LINE
+            cost = bool(line) + self._tree.update(line, is_final) // _DESCRIPTIONS_PER_LINE
             self._lines_left = max(0, self._lines_left - cost)
 
     # ---- Tracing ---------------------------------------------------------------------------------
@@ -125,18 +125,17 @@ class StateRecorder:
             is_own = self._is_own[code.co_filename]
         except KeyError:
             is_own = self._classify(code.co_filename)
-        if is_own is None:
+        if not is_own:
             return None
         writes = self._writing_lines(code)
         if not self._is_attached:  # no field is known yet, so name each function that may set one
-            if is_own and writes and code.co_flags & inspect.CO_NEWLOCALS:
+            if writes and code.co_flags & inspect.CO_NEWLOCALS:
                 self._note_run(frame)
             return None
-        if is_own:
-            self._note_entry(frame)
+        self._note_entry(frame)
         if not (writes and self._lines_left):
             return None
-        return self._line_tracer(writes, frame.f_lineno) if is_own else self._on_helper_line
+        return self._line_tracer(writes, frame.f_lineno)
 
     def _classify(self, file: str) -> bool | None:
         is_journal = any(file.replace(os.sep, ".").endswith(f".{name}.py") for name in JOURNALS)
@@ -188,22 +187,21 @@ class StateRecorder:
     def _line_tracer(self, writes: dict[int, str], current: int) -> Tracer:
         """Return the trace function for one call, which begins or resumes at the line `current`."""
 
+        def is_watched() -> bool:
+            return current in writes and self._lines_left > 0 and self._is_running
+
         def on_line(frame: FrameType, event: str, arg: object) -> Tracer:
             nonlocal current
-            if current in writes and self._lines_left and self._is_running and event != "exception":
+            if has_looked := event != "exception" and is_watched():
                 self._look(writes[current])
             current = frame.f_lineno
-            if self._is_stale and current in writes and self._lines_left and self._is_running:
+            if event == "line" and not has_looked and is_watched():
                 self._look("")
             return on_line
 
-        if self._is_stale and current in writes:
+        if is_watched():
             self._look("")
         return on_line
-
-    def _on_helper_line(self, frame: FrameType, event: str, arg: object) -> Tracer:
-        self._is_stale = True
-        return self._on_helper_line
 
     # ---- Timers and tasks ------------------------------------------------------------------------
 
@@ -262,15 +260,18 @@ class StateRecorder:
 
 
 def _lines_that_write(code: CodeType) -> Iterator[int]:
-    """Yield the line of each store and of each use of a mutator's name. `dis` would be slow."""
-    bytecode, argument = code.co_code, 0
+    """Yield the line of each store, in-place operator and mutator's name. `dis` would be slow."""
+    bytecode, argument, previous = code.co_code, 0, ""
     for start, end, line in code.co_lines():
         for offset in range(start, end, 2):
             name, argument = dis.opname[bytecode[offset]], argument | bytecode[offset + 1]
             shift = _NAME_SHIFTS.get(name)
             is_mutator = shift is not None and code.co_names[argument >> shift] in _MUTATORS
-            if line and (is_mutator or name in _STORES):
+            # A loop with `count += 1` would use up `MAX_TRACED_LINES`.
+            is_update = name == "BINARY_OP" and argument in _IN_PLACE and previous not in _CONSTANTS
+            if line and (is_mutator or is_update or name in _STORES):
                 yield line
+            previous = name
             argument = argument << 8 if name == "EXTENDED_ARG" else 0
 
 

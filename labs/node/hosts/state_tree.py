@@ -73,16 +73,19 @@ class StateTree:
         self._owners = [(_Field((name,)), owner) for name, owner in owners.items()]
         self._changes: dict[Path, Change] = {}
         self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
-        self._line = ""
+        self._line, self._skips_routine = "", False
         self._size = self._described = self.compared = 0
 
-    def update(self, line: str) -> int:
+    def update(self, line: str, is_final: bool = True) -> int:
         """Look for changes, and attribute them to a line of the program, or to none if it is "".
+
+        Only a final look without a line describes timers and tasks again, because that is slow.
 
         Returns:
             The number of collections and records that had to be described again.
         """
         self._line, self._described, self.compared = line, 0, 0
+        self._skips_routine = bool(line) or not is_final
         for root, owner in self._owners:
             self._known = {real_id(owner): f"<{root.path[0]}>"}
             form = form_of(owner)
@@ -130,7 +133,7 @@ class StateTree:
         """Return True for the most common values that need no update. The class is unchanged."""
         cls, items = field.cls, field.items
         if items is None:
-            return field.is_routine and bool(self._line)  # the look after the step updates it
+            return field.is_routine and self._skips_routine  # the look after the step updates it
         self.compared += len(field.children)
         if cls is list:
             return len(value) == field.size and all(map(is_, value[-MAX_ITEMS:], items))

@@ -57,7 +57,7 @@ class Shape(enum.Enum):
     SET = enum.auto()
     OBJECT = enum.auto()  # has attributes
     OPAQUE = enum.auto()  # belongs to a library, such as a lock
-    HIDDEN = enum.auto()  # the node itself and its equipment
+    HIDDEN = enum.auto()  # the node, its equipment, and a class that sets `_is_test_equipment`
 
 
 class Form(NamedTuple):
@@ -123,6 +123,8 @@ def _make_form(cls: type) -> Form:
     shape = (
         _SHAPES[base] if base else Shape.OPAQUE if is_library and not is_record else Shape.OBJECT
     )
+    if "_is_test_equipment" in members:
+        shape = Shape.HIDDEN
     if f"{module}.{name}" in _PRINTABLE:
         base = cls
     readers = (_members_of(each).get("__dict__") for each in bases)

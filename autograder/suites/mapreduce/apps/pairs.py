@@ -10,6 +10,8 @@ class Pairs:
     The values are sorted if `sort` is set, and otherwise keep the order in which `reduce` got them.
     """
 
+    _is_test_equipment = True  # omitted from the worker's recorded state
+
     def __init__(self, sort: bool) -> None:
         self._sort = sort
 

@@ -13,6 +13,8 @@ class Records:
     whenever the peak has grown.
     """
 
+    _is_test_equipment = True  # omitted from the worker's recorded state
+
     def __init__(self, nonce: str) -> None:
         self._nonce = nonce
         self._peak = 0

@@ -51,6 +51,8 @@ class Witness:
         mounted: A directory to `mount`, or "".
     """
 
+    _is_test_equipment = True  # omitted from the worker's recorded state
+
     def __init__(
         self, nonce: str, naps: dict[str, float], wild: float = 0.0, mounted: str = ""
     ) -> None:

@@ -67,6 +67,7 @@ class GroupHistory:
         stale: The requests, and the replies to requests, of a term that their receiver had left.
         servers: All senders and receivers of Raft messages.
         started: All real nodes, which excludes fake peers.
+        sizes: The size of each real node's group, including silent servers, or 0 if it is unknown.
     """
 
     periods: list[TermPeriod] = field(default_factory=list)
@@ -78,6 +79,7 @@ class GroupHistory:
     stale: set[int] = field(default_factory=set)
     servers: set[str] = field(default_factory=set)
     started: set[str] = field(default_factory=set)
+    sizes: dict[str, int] = field(default_factory=dict)
 
     def holders(self, index: int, term: int, at: int) -> set[str]:
         """Return the servers whose logs contain an entry at time `at`."""

@@ -233,6 +233,7 @@ class TraceReader:
                 self.logs.on_notification(event.now, event.node, event.detail)
             case "start":
                 self.group.started.add(event.node)
+                self.group.sizes[event.node] = len(event.peers)
             case "crash":
                 self._end_period(event.now, event.node)
 

@@ -186,9 +186,8 @@ def _merge_applied(events: Sequence[DiagramEvent], group: GroupHistory) -> Itera
         entries = [_applied_entry(item, group) for item in (first, *others)]
         if entries[0] is not None:
             first.name, first.key = "applied", f"entry {entries[0].index}"
-            first.text = line(
-                _describe_applied([item for item in entries if item], len(group.servers)), MAX_LABEL
-            )
+            text = _describe_applied([item for item in entries if item], group.sizes.get(first.src))
+            first.text = line(text, MAX_LABEL)
             first.detail = "\n".join(item.title for item in (first, *others)[:100])
         yield first
 
@@ -207,14 +206,20 @@ def _applied_entry(event: DiagramEvent, group: GroupHistory) -> Applied | None:
     return None
 
 
-def _describe_applied(entries: Sequence[Applied], servers: int) -> str:
+def _share(count: int, total: int | None, noun: str) -> str:
+    """Return `2 of 3 votes`, or `2 votes` if the total is unknown."""
+    number = f"{count} of {total}" if total else str(count)
+    return f"{number} {noun}{'' if (total or count) == 1 else 's'}"
+
+
+def _describe_applied(entries: Sequence[Applied], servers: int | None) -> str:
     first, last = entries[0], entries[-1]
     applied = (
         f"{first.command} ({_position(first.index, first.term)})"
         if len(entries) == 1
         else f"entries {first.index} to {last.index} (term {last.term})"
     )
-    return f"applies {applied}: stored on {first.holders} of {servers} servers"
+    return f"applies {applied}: stored on {_share(first.holders, servers, 'server')}"
 
 
 def _election_events(group: GroupHistory) -> Iterator[DiagramEvent]:
@@ -222,8 +227,8 @@ def _election_events(group: GroupHistory) -> Iterator[DiagramEvent]:
     for period in group.periods:
         if period.leads and period.server in group.started:
             voters = sorted({period.server, *period.voters}, key=natural_key)
-            votes = f"{len(voters)} of {len(group.servers)} votes: {_join_names(voters)}"
-            text = f"becomes leader in term {period.term} with {votes}"
+            votes = _share(len(voters), group.sizes.get(period.server), "vote")
+            text = f"becomes leader in term {period.term} with {votes}: {_join_names(voters)}"
             title = f"{line(period.server, 24)} {text}"
             yield DiagramEvent(period.begin, 0, ["mark", "leads"], period.server, "", text, title,
                          key=f"term {period.term}", name="leads")  # fmt: skip
