@@ -38,7 +38,7 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
     return replace(
         failure,
         involved=tuple(dict.fromkeys(filter(None, involved))),
-        faults=() if failure.stub else recent_faults(cluster.trace.events, evidence),
+        faults=() if failure.stub else recent_faults(cluster.trace, cluster.engine.now, evidence),
     )
 
 
