@@ -17,6 +17,7 @@ from autograder.suites.support.appends import check_appends
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times
+from autograder.suites.support.symptoms import Symptom
 from autograder.testing import (
     Cluster,
     First,
@@ -61,7 +62,12 @@ class Clerk(ClerkHandle):
         """Run a get, which must return `value`."""
         actual = await self.get(key, seconds)
         if actual != value:
-            raise self._failure(f"returned {short(actual)}; expected {short(value)}", "get", key)
+            raise self._failure(
+                Symptom.WRONG_VALUE,
+                f"returned {short(actual)}; expected {short(value)}",
+                "get",
+                key,
+            )
 
     async def must_append(
         self, key: str, value: str, old: str, seconds: float = OPERATION_TIMEOUT
@@ -70,7 +76,7 @@ class Clerk(ClerkHandle):
         actual = await self.append(key, value, seconds)
         if actual != old:
             problem = f"returned {short(actual)}; expected the old value {short(old)}"
-            raise self._failure(problem, "append", key, value)
+            raise self._failure(Symptom.WRONG_OLD_VALUE, problem, "append", key, value)
 
     def _describe_error(self, error: RPCError, expected: str) -> str:
         if error.code == OLD_REQUEST:

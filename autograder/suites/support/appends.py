@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from autograder.checkers import Operation
 from autograder.checkers.history import short
-from autograder.testing import Violation
+from autograder.suites.support.symptoms import OperationFailed, Symptom
 
 _TERMINATOR = ";"  # ends each appended string, and appears nowhere else in it
 
@@ -28,7 +28,8 @@ def check_appends(history: Iterable[Operation], key: str, value: str) -> None:
         offset = offsets.get(append.args[1])
         if offset is None:
             if append.returned is not None:
-                raise Violation(
+                raise OperationFailed(
+                    Symptom.LOST_APPEND,
                     f"{describe(append)} returned, but its string is missing from the final value",
                     [append],
                 )
@@ -36,7 +37,8 @@ def check_appends(history: Iterable[Operation], key: str, value: str) -> None:
         _check_old_value(append, value[:offset])
         before = latest.get(append.client)
         if before is not None and offsets[before.args[1]] > offset:
-            raise Violation(
+            raise OperationFailed(
+                Symptom.REORDERED,
                 f"{describe(before)} returned before {describe(append)} began, "
                 "but its string comes later in the final value",
                 [before, append],
@@ -52,13 +54,16 @@ def _find_offsets(appends: list[Operation], key: str, value: str) -> dict[str, i
     for part in value.split(_TERMINATOR):
         text = part + _TERMINATOR if offset + len(part) < len(value) else part
         if text in offsets:
-            raise Violation(
+            raise OperationFailed(
+                Symptom.APPLIED_TWICE,
                 f"{describe(known[text])} was applied twice: {text!r} appears twice in the value",
                 [known[text]],
             )
         if text and text not in known:
-            raise Violation(
-                f"the value of {key!r} contains {short(text)}, which no client appended", []
+            raise OperationFailed(
+                Symptom.WRONG_VALUE,
+                f"the value of {key!r} contains {short(text)}, which no client appended",
+                [],
             )
         if text:
             offsets[text] = offset
@@ -69,7 +74,8 @@ def _find_offsets(appends: list[Operation], key: str, value: str) -> dict[str, i
 def _check_old_value(append: Operation, before: str) -> None:
     """Raise `Violation` unless an append returned `before`, the part of the value that precedes it."""
     if append.returned is not None and append.result != before:
-        raise Violation(
+        raise OperationFailed(
+            Symptom.WRONG_OLD_VALUE,
             f"{describe(append)} returned {short(append.result)}; "
             f"expected {short(before)}, which precedes its string in the final value",
             [append],

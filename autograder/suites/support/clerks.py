@@ -1,4 +1,7 @@
-"""The base of the handles through which tests run a clerk's operations and check their outcomes."""
+"""The base of the handles through which tests run a clerk's operations and check their outcomes.
+
+Each failure has a symptom; `symptoms.cite_symptoms` maps it to a requirement of the calling lab.
+"""
 
 from __future__ import annotations
 
@@ -9,6 +12,7 @@ from typing import Any
 from autograder.checkers import MAYBE
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.pending import operation_name, overdue
+from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.testing import Cluster, Member, Session, Violation
 from labs.node import CallTimeout, RPCError
 
@@ -37,13 +41,15 @@ class ClerkHandle:
                 return await self.session.invoke(name, *args)  # this spares a timer
             return await self._invoke(seconds, type, name, *args)
         except TimeoutError:
-            raise self._failure(overdue(seconds), name, *args) from None
+            raise self._failure(Symptom.OVERDUE, overdue(seconds), name, *args) from None
         except RPCError as error:
             if error.code in raises:
                 raise
             allowed = f"a result or one of the documented errors of {name}"
             problem = self._describe_error(error, allowed if raises else "no error")
-            raise self._failure(f"raised {problem}", name, *args) from None
+            gave_up = error.code == CallTimeout.code
+            symptom = Symptom.GAVE_UP if gave_up else Symptom.UNDOCUMENTED_ERROR
+            raise self._failure(symptom, f"raised {problem}", name, *args) from None
 
     async def _invoke(self, seconds: float, type: Any, name: str, *args: Any) -> Any:
         async with asyncio.timeout(seconds):
@@ -55,5 +61,6 @@ class ClerkHandle:
             expected = "the clerk to retry until it receives a reply"
         return f"{kind} ({error.text or error.code}); expected {expected}"
 
-    def _failure(self, predicate: str, name: str, *args: Any) -> Violation:
-        return Violation(f"{operation_name(self.id, name, *args)} {predicate}", [self.session.last])
+    def _failure(self, symptom: Symptom, predicate: str, name: str, *args: Any) -> Violation:
+        sentence = f"{operation_name(self.id, name, *args)} {predicate}"
+        return OperationFailed(symptom, sentence, [self.session.last])

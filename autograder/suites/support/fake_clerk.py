@@ -12,7 +12,8 @@ import msgspec
 from autograder.checkers import Operation
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.pending import operation_name
-from autograder.testing import Cluster, Member, NodeFault, Violation
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.testing import Cluster, Member, NodeFault
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain
@@ -62,7 +63,7 @@ class FakeClerk:
         except CallTimeout:
             operation = operation_name(self.id, name, *args)
             message = f"{self._server.id} did not reply to {operation} within {self.timeout:g} s"
-            raise Violation(message, [self.last]) from None
+            raise OperationFailed(Symptom.NO_REPLY, message, [self.last]) from None
         except RPCError as error:
             cluster.history.end(number, cluster.engine.now, error=error.code)
             raise

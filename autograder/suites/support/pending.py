@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any
+from typing import Any, Unpack
 
 from autograder.checkers import Operation
 from autograder.checkers.history import format_call
-from autograder.testing import Violation
+from autograder.cluster.runner.violation import Facts
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.testing import Requirement, Violation
 
 
 def operation_name(client: str, name: str, *args: Any) -> str:
@@ -45,6 +47,14 @@ class PendingOperation:
         await asyncio.wait([self.task], timeout=seconds)
         return self.task.done()
 
-    def failure(self, predicate: str) -> Violation:
-        """Return a failure whose message is the operation's name followed by `predicate`."""
-        return Violation(f"{self.name} {predicate}", self._evidence())
+    def failure(
+        self, predicate: str, cause: Requirement | Symptom | None = None, **facts: Unpack[Facts]
+    ) -> Violation:
+        """Return a failure whose message is the operation's name followed by `predicate`.
+
+        A lab's own check passes its requirement and any facts. A shared check passes a symptom.
+        """
+        sentence, evidence = f"{self.name} {predicate}", self._evidence()
+        if isinstance(cause, Symptom):
+            return OperationFailed(cause, sentence, evidence)
+        return cause.broken(sentence, evidence, **facts) if cause else Violation(sentence, evidence)

@@ -10,6 +10,7 @@ from autograder.checkers.history import short
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.pending import PendingOperation, operation_name, overdue
+from autograder.suites.support.symptoms import Symptom
 from autograder.testing import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 
@@ -90,9 +91,10 @@ class Clerk(ClerkHandle):
             if sent > MAX_PROCESS_RATE * self.max_rate / MAX_REQUEST_RATE:
                 raise operation.failure(
                     f"has not returned, and its process sent {sent} requests in one second; "
-                    f"expected at most {self.max_rate} for each operation"
+                    f"expected at most {self.max_rate} for each operation",
+                    Symptom.TOO_MANY_REQUESTS,
                 )
-        raise operation.failure(overdue(seconds))
+        raise operation.failure(overdue(seconds), Symptom.OVERDUE)
 
     def violation(self, sentence: str) -> Violation:
         """Return a `Violation` for the clerk's last operation, with the clerk's ID before `sentence`."""
@@ -110,9 +112,11 @@ class Clerk(ClerkHandle):
     async def must_put(self, key: str, value: str, version: int, *allowed: Result) -> Result:
         """Run a put, whose outcome must be one of `allowed` (by default, `Result.APPLIED`)."""
         result = await self.put(key, value, version)
-        if result not in (allowed or (Result.APPLIED,)):
-            expected = " or ".join(EXPECTED[item] for item in allowed or (Result.APPLIED,))
-            raise self._failure(f"{result.value}; expected {expected}", "put", key, value, version)
+        allowed = allowed or (Result.APPLIED,)
+        if result not in allowed:
+            expected = " or ".join(EXPECTED[item] for item in allowed)
+            problem = f"{result.value}; expected {expected}"
+            raise self._failure(_put_symptom(result, allowed), problem, "put", key, value, version)
         return result
 
     async def must_get(self, key: str, value: str, version: int) -> None:
@@ -123,13 +127,23 @@ class Clerk(ClerkHandle):
                 "raised KeyDoesNotExist" if entry is None else f"returned {format_entry(entry)}"
             )
             expected = format_entry(Entry(value, version))
-            raise self._failure(f"{observed}; expected {expected}", "get", key)
+            raise self._failure(Symptom.WRONG_VALUE, f"{observed}; expected {expected}", "get", key)
 
     async def must_miss(self, key: str) -> None:
         """Run a get, which must raise `KeyDoesNotExist`."""
         if entry := await self.get(key):
             problem = f"returned {format_entry(entry)}; expected KeyDoesNotExist"
-            raise self._failure(problem, "get", key)
+            raise self._failure(Symptom.WRONG_VALUE, problem, "get", key)
+
+
+def _put_symptom(result: Result, allowed: tuple[Result, ...]) -> Symptom:
+    if result is Result.MAYBE:
+        return Symptom.NEEDLESS_MAYBE
+    if result is Result.APPLIED:
+        return Symptom.WRONG_OUTCOME
+    if Result.MISSING in allowed or Result.REJECTED in allowed:
+        return Symptom.WRONG_REJECTION
+    return Symptom.MISSING_MAYBE if Result.MAYBE in allowed else Symptom.WRONG_OUTCOME
 
 
 def format_entry(entry: Entry) -> str:
