@@ -1116,7 +1116,7 @@ NAMES: dict[str, str] = {
         LONGEST=autograder.cluster.runner.judgment:_MAX_MESSAGE_LENGTH PATIENCE=_SLOW_FAILURE
         PLACES=autograder.cluster.runner.judgment:_LOCATION_FRAMES
         PRINTED=autograder.cluster.runner.excerpt:OUTPUT_HEADING SIGN=labs.node.hosts.output:TAG
-        _WALL_HOSTS first_of=autograder.cluster.runner.judgment:_first_exception
+        _WALL_HOSTS first_of=autograder.cluster.runner.violation:first_exception
         place_of=autograder.cluster.runner.judgment:_failure_location
         said_by=autograder.cluster.runner.judgment:failure_message
         with_output=autograder.cluster.runner.judgment:with_output

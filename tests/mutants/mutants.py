@@ -104,37 +104,46 @@ def all_mutants() -> list[Mutant]:
 
 def apply(mutant: Mutant, solutions: Path, target: Path) -> Path:
     """Copy `solutions` to `target` and apply the mutant there, or raise `MutantError`."""
+    edited = edited_files(mutant, solutions)
     ignore = shutil.ignore_patterns("__pycache__")
     shutil.copytree(solutions, target, ignore=ignore)
     if design := mutant.recipe.design:
-        if not (DESIGNS / design / mutant.lab).is_dir():
-            raise MutantError(f"mutant {mutant} edits {design}, which is no solution of its lab")
         shutil.copytree(DESIGNS / design, target, ignore=ignore, dirs_exist_ok=True)
-    for edit in mutant.recipe.edits:
-        _apply_edit(edit, mutant, target)
-    for file in {edit.file for edit in mutant.recipe.edits}:
-        _check_syntax(file, mutant, target)
+    for file, text in edited.items():
+        _check_syntax(file, text, mutant)
+        (target / file).write_text(text, encoding="utf-8")
     return target
 
 
-def _apply_edit(edit: Edit, mutant: Mutant, root: Path) -> None:
+def edited_files(mutant: Mutant, solutions: Path) -> dict[str, str]:
+    """Return the text of each file that a mutant changes, or raise `MutantError`."""
+    design = mutant.recipe.design
+    if design and not (DESIGNS / design / mutant.lab).is_dir():
+        raise MutantError(f"mutant {mutant} edits {design}, which is no solution of its lab")
     is_on_own_layers = all(original_name(test) != test for test in mutant.recipe.caught_by)
-    if edit.file not in (own_files() if is_on_own_layers else LABS[mutant.lab].files):
-        raise MutantError(f"mutant {mutant} edits {edit.file}, which students do not write")
-    path = root / edit.file
-    text = path.read_text(encoding="utf-8")
+    texts: dict[str, str] = {}
+    for edit in mutant.recipe.edits:
+        if edit.file not in (own_files() if is_on_own_layers else LABS[mutant.lab].files):
+            raise MutantError(f"mutant {mutant} edits {edit.file}, which students do not write")
+        root = DESIGNS / design if design and (DESIGNS / design / edit.file).exists() else solutions
+        text = texts.get(edit.file) or (root / edit.file).read_text(encoding="utf-8")
+        texts[edit.file] = _apply_edit(edit, text, mutant)
+    return texts
+
+
+def _apply_edit(edit: Edit, text: str, mutant: Mutant) -> str:
     if (count := text.count(edit.old)) != 1 or not edit.old:
         first_line = edit.old.strip().partition("\n")[0]
         raise MutantError(
             f"mutant {mutant} does not apply: in {edit.file}, the text to replace must occur once, "
             f"and occurs {count} times: {first_line!r}. Has the solution changed?"
         )
-    path.write_text(text.replace(edit.old, edit.new), encoding="utf-8")
+    return text.replace(edit.old, edit.new)
 
 
-def _check_syntax(file: str, mutant: Mutant, root: Path) -> None:
+def _check_syntax(file: str, text: str, mutant: Mutant) -> None:
     try:
-        compile((root / file).read_text(encoding="utf-8"), file, "exec", dont_inherit=True)
+        compile(text, file, "exec", dont_inherit=True)
     except SyntaxError as error:
         raise MutantError(f"mutant {mutant} causes a syntax error in {file}: {error}") from None
 

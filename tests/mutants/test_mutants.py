@@ -11,8 +11,9 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.grading.suite_session import worker_cpu
-from autograder.testing import suite_of
+from autograder.testing import Failure, Kind, Outcome, Rule, Verdict, suite_of
 from tests.mutants import runner
+from tests.mutants.diagnosis import misdiagnosis
 from tests.mutants.mutants import (
     SOLUTIONS,
     Edit,
@@ -21,6 +22,7 @@ from tests.mutants.mutants import (
     Recipe,
     all_mutants,
     apply,
+    edited_files,
     mutants_of,
     read,
 )
@@ -52,6 +54,21 @@ def test_a_mutant_is_caught(mutant: Mutant, hybrid_runner: HybridRunner, tmp_pat
 def test_every_test_catches_a_mutant(lab: str) -> None:
     failed = {name for mutant in mutants_of(lab) for name in mutant.recipe.caught_by}
     assert sorted(suite_of(lab, optional=True).keys() - failed) == []
+
+
+@by_lab
+def test_every_edit_still_applies(lab: str) -> None:
+    for mutant in mutants_of(lab):
+        assert edited_files(mutant, SOLUTIONS)
+
+
+@by_lab
+def test_every_mutant_names_the_rules_that_it_breaks(lab: str) -> None:
+    keys = {rule.key for rule in LABS[lab].rules}
+    keys |= {f"{rule.lab}: {rule.key}" for other in LABS.values() for rule in other.rules}
+    for mutant in mutants_of(lab):
+        assert mutant.recipe.breaks or mutant.recipe.crashes, str(mutant)
+        assert keys.issuperset(mutant.recipe.breaks), str(mutant)
 
 
 # --- the mutation tools -----------------------------------------------------------------------
@@ -147,3 +164,27 @@ def test_a_malformed_mutant_file_is_rejected(text: str, why: str, tmp_path: Path
         read(file)
     assert "mutant mapreduce/odd" in str(raised.value)
     assert why in str(raised.value)
+
+
+RETRIES = Rule("kv", "Retries", 3)
+
+
+@pytest.mark.parametrize(
+    ("failure", "flaw"),
+    [
+        (Failure(Kind.PROGRESS, RETRIES, at_fault="c1", files=("kv/clerk.py",)), ""),
+        (Failure(Kind.ERROR, exception="KeyError"), ""),
+        (Failure(Kind.PROGRESS, RETRIES, at_fault="n1", files=("kv/server.py",)), "blames n1"),
+        (Failure(Kind.PROGRESS, Rule("kv", "Maybe", 4)), "cites 4"),
+        (Failure(Kind.UNCLASSIFIED), "cites no rule"),
+        (Failure(Kind.SAFETY, RETRIES), "calls a safe mutant unsafe"),
+        (Failure(Kind.ERROR, exception="AttributeError"), "crashed"),
+        (Failure(Kind.PROGRESS, RETRIES, exception="AttributeError"), "crashed"),
+    ],
+)
+def test_a_wrong_diagnosis_is_noticed(failure: Failure, flaw: str) -> None:
+    edits = [Edit("kv/clerk.py", "a", "b")]
+    recipe = Recipe("Odd.", ["test"], edits, breaks=["3"], safe=True, crashes=["KeyError"])
+    outcome = Outcome(1, Verdict.FAIL, "", 0, 0.0, 0.0, failure=failure)
+    found = misdiagnosis(Mutant("kv", "odd", recipe), outcome)
+    assert found.startswith(flaw) if flaw else not found
