@@ -52,6 +52,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         optional: Whether the test is `@optional`. It counts only if a course has given it points.
         failure: The record of the reported run, or None if it did not fail or the verdict is older.
         events: The length of the reported run, if it did not pass.
+        enforces: The keys of the lab's rules that the test enforces.
     """
 
     __test__ = False
@@ -73,6 +74,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     optional: bool = False
     failure: Failure | None = None
     events: int = 0
+    enforces: tuple[str, ...] = ()
 
     @property
     def expected(self) -> str:

@@ -40,6 +40,7 @@ from autograder.grading.run_logs import run_logs
 from autograder.grading.suite_session import SuiteSession, is_students_test, suite_session
 from autograder.grading.sweep.sweeps import sweeps_of
 from autograder.grading.task_warnings import attach_warning
+from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.failure_text import format_failure
 from autograder.suites.seeds import runs_of
@@ -194,6 +195,7 @@ def _build_verdict(
         optional=is_optional(item.obj),
         failure=reported.failure,
         events=0 if passed else reported.events,
+        enforces=enforced_rules(item.obj, lab_name(item.path)),
     )
 
 

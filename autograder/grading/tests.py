@@ -12,9 +12,10 @@ from typing import NamedTuple
 import msgspec
 import pytest
 
-from autograder.catalog import Lab
+from autograder.catalog import LABS, Lab
 from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
+    citations_of,
     is_optional,
     original_name,
     points_of,
@@ -128,6 +129,13 @@ def tests_in(module: ModuleType, optional: bool = False) -> Iterator[ListedTest]
     for name, function in functions_in(module, optional):
         promise = " ".join((inspect.getdoc(function) or name).split())
         yield ListedTest(name, points_of(function), promise, function)
+
+
+def enforced_rules(test: Test, lab: str) -> tuple[str, ...]:
+    """Return the keys of the rules that a test enforces. A section stands for its unnumbered rules."""
+    cited = {(each.section, number) for each in citations_of(test) for number in each.rules or [0]}
+    rules = LABS[lab].rules if cited and lab in LABS and LABS[lab].has_suite else []
+    return tuple(rule.key for rule in rules if (rule.section, rule.number) in cited)
 
 
 def lab_verdict(

@@ -12,12 +12,17 @@ import sys
 import textwrap
 from pathlib import Path
 
-from autograder.sanitize import MAX_EVIDENCE, block
+from autograder.cluster.runner.excerpt import OUTPUT_HEADING
+from autograder.cluster.runner.recent_faults import MAX_FAULTS
+from autograder.cluster.runner.task_report import FAILED_HEADING, without_tasks
+from autograder.failure import Failure
+from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import TestVerdict
 
 LABEL_WIDTH = 10  # the column at which a field's text starts
 _COPIED_FIELDS = ("repeat", "replay", "diagram", "log")  # commands and paths
 _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
+_OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
 _MIN_TEXT_WIDTH = 20  # however narrow the terminal or deep the indentation
 _CARETS = re.compile(r" *[~^]+$")  # a traceback's marks below a line of code
 _UNBREAKABLE = re.compile(r'`[^`]+`|File "[^"]+", line \d+')
@@ -26,15 +31,59 @@ _GLUE = "\0"  # replaces the spaces at which a line must not break
 
 def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
     """Format a failure: the expected and observed behavior, and how to repeat the run."""
-    return format_fields(
-        ("expected", verdict.expected),
-        ("observed", block(verdict.evidence, MAX_EVIDENCE)),
-        ("handout", verdict.citation),
-        ("state", state_with_hint(verdict.state, "" if picture else verdict.command)),
-        ("repeat", verdict.command),
-        ("minimized", verdict.smaller),
-        ("diagram", picture),
-    )
+    return format_fields(*failure_fields(verdict, bool(picture)).items(), ("diagram", picture))
+
+
+def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str, str]:
+    """Return the sanitized fields of a failure by label, with the essential ones first."""
+    observed, details = split_evidence(block(verdict.evidence, MAX_EVIDENCE))
+    context = "" if verdict.expected == verdict.promise else f": {verdict.promise}"
+    fields = {
+        "expected": line(verdict.expected, MAX_SENTENCE),
+        "observed": observed,
+        **cause_fields(verdict.failure),
+        "handout": line(verdict.citation, MAX_SENTENCE),
+        "test": line(verdict.name + context, MAX_SENTENCE),
+        "details": details,
+        "state": state_with_hint(verdict.state, "" if has_diagram else verdict.command),
+        "repeat": line(verdict.command, MAX_EVIDENCE),
+        "minimized": line(verdict.smaller, MAX_SENTENCE),
+    }
+    return {label: text for label, text in fields.items() if text}
+
+
+def cause_fields(failure: Failure | None) -> dict[str, str]:
+    """Return the fields with the program at fault and the injected faults, which may be empty."""
+    if failure is None or failure.stub:
+        return {}
+    node, files = failure.at_fault, ", ".join(failure.files)
+    return {
+        "at fault": line(f"{node} ({files})" if node and files else node or files, MAX_SENTENCE),
+        "faults": "\n".join(line(fault, MAX_SENTENCE) for fault in failure.faults[-MAX_FAULTS:]),
+    }
+
+
+def split_evidence(evidence: str) -> tuple[str, str]:
+    """Split a failure message into a start that fits a report's first screen, and the details.
+
+    The start also quotes a background task's first exception, which is often the cause.
+    """
+    start = without_tasks(evidence).partition(f"\n{OUTPUT_HEADING}")[0]
+    if _rows(start) > _OBSERVED_ROWS:
+        start = start.partition("\nTraceback ")[0]
+    start = "\n".join(start.split("\n")[:_OBSERVED_ROWS])
+    while _rows(start) > _OBSERVED_ROWS and "\n" in start:
+        start = start.rpartition("\n")[0]
+    shown = block(start, _OBSERVED_ROWS * (_OBSERVED_WIDTH + 1))
+    details = evidence.removeprefix(shown).lstrip("\n")  # a line that was cut appears again in full
+    messages = evidence.partition(f"\n{OUTPUT_HEADING}")[0]
+    if exception := messages.partition(f"\n{FAILED_HEADING}\n")[2].partition("\n")[0]:
+        shown += f"\nA background task failed on {exception.strip()}"
+    return shown, details
+
+
+def _rows(text: str) -> int:
+    return sum(len(each) // _OBSERVED_WIDTH + 1 for each in text.split("\n"))
 
 
 def state_with_hint(state: str, command: str) -> str:
@@ -82,9 +131,9 @@ def wrap(text: str, width: int | None = None, *, label: str = "", strict: bool =
     """
     room = (width or terminal_width()) - len(label)
     lines, wrapped = text.split("\n"), []
-    for line, following in zip(lines, [*lines[1:], ""], strict=True):
-        is_marked = not strict and (_CARETS.match(line) or _CARETS.match(following))
-        wrapped += [line] if is_marked or len(line) <= room else _break_line(line, room, strict)
+    for row, following in zip(lines, [*lines[1:], ""], strict=True):
+        is_marked = not strict and (_CARETS.match(row) or _CARETS.match(following))
+        wrapped += [row] if is_marked or len(row) <= room else _break_line(row, room, strict)
     return label + f"\n{' ' * len(label)}".join(wrapped)
 
 

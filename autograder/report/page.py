@@ -9,10 +9,10 @@ from autograder.report.render.html import document, render_failure, render_headi
 from autograder.report.summary import (
     confinement,
     describe_optional,
+    describe_total,
     describe_unavailable,
     group_failures,
     has_failure,
-    undecided_suffix,
 )
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
@@ -57,7 +57,7 @@ def _problem(message: str) -> str:
 
 
 def _summary(lab: LabVerdict) -> str:
-    points = f"{lab.points} of {lab.max_points} points{undecided_suffix(lab)}"
+    points = escaped(describe_total(lab))
     return f"<li><b>{escaped(lab.lab)}</b>: {points}</li>"
 
 

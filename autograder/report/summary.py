@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from autograder.checkers.labels import counted
 from autograder.cluster.sandbox import SANDBOX_LEVELS
+from autograder.failure import RULES, Kind
+from autograder.report.rule_status import rule_label
+from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,
@@ -11,6 +15,35 @@ from autograder.verdict import (
     TestVerdict,
     Verdict,
 )
+
+_MAX_GUARANTEES = 2  # named next to a total
+_MAX_NAME = 120  # characters in the name of a guarantee, a method or a test
+_TITLES = {  # of the failures that cite no rule
+    Kind.SAFETY: "A safety guarantee is broken",
+    Kind.ERROR: "An error in the program",
+    Kind.PROGRESS: "An expected event did not happen in time",
+    Kind.COST: "Too many messages, or too much time or space",
+    Kind.DEVIATION: "A deviation from the handout",
+    Kind.UNCLASSIFIED: "A failed check that cites no rule",
+}
+
+
+def describe_total(lab: LabVerdict) -> str:
+    """Return a lab's total, such as "92 of 100 points; breaks mutual exclusion"."""
+    return f"{lab.points} of {lab.max_points} points{undecided_suffix(lab)}{cause_suffix(lab)}"
+
+
+def cause_suffix(lab: LabVerdict) -> str:
+    """Return the broken guarantees that follow a total, or the remark that only stubs ran, or ""."""
+    decided = [test for test in lab.tests if test.verdict is not Verdict.UNKNOWN]
+    if decided and all(map(is_stub, decided)):
+        return "; not written yet"
+    shown = [first.failure.guarantee for first, *_ in group_failures(lab.tests) if first.failure]
+    broken = dict.fromkeys(filter(None, [*shown, *lab.broken_guarantees]))
+    names = [line(name, _MAX_NAME) for name in broken][:_MAX_GUARANTEES]
+    if more := len(broken) - len(names):
+        return f"; breaks {', '.join(names)} and {counted(more, 'more guarantee')}"
+    return f"; breaks {' and '.join(names)}" if names else ""
 
 
 def confinement(level: str) -> str:
@@ -21,20 +54,86 @@ def confinement(level: str) -> str:
 
 
 def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
-    """Group the tests that did not pass by the first line of their failure message.
+    """Group the tests that did not pass by their problem, with the gravest problem first.
+
+    Each group starts with the test to show in full: the shortest failure of the gravest kind,
+    preferably one that names a program. Equally grave groups keep the order of `tests`.
 
     Tests that this system cannot run are omitted; see `describe_unavailable`. So are optional tests
     that were not attempted; see `describe_optional`.
     """
-    groups: dict[str, list[TestVerdict]] = {}
-    for test in tests:
-        if has_failure(test):
-            groups.setdefault(test.evidence.partition("\n")[0], []).append(test)
-    return list(groups.values())
+    groups: dict[object, list[TestVerdict]] = {}
+    for test in filter(has_failure, tests):
+        groups.setdefault(_problem(test), []).append(test)
+    for group in groups.values():
+        group.insert(0, group.pop(group.index(min(group, key=_preference))))
+    return sorted(groups.values(), key=lambda group: _gravity(group[0]))
+
+
+def _problem(test: TestVerdict) -> object:
+    """Return a value that is equal for the failures of one group."""
+    if (failure := test.failure) is None:
+        return None, test.evidence.partition("\n")[0]
+    exception = failure.exception if failure.kind is Kind.ERROR else ""
+    return failure.stub or failure.rule or (failure.kind, exception)
+
+
+def _gravity(test: TestVerdict) -> tuple[bool, bool, int]:
+    """Return a sort key. The stubs of later steps must not hide a bug in the code that is written."""
+    return not test.counts, is_stub(test), test.failure.kind.rank if test.failure else len(Kind)
+
+
+def _preference(test: TestVerdict) -> tuple[int, ...]:
+    if test.failure is None or test.failure.stub:
+        return _gravity(test)
+    names_program = test.failure.at_fault or test.failure.files
+    is_hidden = not test.command  # students cannot repeat it
+    return *_gravity(test), is_hidden, not names_program, test.events
+
+
+def is_stub(test: TestVerdict) -> bool:
+    """Return whether a test failed because it reached a method that is not written yet."""
+    return bool(test.failure and test.failure.stub)
+
+
+def problem_title(lab: str, test: TestVerdict) -> str:
+    """Name the problem of the group that starts with this test, as in "Rule 3 (Retries)"."""
+    if (failure := test.failure) is None:
+        return line(test.name, _MAX_NAME)
+    if failure.stub:
+        return f"{line(failure.stub, _MAX_NAME)} is not written yet"
+    if rule := failure.rule:
+        other_lab = "" if rule.lab == lab else f" of {line(rule.lab, _MAX_NAME)}"
+        return "Rule " * (rule.number > 0 and rule.section == RULES) + rule_label(rule) + other_lab
+    if failure.kind is Kind.ERROR and failure.exception:
+        return f"An unexpected {line(failure.exception, _MAX_NAME)}"
+    return _TITLES[failure.kind]
+
+
+def problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[TestVerdict]]]:
+    """Return the groups of `group_failures`, each after its heading."""
+    groups, titled = group_failures(tests), []
+    for number, group in enumerate(groups, 1):
+        first = group[0]
+        title = problem_title(lab, first) + ("" if first.counts else " (optional)")
+        if first.failure:
+            title += f", in {counted(len(group), 'test')}"
+        label = "Undecided" if first.verdict is Verdict.UNKNOWN else f"Problem {number}"
+        titled.append((title if is_stub(first) else f"{label}: {title}", group))
+    return titled
+
+
+def describe_others(group: list[TestVerdict]) -> str:
+    """Name the tests of a group that are not shown in full, unless they merely reached a stub."""
+    first, *others = group
+    if not others or is_stub(first):
+        return ""
+    names = ", ".join(test.name for test in others)
+    return line(f"in {counted(len(others), 'more test')}: {names}", MAX_EVIDENCE)
 
 
 def has_failure(test: TestVerdict) -> bool:
-    """Return whether a report describes a test's failure in full."""
+    """Return whether a report lists a test among the failures."""
     is_relevant = test.counts or test.is_attempted
     return test.verdict is not Verdict.PASS and is_relevant and not is_unavailable(test)
 

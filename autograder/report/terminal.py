@@ -1,4 +1,4 @@
-"""The grade report for a terminal: a table of verdicts followed by the failures."""
+"""The grade report for a terminal: the total, the rules, the failures and a table of verdicts."""
 
 from __future__ import annotations
 
@@ -6,24 +6,26 @@ from collections import Counter
 
 from rich import box
 from rich.console import Console
-from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
-from autograder.checkers.labels import counted
-from autograder.report.failure_text import state_with_hint
+from autograder.report.failure_text import failure_fields, format_fields, wrap, wrap_fields
+from autograder.report.rule_status import Status, describe_rules
 from autograder.report.summary import (
     confinement,
     describe_optional,
+    describe_others,
+    describe_total,
     describe_unavailable,
     group_failures,
-    undecided_suffix,
+    is_stub,
+    problems,
 )
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
-_LABEL_WIDTH = len("minimized")  # the longest label of a failure's fields
 _STYLES = {Verdict.PASS: "green", Verdict.FAIL: "bold red", Verdict.UNKNOWN: "bold yellow"}
+_RULE_STYLES = {Status.BROKEN: "bold red", Status.NOT_BROKEN: "green"}
 
 
 def show(grade: Grade, console: Console, real: bool = True, verbose: bool = False) -> None:
@@ -35,19 +37,24 @@ def show(grade: Grade, console: Console, real: bool = True, verbose: bool = Fals
         real: Whether to include the wall-clock time of each test.
         verbose: Whether to list every test even if there are several labs.
     """
-    if version := grade.provenance.version:
-        console.print(Text(f"autograder {line(version, MAX_SENTENCE)}", "dim"))
     for problem in grade.problems:
         console.print(Text.assemble(("problem", "bold red"), f"  {line(problem, MAX_SENTENCE)}"))
-    if verbose or len(grade.labs) == 1:
-        for lab in grade.labs:
-            _show_lab(lab, grade.root, console, real)
+    if len(grade.labs) == 1:
+        _show_lab(grade.labs[0], grade.root, console, real)
     else:
-        console.print(_overview(grade))
-        for lab in grade.labs:
-            _show_failures(lab, console, f"{lab.lab}: ")
-    if len(grade.labs) > 1:
         console.print(summary(_total(grade)))
+        for lab in grade.labs:
+            if verbose:
+                console.print()
+                _show_lab(lab, grade.root, console, real)
+            elif any(test.verdict is not Verdict.PASS for test in lab.reported):
+                console.print()
+                _show_findings(lab, console)
+        if not verbose:
+            console.print("", _overview(grade), "")
+        console.print(summary(_total(grade)))
+    if version := grade.provenance.version:
+        console.print(Text(f"autograder {line(version, MAX_SENTENCE)}", "dim"))
     if sandbox := confinement(grade.provenance.sandbox):
         console.print(sandbox, style="bold yellow" if grade.provenance.sandbox == "none" else "dim")
 
@@ -80,14 +87,21 @@ def _total(grade: Grade) -> LabVerdict:
 
 
 def _show_lab(lab: LabVerdict, root: str, console: Console, real: bool = True) -> None:
-    console.print(table(lab, root, real))
-    _show_failures(lab, console)
+    _show_findings(lab, console)
+    console.print("", table(lab, root, real))
+    console.print(summary(lab))  # again, because the start may have scrolled out of view
+    if group_failures(lab.tests):
+        console.print("The failures are explained above the table, with the gravest one first.")
+
+
+def _show_findings(lab: LabVerdict, console: Console) -> None:
     console.print(summary(lab))
-
-
-def _show_failures(lab: LabVerdict, console: Console, prefix: str = "") -> None:
-    for group in group_failures(lab.reported):
-        _show_failure(group, console, prefix)
+    for status, rules in describe_rules(lab.lab, lab.reported).items():
+        text = Text(wrap(f"  {status.value}: {rules}", console.width))
+        text.highlight_words([f"{status.value}:"], _RULE_STYLES.get(status, "yellow"))
+        console.print(text)
+    for heading, group in problems(lab.lab, lab.reported):
+        _show_failure(group, console, heading)
     for notice in filter(None, (describe_unavailable(lab), describe_optional(lab))):
         console.print(Text(f"\n{line(notice, MAX_EVIDENCE)}", "yellow"))
 
@@ -114,36 +128,20 @@ def table(lab: LabVerdict, root: str, real: bool = True) -> Table:
     return result
 
 
-def _show_failure(group: list[TestVerdict], console: Console, prefix: str = "") -> None:
-    """Print the first of a group of identical failures, and the names of the other tests."""
+def _show_failure(group: list[TestVerdict], console: Console, heading: str = "") -> None:
+    """Print the first failure of a group, and the names of the other tests."""
     test = group[0]
-    title = prefix + test.name + ("" if test.counts else " (optional)")
-    console.print(Text(f"\n{line(title, MAX_SENTENCE)}", style=_STYLES[test.verdict]))
-    grid = Table.grid(padding=(0, 1))
-    grid.add_column(min_width=_LABEL_WIDTH)
-    for label, text in (("expected", test.promise), ("observed", test.evidence)):
-        grid.add_row(Text(label, "dim"), Text(block(text, MAX_EVIDENCE)))
-    if test.rule:
-        grid.add_row(Text("handout", "dim"), Text(line(test.rule, MAX_SENTENCE)))
-    if test.state:
-        grid.add_row(Text("state", "dim"), Text(state_with_hint(test.state, test.command)))
-    if test.smaller:
-        grid.add_row(Text("minimized", "dim"), Text(line(test.smaller, MAX_SENTENCE)))
-    if len(group) > 1:
-        names = ", ".join(other.name for other in group[1:])
-        same = line(f"in {counted(len(group) - 1, 'more test')}: {names}", MAX_EVIDENCE)
-        grid.add_row(Text("also", "dim"), Text(same))
-    console.print(Padding(grid, (0, 0, 0, 2)))
-    if test.command:  # never wrapped, so that it can be copied
-        command = line(test.command, MAX_EVIDENCE)
-        console.print(
-            Text.assemble((f"  {'repeat':{_LABEL_WIDTH}} ", "dim"), command), soft_wrap=True
-        )
+    console.print(Text(f"\n{heading}", "bold yellow" if is_stub(test) else _STYLES[test.verdict]))
+    fields = format_fields(*failure_fields(test).items(), ("also", describe_others(group)))
+    text = Text("  " + wrap_fields(fields, console.width - 2).replace("\n", "\n  "))
+    text.highlight_regex(r"(?m)^  \S.{8}", "dim")  # the labels
+    console.print(text, soft_wrap=True)  # keeps a command on one line, so that it can be copied
 
 
 def summary(lab: LabVerdict) -> Text:
-    """Return a lab's total, with undecided points listed separately."""
+    """Return a lab's total, with its undecided points and broken guarantees."""
     style = "bold green" if lab.points == lab.max_points else "bold"
-    line = Text(f"\n{lab.lab}: {lab.points} of {lab.max_points} points", style)
-    line.append(undecided_suffix(lab), "bold yellow")
-    return line
+    text = Text(f"{line(lab.lab, MAX_SENTENCE)}: {describe_total(lab)}", style)
+    text.highlight_regex(r"\d+ undecided[^;]*", "yellow")
+    text.highlight_regex(r"(?<=; )breaks .*", "red")
+    return text
