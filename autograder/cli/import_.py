@@ -18,9 +18,10 @@ from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.doubts import UNASSIGNED
+from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.ledger import Ledger
-from autograder.course.grades.policy import Policy
-from autograder.course.grades.time_bounds import platform_deadlines
+from autograder.course.grades.policy import Hold, Policy
+from autograder.course.grades.time_bounds import arrival, platform_deadlines
 from autograder.course.lms.download import DownloadError, Entry, opened
 from autograder.course.lms.findings_writer import record_refusal, short_path
 from autograder.course.lms.importing import Imported, import_downloads
@@ -31,6 +32,7 @@ from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import SettingsError, find_settings
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.submissions.batches import batches_of
+from autograder.course.submissions.receipts import UnknownTime
 from autograder.course.submissions.timestamps import exact_time
 from autograder.sanitize import MAX_SENTENCE, line
 
@@ -110,7 +112,8 @@ def import_command(
     )
     if due and not due.tzinfo and not settings.zone:
         messages.append("--due is in this computer's time zone, because no timezone is set.")
-    messages += [*_summary(done, into, due), *_absent(done, people, into, lab), *_notes(done)]
+    messages += [*_summary(done, into, due), *_absent(done, people, into, lab)]
+    messages += _notes(done, problems)
     messages += _listed("Check these, because they hold grades back:", problems)
     for message in [*messages, *_questions(done, owners, lab)]:
         click.echo(line(message, sys.maxsize))
@@ -137,15 +140,28 @@ def _problems(arrivals: Arrivals, withdrawn: Sequence[str]) -> Iterator[str]:
     name, extended = evidence.lab.assignment, platform_deadlines(evidence)
     policy = Policy(arrivals.settings, name, platform_deadlines={name: extended})
     for student in evidence.students:
-        holds = [
-            hold for hold in doubts.of(student) if UNASSIGNED not in hold.reason
-        ]  # asked below
-        if student in extended:
-            times, hold = arrivals.times(student, Ledger()), policy.missing_extension(name, student)
+        # `_questions` lists the unassigned files.
+        holds = [hold for hold in doubts.of(student) if UNASSIGNED not in hold.reason]
+        unknowns = [policy.missing_extension(name, student)] if student in extended else []
+        unknowns += _unusable_time(evidence, student)
+        if unknowns:
+            times = arrivals.times(student, Ledger())
             best = 100 if name in times else 0
             grade = policy.apply(student, best, 100, times, now=evidence.known_until(student))
-            holds += [hold] if hold.reason in grade.pending else []
+            holds += [hold for hold in unknowns if hold.reason in grade.pending]
         yield from (f"{student}: {hold.reason}. {hold.remedy}." for hold in holds)
+
+
+def _unusable_time(evidence: Evidence, student: str) -> Iterator[Hold]:
+    """Yield the problem with a submission's time, unless its platform never provides times."""
+    receipt, seen = evidence.receipt(student), evidence.sighting(student)
+    is_moodle = seen and seen.platform == "Moodle"
+    if receipt.unreadable or receipt.date or is_moodle or (seen and seen.committed):
+        time = arrival(evidence, student)
+        if isinstance(time, UnknownTime) and not time.is_absent:
+            yield Hold(time.reason, time.remedy)
+        elif isinstance(time, UnknownTime) and is_moodle:
+            yield Hold(time.reason, "Import again with the grading worksheet as --roster")
 
 
 def _deadline(due: datetime, zone: tzinfo | None) -> datetime:
@@ -180,11 +196,6 @@ def _summary(done: Imported, into: Path, due: datetime | None) -> Iterator[str]:
     if done.late:
         yield f"Late ({len(done.late)}), before any penalty or grace hours:"
         yield from (f"  {student}: {evidence}" for student, evidence in done.late.items())
-    unknown = [
-        f"{name}: {each.unreadable}" for name, each in done.receipts.items() if each.unreadable
-    ]
-    title = "Unusable times, which can hold a grade. Correct them and import again, or enter submitted_at:"
-    yield from _listed(title, unknown)
     if due and (undated := sum(not each.date for each in done.receipts.values())):
         yield f"--due was not checked for {counted(undated, 'student')}: the download has no time."
 
@@ -204,8 +215,12 @@ def _absent(done: Imported, people: Sequence[Person], into: Path, lab: str) -> I
         yield from (f"{title} ({len(names)}): {'; '.join(names)}" for title, names in lists.items())
 
 
-def _notes(done: Imported) -> Iterator[str]:
+def _notes(done: Imported, problems: Sequence[str]) -> Iterator[str]:
     notes = [*done.notes]
+    for name, receipt in done.receipts.items():
+        if receipt.unreadable and not any(each.startswith(f"{name}: ") for each in problems):
+            time = f"the unusable time ({receipt.unreadable})"
+            notes.append(f"{name}: no penalty in course.toml depends on {time}.")
     for each in done.outcomes:
         if each.level is Level.NOTE:
             student = f"{each.student}: " if each.student else ""

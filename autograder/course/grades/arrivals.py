@@ -30,7 +30,7 @@ from autograder.course.submissions.batches import (
     listed_batches,
     locate,
 )
-from autograder.course.submissions.findings import DISTANT_PAST
+from autograder.course.submissions.findings import DISTANT_PAST, NEVER
 from autograder.course.submissions.receipts import (
     Times,
     UnknownTime,
@@ -44,11 +44,11 @@ from autograder.course.submissions.students import Student
 
 @dataclass(frozen=True)
 class Arrivals:
-    """The submissions of one assignment, and of the earlier assignments that share its grace hours.
+    """The submissions of an assignment, and of the earlier assignments that share its grace hours.
 
     Attributes:
         results: The directory with all assignments' results and import reports.
-        batches: Directories of submissions in addition to those that `results` was graded from.
+        batches: Directories of submissions in addition to the batches recorded for `results`.
         layout: If nbgrader grades, the function that lists its submissions of an assignment.
         statuses: The students' statuses in the gradebook that is being filled in.
     """
@@ -82,7 +82,7 @@ class Arrivals:
 
     @cached_property
     def located(self) -> dict[str, Located]:
-        """The submission that counts for each student who has one."""
+        """The submission that counts for each student."""
         batches = self._batches(self.lab) or [self.course / "submitted"]
         own_batches = (
             listed_batches(self.results, self.lab.assignment)
@@ -102,7 +102,7 @@ class Arrivals:
 
     @cached_property
     def in_nbgrader(self) -> dict[str, Located]:
-        """The submissions that nbgrader can see, if it is the tool that grades."""
+        """The submissions in nbgrader's directories, or none if `grade-class` grades."""
         return self.layout(self.lab) if self.layout else {}
 
     @cached_property
@@ -124,7 +124,7 @@ class Arrivals:
         return times
 
     def earlier_times(self, student: str, reported: Ledger) -> Times:
-        """Return a student's earlier times. Only `reported` may have those of an earlier release."""
+        """Return a student's times for earlier assignments. Old releases kept them in `reported`."""
         times: Times = {}
         for doubts in self._earlier:
             evidence, name = doubts.evidence, doubts.evidence.lab.assignment
@@ -153,13 +153,12 @@ class Arrivals:
         if holds := doubts.holds(student, is_absent):
             return f"In {name}, {'. '.join(holds[0])}"
         if is_absent and rules.due:
-            end = (
-                rules.extensions.get(student, rules.due) + self.settings.grace_hours_per_term * HOUR
-            )
+            end = Policy(self.settings, name).on_time_until(student)
+            end += self.settings.grace_hours_per_term * HOUR
             known = evidence.known_until(student)
             if known > DISTANT_PAST and not hours_late(known, end):
                 when = format_time(end, self.settings.zone)
-                return f"They could last until {when}. {collect_again(name)}"
+                return f"The grace hours could last until {when}. {collect_again(name)}"
         return ""
 
     def to_grade(
@@ -189,7 +188,7 @@ class Arrivals:
             add_batch(folder / "elsewhere", self.lab.assignment, batch)
 
     def record(self) -> Iterator[str]:
-        """Store the facts that later changes to the batches could destroy, and yield failures."""
+        """Store each submission's time, digest and doubts. Yield a message for each failed write."""
         yield from self.update_receipts()
         try:
             for doubts in self.doubts, *(each for each in self._earlier if each.evidence.located):
@@ -212,7 +211,7 @@ class Arrivals:
                     yield f"The receipt of {name} was not updated: {error}."
 
     def _batches(self, lab: Lab) -> list[Path]:
-        """Return the batches, and the rest of the same class if it was graded from elsewhere."""
+        """Return a lab's batches, including the same class's batches listed beside the settings."""
         own = [*batches_of(self.results, lab.assignment), *self.batches]
         usual = listed_batches(Path(self.settings.folder, self.results.name), lab.assignment)
         known = {batch.resolve() for batch in own}
@@ -241,7 +240,7 @@ class Arrivals:
         return {d.evidence.lab.assignment: d.evidence for d in (self.doubts, *self._earlier)}
 
     def _seen(self, doubts: Doubts) -> dict[str, Seen]:
-        """Describe an assignment's present submissions, and keep those that were archived."""
+        """Return a record of each current or archived submission of an assignment."""
         evidence = doubts.evidence
         seen = {
             name: each
@@ -250,15 +249,14 @@ class Arrivals:
         }
         for name, found in evidence.located.items():
             batch = portable_path(found.student.folder.parent, self.course)
-            holds, (_, copied) = doubts.of(name), evidence.copied.get(name, ("", DISTANT_PAST))
+            holds, copied = doubts.of(name), evidence.copied.get(name, NEVER)
             if not any(each in holds for each in lost_batch(evidence, found, self.course)):
-                seen[name] = Seen(
-                    batch, arrival(evidence, name), holds, evidence.digest(name), copied
-                )
+                time, files = arrival(evidence, name), evidence.digest(name)
+                seen[name] = Seen(batch, time, holds, files, copied.earliest, copied.latest)
         return seen
 
     def _is_removed(self, student: str, seen: Seen) -> bool:
-        """Return whether a submission that is gone was taken out of the class, and not archived."""
+        """Return whether a missing submission was deleted or reassigned, rather than archived."""
         batch = (self.course / seen.batch).resolve()
         is_emptied = batch in map(Path.resolve, self.batches) and (batch / student).is_dir()
         return is_emptied or bool(self.evidence.withdrawal(student))

@@ -31,7 +31,7 @@ from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
 from autograder.course.lms.merging import lacking, solved_files
 from autograder.course.lms.platform_naming import PLATFORMS
 from autograder.course.runner.cached_jobs import hash_inputs
-from autograder.course.settings.deadlines import HOUR, format_time, hours_late
+from autograder.course.settings.deadlines import format_time
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.findings import Doubt, Findings
 from autograder.course.submissions.receipts import read_receipt, work_digest
@@ -114,11 +114,8 @@ class Doubts:
             other = self.evidence.sighting(student)
             if other and doubt.since and other.last.latest >= doubt.since:
                 return False  # a newer download went into another batch
-        rules, usual = self.evidence.rules, self.evidence.settings.grace_hours
-        if doubt.skipped and (due := rules.extensions.get(student, rules.due)):
-            grace = usual if rules.grace_hours is None else rules.grace_hours
-            if hours_late(doubt.skipped, due + grace * HOUR):
-                return False
+        if doubt.skipped and self.evidence.is_late(student, doubt.skipped):
+            return False
         if doubt.missing:
             return bool(found and lacking(doubt.missing, solved_files(found.directory, lab), lab))
         return doubt.files == work_digest(directory, lab)

@@ -7,19 +7,23 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
-from functools import cached_property
+from functools import cached_property, reduce
 from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.last_seen import LastSeen, Seen
+from autograder.course.grades.policy import Policy
+from autograder.course.lms.directory_submissions import CLONES
 from autograder.course.lms.platform_naming import PLATFORMS
 from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.settings.deadlines import hours_late
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submissions.batches import Located
-from autograder.course.submissions.collection_times import last_collected, modified_at
+from autograder.course.submissions.collection_times import last_collected, modified_at, placed_at
 from autograder.course.submissions.findings import (
     DISTANT_PAST,
+    NEVER,
     Findings,
     Interval,
     Sighting,
@@ -30,6 +34,7 @@ from autograder.course.submissions.receipts import Receipt, read_receipt, work_d
 from autograder.course.submissions.status import Status
 
 _BY_HAND = ""  # the platform of files that no command collected
+_DATED_BY_FILES = ("Canvas", CLONES)  # their files have the time of the download
 
 
 @dataclass(frozen=True)
@@ -109,6 +114,11 @@ class Evidence:
         other = self.statuses.get(student, stored)
         return other if other.adds_to(stored) else stored
 
+    def is_late(self, student: str, time: datetime) -> bool:
+        """Return whether a time is after a student's deadline and free grace hours."""
+        policy = Policy(self.settings, self.lab.assignment)
+        return bool(self.rules.due and hours_late(time, policy.on_time_until(student)))
+
     def withdrawal(self, student: str) -> str:
         """Return a message if a student has had no files since someone else's were taken away."""
         return max("" if each.sighting else each.withdrawn for each in self.findings(student))
@@ -131,12 +141,25 @@ class Evidence:
             each.last.latest for each in others if each and each.files != self.digest(student)
         ]
         if self._platforms[student] != self.main_platform:  # it came by email, for example
-            arrived = own.first.latest if own else self.copied.get(student, ("", None))[1]
+            arrived = own.first.latest if own else self.copied.get(student, NEVER).earliest
             taken = [
                 each.time.earliest for log in self.logs.values() for each in log.downloads.values()
             ]
             times += [time for time in (*taken, self._collected) if is_older(time, arrived)]
         return max(filter(None, times))
+
+    def uploaded_after(self, student: str) -> datetime:
+        """Return the time of the last Canvas download that a student's upload appears to follow.
+
+        A download may lack an upload because it is partial. But file IDs grow over time, so the
+        download then usually has a higher ID.
+        """
+        if not (own := self.sighting(student)):
+            return DISTANT_PAST
+        earlier = [each for each in self._file_ids if is_older(each.latest, own.first.earliest)]
+        if not earlier or any(self._file_ids[each] >= own.upload for each in earlier):
+            return DISTANT_PAST
+        return max(each.earliest for each in earlier)
 
     def known_until(self, student: str) -> datetime:
         """Return the time up to which every upload of a student is known."""
@@ -145,18 +168,21 @@ class Evidence:
         times = [self._collected, own.earliest if own else None, self._complete_until[listed]]
         for each in self.findings(student):
             times += [each.confirmed_at, each.status_at if each.status.has_work is False else None]
+        is_extended = student in self.rules.extensions or self.status(student).extension
+        if not is_extended and not any(is_older(listed, each) for each in self._complete_until):
+            times.append(self._unpacked_at)
         return max(filter(None, times))
 
     @cached_property
-    def copied(self) -> dict[str, tuple[str, datetime]]:
-        """The digest of each submission that was copied in by hand, and the time of that copy."""
-        copied = {name: (each.files, each.copied) for name, each in (self.last_seen or {}).items()}
+    def copied(self) -> dict[str, Interval]:
+        """The bounds of the time at which each submission was copied in by hand."""
+        copied = {name: Interval(e.copied, e.placed) for name, e in (self.last_seen or {}).items()}
         for name, found in self.located.items():
             if self._platforms[name] == _BY_HAND:
-                digest, (old, time) = self.digest(name), copied.get(name, ("", DISTANT_PAST))
-                if digest != old or time == DISTANT_PAST:
+                old = self.seen(name)
+                if not old or old.files != self.digest(name) or copied[name] == NEVER:
                     paths = [found.directory, *found.directory.glob("[!.]*")]
-                    copied[name] = digest, modified_at(paths)
+                    copied[name] = Interval(modified_at(paths), placed_at(paths))
         return copied
 
     @cached_property
@@ -174,13 +200,7 @@ class Evidence:
         """
         rosters = {None, *(each.listed for each in self.enrolled.values())}
         if self.main_platform == _BY_HAND:
-            # The first batch is the class's. Later ones have only late work.
-            batches = {name: each.student.folder.parent for name, each in self.located.items()}
-            main = next((batch for batch in self.logs if batch in batches.values()), None)
-            copies = (time for n, (_, time) in self.copied.items() if batches.get(n, main) == main)
-            newest = max(copies, default=None)
-            newest = newest or modified_at(p for b in self.batches for p in b.glob("[!.]*/"))
-            return dict.fromkeys(rosters, newest)
+            return dict.fromkeys(rosters, self._filled.earliest)
         names = [name for name, each in self._platforms.items() if each == self.main_platform]
         unreviewed = [
             n for n in names if not any(e.confirmed or e.confirmed_at for e in self.findings(n))
@@ -196,6 +216,39 @@ class Evidence:
             oldest = min(times, default=DISTANT_PAST)
             complete[roster] = min(oldest, roster or oldest)
         return complete
+
+    @cached_property
+    def _filled(self) -> Interval:
+        """The time of the last copy into the class's batch. Later batches have only late work."""
+        batches = {name: each.student.folder.parent for name, each in self.located.items()}
+        main = next((batch for batch in self.logs if batch in batches.values()), None)
+        if copies := [time for n, time in self.copied.items() if batches.get(n, main) == main]:
+            return reduce(Interval.newer, copies)
+        students = [path for batch in self.batches for path in batch.glob("[!.]*/")]
+        return Interval(modified_at(students), modified_at(students))
+
+    @cached_property
+    def _unpacked_at(self) -> datetime:
+        """The time at which the class's files were unpacked, if their own times date no download.
+
+        Copies and archives can preserve the times at which students saved their files, and those
+        precede the due date however late the class was collected.
+        """
+        due, platform = self.rules.due, self.main_platform
+        if not due or platform in _DATED_BY_FILES:
+            return DISTANT_PAST
+        names = (name for name, each in self._platforms.items() if each == platform)
+        times = [self.last_download(n) or NEVER for n in names] if platform else [self._filled]
+        early = sorted(each.earliest for each in times if not hours_late(each.earliest, due))
+        # If several students' files have the same time, the platform dated them as it packed.
+        is_dated = platform in PLATFORMS and early[1:] and not is_older(early[0], early[-1])
+        return min(each.latest for each in times) if early and not is_dated else DISTANT_PAST
+
+    @cached_property
+    def _file_ids(self) -> dict[Interval, int]:
+        """The highest file ID that was new in each Canvas download."""
+        seen = sorted(filter(None, map(self.sighting, self.located)), key=lambda each: each.upload)
+        return {each.first: each.upload for each in seen if each.upload}
 
     @cached_property
     def _platforms(self) -> dict[str, str]:

@@ -18,13 +18,20 @@ from autograder.course.submissions.receipts import Arrival
 
 
 class Seen(msgspec.Struct, frozen=True, omit_defaults=True):
-    """One submission. `files` is its digest, and `copied` the time at which it was copied in by hand."""
+    """One submission.
+
+    Attributes:
+        files: The digest of its code.
+        copied: If it was copied in by hand, its modification time when it was first graded.
+        placed: The time by which that copy was on the disk.
+    """
 
     batch: str
     time: Arrival
     doubts: list[Hold] = []
     files: str = ""
     copied: Moment = DISTANT_PAST
+    placed: Moment = DISTANT_PAST
 
 
 LastSeen = dict[str, Seen]  # by student

@@ -11,6 +11,7 @@ from autograder.course.errors import CourseError
 from autograder.course.files import write_json
 from autograder.course.grades.policy import Policy, Statement
 from autograder.course.grades.verdicts import Origin, read_rows
+from autograder.course.submissions.findings import Moment
 from autograder.course.submissions.receipts import Times
 
 LEDGER_FILE = "policy.json"
@@ -28,6 +29,7 @@ class Ledger(msgspec.Struct):
         has_policy: Whether the assignment had a deadline, a check-off or adjustments.
         settings: The path of the settings file, or "".
         suite: The version of the suite that wrote the tables.
+        zeros: For each final zero, the time up to which the student's uploads were known.
     """
 
     statements: dict[str, Statement] = {}
@@ -38,6 +40,7 @@ class Ledger(msgspec.Struct):
     has_policy: bool = True
     settings: str = ""
     suite: str = ""
+    zeros: dict[str, Moment] = {}
 
     def batch(self, student: str, course: Path) -> Path:
         """Return the directory in which a student's submission was last found."""

@@ -201,6 +201,11 @@ class Policy:
         points = round(max(0.0, points), 2) if rules.has_policy else earned
         return Statement(earned, points, max_points, steps, reasons, remedies)
 
+    def on_time_until(self, student: str) -> datetime:
+        """Return a student's deadline plus the free grace hours. The assignment must have a due date."""
+        due, grace = self._deadline(self.assignment, student)
+        return due + grace * HOUR
+
     def platform_deadline(self, assignment: str, student: str) -> datetime:
         """Return a student's deadline on the platform, or `DISTANT_PAST` if it has no later one."""
         return self.platform_deadlines.get(assignment, {}).get(student, DISTANT_PAST)

@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from dataclasses import dataclass
+from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
@@ -92,7 +93,9 @@ class Term:
         ]
         for name in dict.fromkeys([*graded, *located, *doubted]):
             times = ledger.times[name] = self._times(name)
-            ledger.statements[name] = self.grade(name)
+            grade = ledger.statements[name] = self.grade(name)
+            if policy.rules.due and not (grade.earned or grade.pending):
+                ledger.zeros[name] = self._known_until(name)
             if found := located.get(name):
                 ledger.batches[name] = portable_path(
                     found.student.folder.parent, self.arrivals.course
@@ -129,8 +132,21 @@ class Term:
             holds += self.arrivals.doubts.holds(name)
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
-        known_until = None if earned else self.arrivals.evidence.known_until(name)
+        known_until = None if earned else self._known_until(name)
         return policy.apply(name, earned, most, times, holds, known_until)
+
+    def _known_until(self, name: str) -> datetime:
+        """Return the time up to which a student's uploads are known.
+
+        In a copy of the results alone, the ledger has the only evidence. Earlier releases stored no
+        time there, so their final zeros stay unless the student has an extension.
+        """
+        evidence, old = self.arrivals.evidence, self.reported.statements.get(name)
+        known = evidence.known_until(name)
+        if known > DISTANT_PAST or evidence.located or not old or old.earned or old.pending:
+            return known
+        fallback = known if name in evidence.rules.extensions else collection_times.now()
+        return self.reported.zeros.get(name, fallback)
 
     def _unfinished_work(self, name: str, times: Times) -> Iterator[Hold]:
         """Yield a hold if an assignment is due, but a student's code was collected too early.

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from autograder.course.grades.evidence import Evidence
 from autograder.course.lms.download_times import is_after
+from autograder.course.settings.deadlines import format_time
 from autograder.course.settings.nbgrader_dates import DATABASE, extended_deadlines, query_file
 from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST, is_older
 from autograder.course.submissions.receipts import (
@@ -77,11 +78,8 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     certainly late, because that download may have had the wrong branch, for example.
     """
     name, versions = evidence.lab.assignment, evidence.receipt(student).versions
-    same, seen, lacked_at = (
-        unchanged(versions),
-        evidence.sighting(student),
-        evidence.lacked_at(student),
-    )
+    same, seen = unchanged(versions), evidence.sighting(student)
+    lacked_at = evidence.lacked_at(student)
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
     changed = UnknownTime(
         f"the {name} submission has no time, and a download after the deadline lacked its code"
@@ -92,13 +90,12 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
         files = evidence.located[student].directory.glob("[Tt]ime*[Ss]tamp*")
         if any(each.suffix != ".py" for each in files):
             return UnknownTime(f"the timestamp of {name} is misnamed", f"Name it {TIMESTAMP}")
+        if seen and seen.committed and evidence.is_late(student, seen.committed):
+            when = format_time(seen.committed, evidence.settings.zone)
+            return UnknownTime(f"the last commit to {name} is dated {when}, after the deadline")
         return absent_time(name) if is_older(lacked_at, deadline) else changed
-    if (
-        seen
-        and same != versions
-        and deadline < lacked_at
-        and is_older(lacked_at, seen.first.earliest)
-    ):
+    has_changed = seen and same != versions and is_older(lacked_at, seen.first.earliest)
+    if deadline < (lacked_at if has_changed else evidence.uploaded_after(student)):
         return changed
     if seen and seen.was_late and seen.upload == same[0].upload and deadline == evidence.rules.due:
         return UnknownTime(f"only an earlier download marked the {name} submission as late")

@@ -13,6 +13,7 @@ from autograder.catalog import Lab
 from autograder.course.lms.directory_submissions import DIRECTORIES, FILES
 from autograder.course.lms.download import Download, Entry
 from autograder.course.lms.download_times import DownloadTimes
+from autograder.course.lms.git_clones import last_commit_date
 from autograder.course.lms.merging import may_be_code
 from autograder.course.lms.ownership import Assignment
 from autograder.course.lms.platform_naming import Submission
@@ -237,11 +238,14 @@ class FindingsWriter:
         last = last.newer(old.last if old and student in self._existing else None)
         new = Sighting(attempts[-1].platform, files, last, last, upload)
         new = replace(new, status_at=self._log.of(student).status_at)
-        if not old or (old.files, old.upload) != (files, upload):
+        is_changed = old and (old.files, old.upload) != (files, upload)
+        if old and not is_changed and student in self._existing:
+            return replace(old, last=last)
+        if clone := attempts[-1].clone:
+            new = replace(new, committed=last_commit_date(clone, self._lab.name))
+        if not old or is_changed:
             has_changed = same != receipt.versions
             return replace(new, lacked_at=self._lacked_at(student, attempts, has_changed))
-        if student in self._existing:
-            return replace(old, last=last)
         return replace(new, lacked_at=old.lacked_at)
 
     def _lacked_at(

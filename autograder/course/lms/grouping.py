@@ -32,8 +32,8 @@ def group(
         for submission in _group_one(download, roster, has_answer, skipped):
             submission.download = number
             if submission.platform == CLONES and not download.is_zip:
-                clone = download.source.joinpath(*submission.location, submission.place)
-                submission.doubts += filter(None, [checkout_problem(clone)])
+                submission.clone = download.source.joinpath(*submission.location, submission.place)
+                submission.doubts += filter(None, [checkout_problem(submission.clone)])
             skipped += submission.extras
             submissions.append(submission)
     _make_places_unique(submissions, downloads)

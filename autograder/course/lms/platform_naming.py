@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
+from pathlib import Path
 
 from autograder.course.lms.download import DownloadError, Entry
 from autograder.course.lms.platform_times import BRIGHTSPACE_TIME, brightspace_date, gradescope_date
@@ -74,6 +75,7 @@ class Submission:
     date: str = ""
     doubts: list[str] = field(default_factory=list)
     assignment: str = ""  # Brightspace's number for it
+    clone: Path | None = None  # its Git clone, unless that is in a zip
 
     @property
     def account(self) -> str:

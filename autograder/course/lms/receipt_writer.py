@@ -49,9 +49,9 @@ _UNCHANGED = (
 )
 _OTHER_WORKSHEET = "the worksheet is for another assignment, because its participant number differs"
 _NO_WORKSHEET = (
-    "Moodle's download has no times. For a late policy, import again with this assignment's grading "
-    "worksheet as --roster, not the gradebook."
+    "Moodle's times are only in this assignment's grading worksheet, which was not the --roster."
 )
+_ASSUMED = " Submissions without a time count as on time, because assume_on_time is set."
 
 
 class Recorder:
@@ -70,6 +70,7 @@ class Recorder:
         self.overdue: dict[str, str] = {}  # by student, the delay according to course.toml
         self._lab = lab
         self._zone = settings.zone
+        self._assumes_on_time = settings.assume_on_time
         self._policy = settings.policies().get(lab.assignment, PolicySettings())
         self._people = {folder_name(person.key): person for person in people}
         self._has_times = any(person.modified.strip("'-") for person in people)
@@ -88,9 +89,9 @@ class Recorder:
     def notes(self) -> Iterator[str]:
         """Yield messages about how the times were chosen."""
         if self._needs_zone and not self._zone:
-            yield "Times were read in this computer's time zone. Set timezone in course.toml."
+            yield "Times were read in this computer's time zone, because course.toml sets no timezone."
         if self._needs_worksheet and not self._has_times:
-            yield _NO_WORKSHEET
+            yield _NO_WORKSHEET + (_ASSUMED if self._assumes_on_time else "")
         if self._repeated:
             yield f"{_UNCHANGED}: {', '.join(self._repeated)}"
 

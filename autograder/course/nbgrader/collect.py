@@ -18,7 +18,7 @@ from nbgrader.utils import parse_utc
 
 from autograder.catalog import LABS, Lab
 from autograder.course.errors import CourseError
-from autograder.course.grades.policy import Hold
+from autograder.course.grades.policy import Hold, Policy
 from autograder.course.nbgrader.assignments import (
     course_settings,
 )
@@ -26,7 +26,7 @@ from autograder.course.nbgrader.due_dates import last_moment, sync_due_date
 from autograder.course.nbgrader.paths import step_directory, student_of
 from autograder.course.nbgrader.staging import gradebook_time
 from autograder.course.nbgrader.upload_checks import Inbound, Upload
-from autograder.course.settings.deadlines import HOUR, hours_late
+from autograder.course.settings.deadlines import hours_late
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.submissions.collection_times import record_collection
 from autograder.course.submissions.findings import Doubt
@@ -66,8 +66,8 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
         super().init_src()
         for uploads in self._uploads.values():
             uploads.sort(key=lambda each: each["timestamp"], reverse=True)
-        if self.before_duedate and (due := self._rules.due):
-            self.src_records = [self._last_on_time(student, due) for student in self._uploads]
+        if self.before_duedate and self._rules.due:
+            self.src_records = [self._last_on_time(student) for student in self._uploads]
 
     def _path_to_record(self, path: str) -> Upload:
         """Parse `STUDENT+LAB+TIME+RANDOM`. nbgrader's parser fails if the zone has a plus sign."""
@@ -85,11 +85,10 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
             return time
         return datetime.min
 
-    def _last_on_time(self, student: str, due: datetime) -> Upload:
+    def _last_on_time(self, student: str) -> Upload:
         """Return a student's last upload that may be on time, or else the last one."""
-        rules, uploads = self._rules, self._uploads[student]
-        grace = self._settings.grace_hours if rules.grace_hours is None else rules.grace_hours
-        limit = last_moment(rules.extensions.get(student, due) + grace * HOUR)
+        policy = Policy(self._settings, self.coursedir.assignment_id)
+        uploads, limit = self._uploads[student], last_moment(policy.on_time_until(student))
         for upload in uploads:
             time = gradebook_time(upload["text"], self._settings.zone)
             if time is None:

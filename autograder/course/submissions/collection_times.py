@@ -23,10 +23,19 @@ def now() -> datetime:
 
 def modified_at(paths: Iterable[Path]) -> datetime:
     """Return the time of the last change to some files. A time in the future proves nothing."""
+    return _newest(paths, "st_mtime")
+
+
+def placed_at(paths: Iterable[Path]) -> datetime:
+    """Return the time by which some files were on this disk. `cp -p` and `unzip` cannot backdate it."""
+    return _newest(paths, "st_ctime")
+
+
+def _newest(paths: Iterable[Path], field: str) -> datetime:
     present, times = now(), [DISTANT_PAST]
     for path in paths:
         with suppress(OSError, ValueError, OverflowError):
-            times.append(datetime.fromtimestamp(path.stat().st_mtime, UTC))
+            times.append(datetime.fromtimestamp(getattr(path.stat(), field), UTC))
     return min(present, max(time for time in times if not is_older(present, time)))
 
 

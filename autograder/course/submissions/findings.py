@@ -31,6 +31,9 @@ class Interval(msgspec.Struct, frozen=True):
         return Interval(max(self.earliest, other.earliest), max(self.latest, other.latest))
 
 
+NEVER = Interval(DISTANT_PAST, DISTANT_PAST)
+
+
 class Doubt(msgspec.Struct, frozen=True, omit_defaults=True):
     """A problem with a student's files, which holds the grade.
 
@@ -63,6 +66,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
         lacked_at: The time of an earlier download that did not have that code yet.
         was_late: Whether any download marked that code as late. A new due date removes the mark.
         status_at: The time of the worksheet that came with the first download.
+        committed: In a Git clone, the date of the last commit that changed the code.
     """
 
     platform: str
@@ -73,6 +77,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     lacked_at: Moment | None = None
     was_late: bool = False
     status_at: Moment | None = None
+    committed: Moment | None = None
 
 
 class Findings(msgspec.Struct, frozen=True, omit_defaults=True):

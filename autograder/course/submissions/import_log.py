@@ -1,6 +1,7 @@
-"""The record of one assignment's imports into a batch, as in `.submitted.imports/lock.json`.
+"""The record of an assignment's imports into a batch, as in `.submitted.imports/lock.json`.
 
-It is beside the batch, where scripts do not mistake it for a student, unless only the batch is writable.
+The record is beside the batch, so that scripts do not mistake it for a student. If the parent
+directory is read-only, the record is inside the batch.
 """
 
 from __future__ import annotations
@@ -22,10 +23,10 @@ from autograder.course.submissions.students import is_real_directory
 
 
 class Unowned(msgspec.Struct, frozen=True):
-    """A file that may be a student's work, but was given to nobody.
+    """A file that may be a student's work, but has no assigned owner.
 
     Attributes:
-        candidates: The students who are most likely to own it.
+        candidates: The most likely owners.
         problem: The reason why it cannot be imported, or "" if `whose.csv` asks for its owner.
         since: The time of its download.
     """
@@ -36,7 +37,12 @@ class Unowned(msgspec.Struct, frozen=True):
 
 
 class Dated(msgspec.Struct, frozen=True):
-    """The time of a download. It was last seen with the file times `saved`, in a course at `place`."""
+    """The time of a download, which copying the course must not change.
+
+    Attributes:
+        saved: The modification times of the download's files at its last import.
+        place: The digest of the batch's absolute path at that import.
+    """
 
     time: Interval
     saved: Interval
@@ -47,11 +53,11 @@ class ImportLog(msgspec.Struct):
     """The findings of all imports. The field names are stored as JSON keys.
 
     Attributes:
-        students: The findings by directory name, also for students who have no directory.
+        students: The findings by directory name, also for students without a directory.
         unowned: Files by their path in the download.
-        downloads: Times by the digest of a download's names and sizes.
+        downloads: Each download's time, by the digest of its files' names and sizes.
         unfinished: The students whose import began, but has not ended.
-        refused: The time of a download that could not be imported, and is newer than the others.
+        refused: The time of the newest download, if its import failed.
     """
 
     students: dict[str, Findings] = {}
@@ -88,7 +94,7 @@ def read_log(batch: Path, lab: Lab) -> ImportLog:
 
 
 def write_log(batch: Path, lab: Lab, log: ImportLog) -> None:
-    """Store a log, and copy each student's findings into a receipt if they have a directory."""
+    """Store a log, and copy each student's findings into the receipt in that student's directory."""
     for student, findings in log.students.items():
         directory = batch / student / lab.assignment
         with suppress(CourseError):

@@ -39,10 +39,10 @@ T = TypeVar("T")
 
 
 def since_last_change(uploads: Sequence[T], work: Callable[[T], object]) -> Sequence[T]:
-    """Return the last of some uploads, oldest first, in which the work has stayed the same.
+    """Return the uploads since the last change of the work, oldest first.
 
-    The first of them gives a submission its time, so uploading the same work again costs nothing.
-    `work` returns an upload's digest. An empty one is unreadable, and equals no other.
+    The oldest sets the submission's time, so uploading the same work again costs nothing.
+    `work` returns an upload's digest. An empty digest means unreadable work, and matches no other.
     """
     at = len(uploads) - 1
     latest = at > 0 and work(uploads[at])
@@ -76,7 +76,7 @@ class Receipt(msgspec.Struct, frozen=True):
     Attributes:
         versions: The known uploads, oldest first.
         unreadable: The reason why the latest code's time cannot be used, or "".
-        late: The evidence that the code arrived late: "" if there is none, None if nobody checked.
+        late: The evidence that the code arrived late: "" if there is none, None if it is unknown.
         timestamp: The text of `timestamp.txt`. A file with another text overrides `versions`.
         entered: The student's `submitted_at` setting.
         entered_for: The digest of the code at the moment when that setting was first seen.
@@ -126,8 +126,8 @@ class UnknownTime(msgspec.Struct, frozen=True):
     is_absent: bool = False
 
 
-Arrival = datetime | UnknownTime | None  # None means that nobody recorded a time
-Times = dict[str, Arrival]  # by assignment; one that was not submitted has no key
+Arrival = datetime | UnknownTime | None  # None means that no time was recorded
+Times = dict[str, Arrival]  # by assignment; an assignment without a submission has no key
 
 
 def work_digest(directory: Path, lab: Lab) -> str:
@@ -172,7 +172,7 @@ def read_receipt(directory: Path, lab: Lab) -> Receipt:
 
 
 def write_receipt(directory: Path, lab: Lab, receipt: Receipt) -> None:
-    """Store a receipt atomically, for everyone who can read the student's directory."""
+    """Store a receipt atomically, with the read and write permissions of the student's directory."""
     file = receipt_file(directory, lab)
     with atomic_write(file) as opened:
         os.chmod(opened.fileno(), file.parent.stat().st_mode & 0o666)
@@ -186,9 +186,9 @@ def record_entry(
     force: bool = False,
     others: Sequence[Path] = (),
 ) -> None:
-    """Tie a `submitted_at` to the submission's present code, unless it is tied to some code already.
+    """Record the digest of the code to which a `submitted_at` applies. Only `force` replaces it.
 
-    `others` are the student's copies in other batches, which share the tie.
+    `others` are the student's copies in other batches, whose receipts get the same digest.
     """
     receipts = {each: read_receipt(each, lab) for each in (directory, *others)}
     if entered:
@@ -206,7 +206,7 @@ def confirm_time(directory: Path, lab: Lab) -> None:
 
 
 def _tied_code(receipts: Iterable[Receipt], entered: datetime | None) -> str | None:
-    """Return the code of an entry, which stays the same entry if the course's zone changes."""
+    """Return the digest recorded for a `submitted_at`, even if the course's zone has changed."""
     for each in receipts:
         if (
             entered
@@ -218,12 +218,12 @@ def _tied_code(receipts: Iterable[Receipt], entered: datetime | None) -> str | N
 
 
 def marked_late(assignment: str) -> UnknownTime:
-    """Return the time of a submission that has only a platform's late flag."""
+    """Return the interval for a submission that has only a platform's late flag."""
     return UnknownTime(f"the {assignment} submission is marked late, but has no time", is_late=True)
 
 
 def absent_time(assignment: str) -> UnknownTime:
-    """Return the time of a submission for which nobody recorded one."""
+    """Return the interval for a submission without a recorded time."""
     reason = f"the time of the {assignment} submission is unknown"
     return UnknownTime(reason, f"{ENTER_TIME} or set assume_on_time", is_absent=True)
 

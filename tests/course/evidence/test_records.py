@@ -1,0 +1,95 @@
+"""Doubts and times survive later imports, interruptions and deleted files."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from autograder.course.lms.submission_writer import Writer
+from tests.course.evidence.steps import (
+    ALEE,
+    BKIM,
+    CANVAS,
+    EXTENDED,
+    FLAWED,
+    GOOD,
+    HELD,
+    LATE,
+    STUB,
+    SUBMITTED,
+    attempt,
+    collect,
+    configure,
+    confirmed,
+    date,
+    grade,
+    moodle,
+    run,
+    worksheet,
+    zipped,
+)
+from tests.course.term import write
+
+
+def test_a_dismissed_doubt_returns_only_with_other_code():
+    worksheet("Draft (not submitted)", 8)
+    assert (collect(moodle(GOOD, 10)), grade(), confirmed()) == (3, HELD, "100")
+    assert collect("10.zip") == 0
+    worksheet("Draft (not submitted)", 9)
+    assert (collect(moodle(FLAWED, 11)), grade()) == (3, HELD)
+
+
+def test_an_older_download_does_not_repair_a_damaged_one():
+    damaged = Path(zipped({LATE: GOOD}, 12))
+    damaged.write_bytes(damaged.read_bytes().replace(b"good", b"goof"))
+    assert (collect(date(damaged, 12)), grade()) == (2, HELD)
+    assert (collect(zipped({ALEE: FLAWED}, 10)), grade()) == (3, HELD)
+    configure(EXTENDED)
+    assert (collect(zipped({LATE: GOOD}, 12)), grade()) == (0, "100")
+
+
+def test_an_interrupted_import_holds_the_students_that_it_did_not_reach(monkeypatch):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    collect(zipped({ALEE: FLAWED}, 10))
+    with monkeypatch.context() as patch:
+        patch.setattr(Writer, "write", interrupt)
+        collect(zipped({LATE: GOOD}, 10))
+    assert (grade(), collect("10.zip"), grade()) == (HELD, 0, "90")
+
+
+@pytest.mark.parametrize(("status", "cell"), [(SUBMITTED, HELD), ("No submission", "0")])
+def test_the_findings_survive_a_copy_without_the_log(status, cell):
+    worksheet(status)
+    collect(moodle(None, 10))
+    shutil.rmtree(".submitted.imports")
+    Path("roster.csv").write_text(CANVAS)
+    assert grade() == cell
+
+
+def test_an_archived_batch_keeps_its_penalty_without_the_ledger():
+    write(Path("late/alee/lock"), {"lock.py": GOOD, "timestamp.txt": "2020-11-11 12:00 UTC"})
+    run("grade-class late --lab lock")
+    shutil.rmtree("late")
+    Path("results/lock/policy.json").unlink()
+    assert grade() == "80"
+    shutil.rmtree("results")
+    assert grade() == HELD
+
+
+def test_an_older_copy_does_not_replace_an_archived_one():
+    collect(zipped({attempt(9): STUB}, 10))
+    collect(zipped({attempt(11): GOOD}, 12) + " --into late")
+    assert grade() == "80"
+    shutil.rmtree("late")
+    assert (grade(), grade(), confirmed()) == (HELD, HELD, "0")
+
+
+def test_a_refused_download_holds_the_grades_of_the_older_one():
+    collect(zipped(BKIM, 10))
+    Path("12.zip").write_bytes(b"PK")
+    assert (collect(date("12.zip", 12)), collect("10.zip"), grade()) == (2, 3, HELD)
+    assert (collect(zipped(BKIM, 12)), grade()) == (0, "0")
