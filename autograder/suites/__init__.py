@@ -7,7 +7,7 @@ message types (`cluster/runner/variants.py`). Start reading at `kv/test_versions
 
 A lab's invariant checkers also watch its scripted tests, so a failure names the first broken rule and
 not a later symptom. A safe deviation, such as a Raft reply with the old term, would cost almost every
-point if it failed each run, so it is only recorded in `Trace.first_mistake`. Each mutant must be caught
+point if it failed each run, so it only explains a later failure of the run. Each mutant must be caught
 on one seed with the usual network profile; it may pass with the other two.
 
 In a test that `on_own_layers` repeats, the harness waits for leaders instead of for fixed times,

@@ -9,6 +9,8 @@ from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.checkers.history import short
+from autograder.cluster.runner.violation import Violation
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.invariants import Figure3
 from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
@@ -46,6 +48,7 @@ class Group:
         self.cluster = cluster
         self.servers: list[Member] = []
         self.invariants = self._checker(cluster, ids)
+        cluster.trace.diagnoses.append(self.invariants.find_cause)
         self.unreachable: set[Member] = set()  # the servers that the test does not wait for
 
     @property
@@ -65,8 +68,10 @@ class Group:
         return await _within(
             timeout,
             self._find_leader(),
-            lambda: (
-                f"{', '.join(ids(self.reachable))} did not elect a leader for their latest term"
+            lambda: req.ELECTS_LEADER.broken(
+                f"{', '.join(ids(self.reachable))} did not elect a leader for their latest term "
+                f"within {timeout:g} s",
+                involved=ids(self.reachable),
             ),
         )
 
@@ -110,13 +115,18 @@ class Group:
         """
         command = command or self.command()
 
-        def observed() -> str:
+        def failure() -> Violation:
             lagging = [
                 server for server in self.reachable if command not in self.commands_of(server)
             ]
-            return f"{', '.join(ids(lagging or self.reachable))} did not apply {short(command)}"
+            names = ids(lagging or self.reachable)
+            return req.ALL_APPLY.broken(
+                f"{', '.join(names)} did not apply {short(command)} within {timeout:g} s",
+                involved=names,
+                details={"command": short(command)},
+            )
 
-        return await _within(timeout, self._commit(command, timeout - APPLY_LIMIT), observed)
+        return await _within(timeout, self._commit(command, timeout - APPLY_LIMIT), failure)
 
     async def settle(self) -> None:
         """Commit one more command, and check that all servers have then applied the same commands."""
@@ -124,10 +134,14 @@ class Group:
         logs = {server: self.commands_of(server) for server in self.servers}
         longest = max(logs.values(), key=len)
         for server, log in logs.items():
-            assert log == longest, (
-                f"{server.id} has applied {len(log)} commands, ending with {short(log[-2:])}; expected "
-                f"the {len(longest)} that another server has applied, ending with {short(longest[-2:])}"
-            )
+            if log != longest:
+                unmet = req.ALL_APPLY if log == longest[: len(log)] else req.SAME_COMMANDS
+                raise unmet.broken(
+                    f"{server.id} has applied {len(log)} commands, ending with {short(log[-2:])}; "
+                    f"expected the {len(longest)} that another server has applied, ending with "
+                    f"{short(longest[-2:])}",
+                    involved=[server.id],
+                )
 
     async def _commit(self, command: Any, election: float) -> int:
         while True:
@@ -239,8 +253,13 @@ class _WithoutMajorities(Figure3):
     def _check_committed(self, server: str, index: int, term: int) -> None:
         pass
 
-    def _two_leaders(self, term: int, first: str, second: str) -> str:
-        return f"{first} and {second} both sent requests as the leader of term {term}"
+    def _two_leaders(self, term: int, first: str, second: str) -> Violation:
+        return req.ONE_LEADER.broken(
+            f"Election Safety (§5.2): {first} and {second} both sent requests as the leader of "
+            f"term {term}",
+            involved=[first, second],
+            details={"led": term},
+        )
 
 
 class ChangingGroup(Group):
@@ -260,13 +279,13 @@ class ChangingGroup(Group):
 
 
 async def _within(
-    seconds: float, operation: Awaitable[ResultT], observed: Callable[[], str]
+    seconds: float, operation: Awaitable[ResultT], failure: Callable[[], Violation]
 ) -> ResultT:
     try:
         async with asyncio.timeout(seconds):
             return await operation
     except TimeoutError:
-        raise AssertionError(f"{observed()} within {seconds:g} s") from None
+        raise failure() from None
 
 
 async def start(cluster: Cluster, number: int, every: int = 0) -> Group:

@@ -13,6 +13,9 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.cluster.runner.violation import Violation, record_of
+from autograder.failure import Kind
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.wire import (
     Appended,
@@ -67,12 +70,30 @@ class Figure3:
         self._voters: dict[tuple[int, str], set[str]] = {}  # by term and candidate
         # By index, the first server that applied no command there, and the next entry that it applied.
         self._skipped: dict[int, tuple[str, Place]] = {}
+        self._old_term_reply: tuple[str, str] | None = (
+            None  # the first one's sender and description
+        )
         cluster.trace.watchers.append(self._on_event)
 
     @property
     def latest_leader(self) -> tuple[int, str] | None:
         """The latest term in which a server has acted as the leader, and that server's ID."""
         return (self._term, self._leaders[self._term]) if self._term else None
+
+    def find_cause(self, symptom: Exception) -> Violation | None:
+        """Explain a failure by an earlier reply with an old term, for `Trace.diagnoses`.
+
+        Such a reply is safe and fails no run by itself, so it explains no safety failure or crash.
+        """
+        record = record_of(symptom)
+        if self._old_term_reply is None or record is None or record.kind is Kind.SAFETY:
+            return None
+        server, mistake = self._old_term_reply
+        return req.ADOPTS_TERM.broken(
+            f"{mistake}\nThe test then failed: {symptom}",
+            at_fault=server,
+            details={"action": "old_term_reply"},
+        )
 
     def _on_event(self, event: Event) -> None:
         try:
@@ -110,37 +131,45 @@ class Figure3:
             self._record_holder(leader, sent.last)
 
     def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
-        if wire.has_old_term(reply, request):  # it is safe, so only its effects fail
-            trace = self._cluster.trace
-            trace.first_mistake = trace.first_mistake or (
+        if self._old_term_reply is None and wire.has_old_term(reply, request):
+            mistake = (
                 f"§5.1: at {self._cluster.now:.4f} s, {server} replied {reply} to "
                 f"{type(request).__name__} of term {request.term}; expected term {request.term} in "
                 "the reply, because a server adopts a later term before it handles the request"
             )
+            self._old_term_reply = server, mistake
         stored = isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)
-        if stored and reply.term == request.term and not isinstance(request, RequestVote):
+        if stored and reply.term <= request.term and not isinstance(request, RequestVote):
             self._record_holder(server, request.last)
 
     def _check_leader(self, server: str, term: int) -> None:
         first = self._leaders.setdefault(term, server)
-        assert first == server, f"Election Safety (§5.2): {self._two_leaders(term, first, server)}"
+        if first != server:
+            raise self._two_leaders(term, first, server)
         self._term = max(self._term, term)
         self.last_led[server] = self._cluster.engine.now
 
-    def _two_leaders(self, term: int, first: str, second: str) -> str:
+    def _two_leaders(self, term: int, first: str, second: str) -> Violation:
         """Describe two leaders of one term, beginning with the server at fault."""
         votes = {each: {each, *self._voters.get((term, each), ())} for each in (second, first)}
         weaker, other = sorted(votes, key=lambda leader: len(votes[leader]))
         both = f"both sent requests as the leader of term {term}"
         twice = sorted(votes[first] & votes[second])
+        details = {"led": term, "voted_in": term}
         if twice and 2 * len(votes[weaker]) > len(self.machines):
-            return (
-                f"{twice[0]} voted for {first} and for {second}, which {both}; expected one vote "
-                "per term"
+            return req.ONE_VOTE.broken(
+                f"Election Safety (§5.2): {twice[0]} voted for {first} and for {second}, which "
+                f"{both}; expected one vote per term",
+                at_fault=twice[0],
+                involved=[first, second],
+                details=details,
             )
-        return (
-            f"{weaker} and {other} {both}; {weaker} had {len(votes[weaker])} of "
-            f"{len(self.machines)} votes; expected a majority"
+        return req.LEADS_BY_MAJORITY.broken(
+            f"Election Safety (§5.2): {weaker} and {other} {both}; {weaker} had "
+            f"{len(votes[weaker])} of {len(self.machines)} votes; expected a majority",
+            at_fault=weaker,
+            involved=[other],
+            details=details,
         )
 
     def _check_log_matching(self, leader: str, sent: AppendEntries) -> None:
@@ -156,12 +185,15 @@ class Figure3:
                 self._check_leader_completeness(leader, sent.term, place)
             known = self._entries[place]
             same = known == entry.command and self._previous[place] == before
-            assert same, (
-                f"Log Matching (§5.3): in {leader}'s log, entry {place[0]} of term {place[1]} is "
-                f"{short(entry.command)} and follows an entry of term {before[1]}; in "
-                f"{self._first_sender[place]}'s earlier request, it is {short(known)} and follows "
-                f"an entry of term {self._previous[place][1]}"
-            )
+            if not same:
+                raise req.SAME_ENTRIES.broken(
+                    f"Log Matching (§5.3): in {leader}'s log, entry {place[0]} of term {place[1]} is "
+                    f"{short(entry.command)} and follows an entry of term {before[1]}; in "
+                    f"{self._first_sender[place]}'s earlier request, it is {short(known)} and follows "
+                    f"an entry of term {self._previous[place][1]}",
+                    involved=[leader, self._first_sender[place]],
+                    details={"index": place[0]},
+                )
             before = place
 
     def _check_leader_completeness(self, leader: str, term: int, place: Place) -> None:
@@ -170,12 +202,15 @@ class Figure3:
         if index not in self.applied or term <= self._applied_in[index]:
             return
         applied = self.applied[index]
-        assert applied[0] == place[1], (
-            f"Leader Completeness (§5.4): {leader} is the leader of term {term}, and its entry "
-            f"{index} is {_describe_command(self._entries[place])} of term {place[1]}; expected "
-            f"{short(applied[1])} of term {applied[0]}, which {self._first_applier[index]} had applied "
-            "at that index"
-        )
+        if applied[0] != place[1]:
+            raise req.LEADER_HAS_COMMITTED.broken(
+                f"Leader Completeness (§5.4): {leader} is the leader of term {term}, and its entry "
+                f"{index} is {_describe_command(self._entries[place])} of term {place[1]}; expected "
+                f"{short(applied[1])} of term {applied[0]}, which {self._first_applier[index]} had applied "
+                "at that index",
+                involved=[leader, self._first_applier[index]],
+                details={"index": index, "led": term},
+            )
 
     def _record_holder(self, server: str, place: Place) -> None:
         """Record that a server has an entry, and therefore all entries before it."""
@@ -204,37 +239,55 @@ class Figure3:
         machine = self.machines[server]
         machine.restore(server, index, snapshot)
         expected = [self.applied[n][1] for n in sorted(self.applied) if n <= index]
-        assert machine.commands == expected, (
-            f"§7: {server} restored {short(machine.commands)} as the snapshot up to entry {index}; "
-            f"expected {short(expected)}, the commands applied up to that index"
-        )
+        if machine.commands != expected:
+            raise req.TRUE_SNAPSHOT.broken(
+                f"§7: {server} restored {short(machine.commands)} as the snapshot up to entry {index}; "
+                f"expected {short(expected)}, the commands applied up to that index",
+                involved=[server],
+                details={"index": index, "action": "restored"},
+            )
 
     def _check_apply(self, server: str, index: int, term: int, command: Any) -> None:
         first = self.applied.setdefault(index, (term, command))
         applier = self._first_applier.setdefault(index, server)
         self._applied_in.setdefault(index, self._term)
-        assert index not in self._skipped, self._command_and_none(index, *self._skipped[index])
-        assert first == (term, command), (
-            f"{_STATE_MACHINE_SAFETY}: {server} applied {short(command)} of term {term} at index "
-            f"{index}, where {applier} had applied {short(first[1])} of term {first[0]}"
-        )
+        if index in self._skipped:
+            raise self._command_and_none(index, *self._skipped[index])
+        if first != (term, command):
+            raise req.SAME_COMMANDS.broken(
+                f"{_STATE_MACHINE_SAFETY}: {server} applied {short(command)} of term {term} at index "
+                f"{index}, where {applier} had applied {short(first[1])} of term {first[0]}",
+                involved=[server, applier],
+                details={"index": index, "action": "applied"},
+            )
 
     def _check_committed(self, server: str, index: int, term: int) -> None:
         holders = self._holders.get((index, term), set())
         count = f"{len(holders)} of {len(self.machines)} servers"
         acknowledged_by = f"only {count} ({', '.join(sorted(holders))})" if holders else "no server"
-        assert 2 * len(holders) > len(self.machines), (
-            f"§5.3: {server} applied entry {index} of term {term}, which {acknowledged_by} had sent or "
-            "acknowledged; a majority must store an entry before it is applied"
-        )
+        if 2 * len(holders) <= len(self.machines):
+            unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.COMMITS_BY_MAJORITY
+            raise unmet.broken(
+                f"§5.3: {server} applied entry {index} of term {term}, which {acknowledged_by} had sent or "
+                "acknowledged; a majority must store an entry before it is applied",
+                involved=[server, *sorted(holders)],
+                details={"index": index, "action": "applied"},
+            )
+
+    def _has_wrong_term(self, index: int, term: int) -> bool:
+        """Return whether leaders sent the command that was applied at an index only with other terms."""
+        command = self.applied[index][1]
+        sent = (each for place, each in self._entries.items() if place[0] == index)
+        return (index, term) not in self._entries and command in sent
 
     def _record_skipped(self, server: str, indexes: range, following: Place) -> None:
         """Record that a server applied nothing at these indexes, which is correct only for no-ops."""
         for index in indexes:
-            assert index not in self.applied, self._command_and_none(index, server, following)
+            if index in self.applied:
+                raise self._command_and_none(index, server, following)
             self._skipped.setdefault(index, (server, following))
 
-    def _command_and_none(self, index: int, skipper: str, following: Place) -> str:
+    def _command_and_none(self, index: int, skipper: str, following: Place) -> Violation:
         """Describe an index at which one server applied a command and `skipper` applied none.
 
         `skipper` is at fault if its own entry there has a command. The entry that it applied next,
@@ -247,15 +300,20 @@ class Figure3:
         term, command = self.applied[index]
         applied = f"{self._first_applier[index]} applied {short(command)} of term {term}"
         if own is not None:
-            return (
+            return req.SAME_COMMANDS.broken(
                 f"{_STATE_MACHINE_SAFETY}: {skipper} applied entry {following[0]} without entry "
                 f"{index}, {short(own)} of term {place[1]}, although {applied} at that index; "
-                "expected every committed command to be applied"
+                "expected every committed command to be applied",
+                at_fault=skipper,
+                involved=[self._first_applier[index]],
+                details={"index": index, "other_index": following[0], "action": "applied"},
             )
         no_op = f" (its entry is a no-op of term {place[1]})" if place[0] == index else ""
-        return (
+        return req.SAME_COMMANDS.broken(
             f"{_STATE_MACHINE_SAFETY}: {applied} at index {index}, where {skipper} applied no "
-            f"command{no_op}"
+            f"command{no_op}",
+            involved=[self._first_applier[index], skipper],
+            details={"index": index, "action": "applied"},
         )
 
 
@@ -299,13 +357,18 @@ class ScriptedFigure3(Figure3):
             super()._check_committed(server, index, term)
             return
         event = f"§5.3: {server} applied entry {index} of term {term}"
-        assert (index, term) in self._entries, (
-            f"{event}, but no leader has sent an entry with that index and term"
-        )
-        assert 2 * len(self._holders.get((index, term), ())) > len(self.machines), (
-            f"{event}, which no leader has confirmed as committed; expected it to apply entries "
-            "only up to both leaderCommit and the last entry of an accepted request"
-        )
+        if (index, term) not in self._entries:
+            unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.SAME_COMMANDS
+            raise unmet.broken(
+                f"{event}, but no leader has sent an entry with that index and term",
+                details={"index": index, "action": "applied"},
+            )
+        if 2 * len(self._holders.get((index, term), ())) <= len(self.machines):
+            raise req.APPLIES_ONLY_COMMITTED.broken(
+                f"{event}, which no leader has confirmed as committed; expected it to apply entries "
+                "only up to both leaderCommit and the last entry of an accepted request",
+                details={"index": index, "action": "applied"},
+            )
 
 
 def _describe_command(command: Any) -> str:
@@ -321,24 +384,33 @@ class Machine:
 
     def apply(self, server: str, index: int, command: Any) -> None:
         """Record the next command. Indexes may skip no-op entries."""
-        assert index > self.index, (
-            f"{server} applied entry {index} after entry {self.index}; expected each entry once, "
-            "in log order (rule 5)"
-        )
+        if index <= self.index:
+            raise req.APPLIES_IN_ORDER.broken(
+                f"{server} applied entry {index} after entry {self.index}; expected each entry once, "
+                "in log order",
+                at_fault=server,
+                details={"index": index, "other_index": self.index, "action": "applied"},
+            )
         self.index = index
         self.commands.append(command)
 
     def restore(self, server: str, index: int, snapshot: str) -> None:
         """Replace all commands with those of a snapshot."""
-        assert index >= self.index, (
-            f"§7: {server} restored a snapshot up to entry {index} after it had already applied a "
-            f"later index, {self.index}"
-        )
+        if index < self.index:
+            raise req.NO_ROLLBACK.broken(
+                f"§7: {server} restored a snapshot up to entry {index} after it had already applied a "
+                f"later index, {self.index}",
+                at_fault=server,
+                details={"index": index, "other_index": self.index, "action": "restored"},
+            )
         self.index = index
         try:
             self.commands = msgspec.json.decode(snapshot, type=list[Any])
         except msgspec.DecodeError:
-            raise AssertionError(
+            unmet = req.TRUE_SNAPSHOT if index else req.NO_NEEDLESS_RESTORE
+            raise unmet.broken(
                 f"§7: {server} restored {short(snapshot)} as a snapshot up to entry {index}, but "
-                "no state machine produced that snapshot"
+                "no state machine produced that snapshot",
+                involved=[server],
+                details={"index": index, "action": "restored"},
             ) from None

@@ -1,15 +1,352 @@
-"""The rules of the `raft` handout, and the requirements that the suite's checks cite."""
+"""The rules of the `raft` handout, and the requirements that the suite's checks cite.
 
-from autograder.failure import INVARIANTS, Rule
+A rule of the paper's Figure 2 cites the invariant that it protects. A check after a restart or a
+snapshot cites that invariant too, unless it can tell that the restart or the snapshot did the harm.
+"""
+
+from autograder.cluster.runner.violation import Requirement
+from autograder.failure import INVARIANTS, Kind, Rule
 
 ELECTIONS = Rule("raft", "Elections", 1)
 HEARTBEATS = Rule("raft", "Heartbeats", 2)
 COMMANDS = Rule("raft", "Commands", 3)
 CATCHING_UP = Rule("raft", "Catching up", 4)
-THE_STATE_MACHINE = Rule("raft", "The state machine", 5)
+STATE_MACHINE = Rule("raft", "The state machine", 5)
 PERSISTENCE = Rule("raft", "Persistence", 6)
 SNAPSHOTS = Rule("raft", "Snapshots", 7)
 ELECTION_SAFETY = Rule("raft", "Election Safety", section=INVARIANTS)
 LOG_MATCHING = Rule("raft", "Log Matching", section=INVARIANTS)
 LEADER_COMPLETENESS = Rule("raft", "Leader Completeness", section=INVARIANTS)
 STATE_MACHINE_SAFETY = Rule("raft", "State Machine Safety", section=INVARIANTS)
+
+_GUARANTEES = {
+    STATE_MACHINE: "exactly-once, in-order delivery of commands",
+    PERSISTENCE: "durability",
+    SNAPSHOTS: "the integrity of snapshots",
+}
+
+
+def _safety(rule: Rule, expected: str) -> Requirement:
+    return Requirement(rule, Kind.SAFETY, expected, _GUARANTEES.get(rule, rule.title))
+
+
+REPLIES = Requirement(
+    None, Kind.PROGRESS, "A server replies to each request in time, without an error."
+)
+
+# ---- rule 1 --------------------------------------------------------------------------------------
+
+STARTS_ELECTION = Requirement(
+    ELECTIONS,
+    Kind.PROGRESS,
+    "A follower or candidate starts an election within 3 s, unless it grants a vote or receives a "
+    "request from the current leader.",
+)
+REQUESTS_VOTES = Requirement(
+    ELECTIONS,
+    Kind.PROGRESS,
+    "In each election, a candidate sends RequestVote with a new term and its own ID to every other "
+    "server.",
+)
+RANDOM_TIMEOUT = Requirement(
+    ELECTIONS, Kind.PROGRESS, "A server draws a new random election timeout each time."
+)
+GRANTS_VOTE = Requirement(
+    ELECTIONS,
+    Kind.PROGRESS,
+    "A server votes for an up-to-date candidate, unless it has voted for another server in the "
+    "candidate's term.",
+)
+VOTER_WAITS = Requirement(
+    ELECTIONS, Kind.PROGRESS, "A server restarts its election timer when it grants a vote."
+)
+WINS = Requirement(
+    ELECTIONS,
+    Kind.PROGRESS,
+    "A candidate with the votes of a majority becomes the leader and sends heartbeats.",
+)
+ELECTS_LEADER = Requirement(
+    ELECTIONS, Kind.PROGRESS, "A majority of servers that can communicate elects a leader in time."
+)
+KEEPS_LEADING = Requirement(
+    ELECTIONS,
+    Kind.PROGRESS,
+    "A leader that reaches a majority stays the leader until it sees a later term.",
+)
+ELECTION_COST = Requirement(
+    ELECTIONS,
+    Kind.COST,
+    "A group of three sends at most 30 requests before it has its first leader.",
+)
+
+# ---- rule 2 --------------------------------------------------------------------------------------
+
+KEEPS_CONTACT = Requirement(
+    HEARTBEATS,
+    Kind.PROGRESS,
+    "A leader sends each follower a message at least every 0.2 s, whether or not the follower "
+    "replies.",
+)
+IDLE_RATE = Requirement(
+    HEARTBEATS, Kind.COST, "An idle leader sends each follower at most 20 messages per second."
+)
+FOLLOWS = Requirement(
+    HEARTBEATS,
+    Kind.PROGRESS,
+    "A server follows the leader of the current term, and restarts its election timer at each of that "
+    "leader's requests.",
+)
+STABLE_LEADER = Requirement(
+    HEARTBEATS,
+    Kind.PROGRESS,
+    "Without faults, the leader's heartbeats prevent any further election.",
+)
+
+# ---- rule 3 --------------------------------------------------------------------------------------
+
+ACCEPTS_COMMANDS = Requirement(
+    COMMANDS, Kind.PROGRESS, "An elected server stays the leader, and its `submit` returns a Place."
+)
+COMMITS = Requirement(
+    COMMANDS,
+    Kind.PROGRESS,
+    "A leader sends each command to its followers, and commits and applies it once a majority stores "
+    "it.",
+)
+SENDS_COMMIT_INDEX = Requirement(
+    COMMANDS,
+    Kind.PROGRESS,
+    "A leader sends its commit index to every follower, so that they apply the command too.",
+)
+ALL_APPLY = Requirement(
+    COMMANDS, Kind.PROGRESS, "All reachable servers apply a submitted command in time."
+)
+LATENCY = Requirement(
+    COMMANDS,
+    Kind.COST,
+    "On a fast network, a leader applies a command within 30 ms, even if a minority is unavailable.",
+)
+BATCH_COST = Requirement(
+    COMMANDS, Kind.COST, "Eleven commands cost a group of three at most 42 requests."
+)
+SENDS_ONCE = Requirement(
+    COMMANDS,
+    Kind.COST,
+    "On a reliable network, a leader sends a large command to each follower only once.",
+)
+
+# ---- rule 4 --------------------------------------------------------------------------------------
+
+REPAIRS = Requirement(
+    CATCHING_UP,
+    Kind.PROGRESS,
+    "A leader finds where a follower's log matches its own, and resends the missing entries or "
+    "snapshot until the follower has them.",
+)
+REPAIR_COST = Requirement(
+    CATCHING_UP,
+    Kind.COST,
+    "A leader and a lagging follower find where to resume in a few messages, for example with "
+    "`Appended.next_index`.",
+)
+VALID_NEXT_INDEX = Requirement(
+    CATCHING_UP, Kind.DEVIATION, "A leader never moves a follower's nextIndex below 1."
+)
+ACCEPTS_ENTRIES = Requirement(
+    CATCHING_UP,
+    Kind.PROGRESS,
+    "A follower accepts the current leader's AppendEntries if it has acknowledged the previous entry, "
+    "or if prevLogIndex is 0.",
+)
+
+# ---- rule 5 --------------------------------------------------------------------------------------
+
+APPLIES = Requirement(
+    STATE_MACHINE, Kind.PROGRESS, "A server applies every command that it knows to be committed."
+)
+APPLIES_IN_ORDER = _safety(
+    STATE_MACHINE,
+    "The state machine receives each committed command once, unchanged and in log order.",
+)
+TRUE_PLACE = _safety(
+    STATE_MACHINE,
+    "Each submitted command gets its own entry, and `submit` and `apply` both report that entry's "
+    "index and term.",
+)
+
+# ---- rule 6 --------------------------------------------------------------------------------------
+
+SAVES_TERM = _safety(
+    PERSISTENCE,
+    "A server saves its term before it replies in that term, and recovers it after a crash.",
+)
+SAVES_VOTE = _safety(
+    PERSISTENCE, "A server saves its vote before it acts on it, and recovers it after a crash."
+)
+SAVES_ENTRIES = _safety(
+    PERSISTENCE,
+    "A server saves an entry or a snapshot before it acknowledges or counts it, and recovers it after "
+    "a crash.",
+)
+FAILED_WRITE = _safety(
+    PERSISTENCE, "A write that fails on a full disk leaves the log as it was, in memory too."
+)
+REPORTS_FULL_DISK = Requirement(
+    PERSISTENCE,
+    Kind.DEVIATION,
+    "A handler that cannot write to a full disk replies with the error Unavailable.",
+)
+RESUMES = Requirement(
+    PERSISTENCE,
+    Kind.PROGRESS,
+    "A failed write has no effect, and the server resumes normal operation once its disk has space.",
+)
+RESTARTS_AS_FOLLOWER = Requirement(
+    PERSISTENCE,
+    Kind.DEVIATION,
+    "A server recovers its term, vote and log, but always restarts as a follower.",
+)
+
+# ---- rule 7 --------------------------------------------------------------------------------------
+
+COMPACTS = Requirement(
+    SNAPSHOTS,
+    Kind.COST,
+    "`compact` removes the snapshot's entries from memory and disk, and `log_size` counts only the "
+    "remaining entries.",
+)
+LOG_SIZE = Requirement(
+    SNAPSHOTS, Kind.DEVIATION, "`log_size` is the size of the log's entries on disk, in bytes."
+)
+TRUE_SNAPSHOT = _safety(
+    SNAPSHOTS,
+    "A server keeps a snapshot's data unchanged, together with the index and term of the last entry "
+    "that it covers.",
+)
+NO_ROLLBACK = _safety(
+    SNAPSHOTS, "A server never restores a snapshot that is older than its state machine."
+)
+NO_NEEDLESS_RESTORE = Requirement(
+    SNAPSHOTS,
+    Kind.DEVIATION,
+    "A server calls `restore` only with a snapshot that covers entries that it has not committed yet.",
+)
+RESTORES_AT_START = Requirement(
+    SNAPSHOTS,
+    Kind.DEVIATION,
+    "A restarted server restores its latest snapshot once, before `__init__` returns.",
+)
+KEEPS_SNAPSHOT = _safety(
+    SNAPSHOTS,
+    "A follower saves a snapshot before it acknowledges it, and restores it after a crash.",
+)
+LOG_AFTER_SNAPSHOT = _safety(
+    SNAPSHOTS,
+    "A snapshot replaces the log in one step and keeps its last entry's index and term. Later entries "
+    "remain if and only if the log had that entry.",
+)
+ACCEPTS_AFTER_SNAPSHOT = Requirement(
+    SNAPSHOTS,
+    Kind.PROGRESS,
+    "A follower knows the index and term of its snapshot's last entry, and lets a leader continue "
+    "from there.",
+)
+SENDS_SNAPSHOT = Requirement(
+    SNAPSHOTS,
+    Kind.PROGRESS,
+    "A leader sends its snapshot to a follower that needs compacted entries.",
+)
+APPLIES_ON_FULL_DISK = Requirement(
+    SNAPSHOTS,
+    Kind.PROGRESS,
+    "A leader keeps committing and applying commands, even if `apply` raises Unavailable from "
+    "`compact`.",
+)
+
+# ---- Election Safety -----------------------------------------------------------------------------
+
+ONE_LEADER = _safety(ELECTION_SAFETY, "Each term has at most one leader.")
+LEADS_BY_MAJORITY = _safety(
+    ELECTION_SAFETY,
+    "A server acts as the leader only of a term in which a majority voted for it, and stops as soon "
+    "as its term changes.",
+)
+ONE_VOTE = _safety(
+    ELECTION_SAFETY, "A server votes for at most one candidate per term, which may be itself."
+)
+ONE_VOTE_DESPITE_FAULTS = _safety(
+    ELECTION_SAFETY,
+    "A server votes for at most one candidate per term, even across a restart or a failed write.",
+)
+TERM_NEVER_DECREASES = _safety(ELECTION_SAFETY, "A server's term never decreases.")
+ADOPTS_TERM = Requirement(
+    ELECTION_SAFETY,
+    Kind.DEVIATION,
+    "A server that sees a later term in a request or a reply first adopts that term and becomes a "
+    "follower.",
+)
+REJECTS_OLD_TERM = Requirement(
+    ELECTION_SAFETY,
+    Kind.DEVIATION,
+    "A server rejects a request of an earlier term, and replies with its own term.",
+)
+
+# ---- Log Matching --------------------------------------------------------------------------------
+
+SAME_ENTRIES = _safety(
+    LOG_MATCHING,
+    "Entries with the same index and term have the same command and the same previous entry.",
+)
+CONSISTENCY_CHECK = _safety(
+    LOG_MATCHING,
+    "A follower rejects any AppendEntries, even a heartbeat, unless it has stored an entry with "
+    "prevLogIndex and prevLogTerm.",
+)
+MERGES_ENTRIES = _safety(
+    LOG_MATCHING,
+    "A follower deletes a conflicting entry and all later ones for good, and appends each new entry "
+    "once. Its RequestVote reports the resulting last entry.",
+)
+ONLY_LEADER_APPENDS = _safety(
+    LOG_MATCHING, "`submit` appends nothing and returns None unless the server is the leader."
+)
+
+# ---- Leader Completeness -------------------------------------------------------------------------
+
+LEADER_HAS_COMMITTED = _safety(
+    LEADER_COMPLETENESS, "A committed entry is in the log of every leader of a later term."
+)
+ELECTION_RESTRICTION = _safety(
+    LEADER_COMPLETENESS,
+    "A server votes only for a candidate whose log is at least as up-to-date as the entries that it "
+    "has stored: by last term, and then by last index.",
+)
+KEEPS_ENTRIES = _safety(
+    LEADER_COMPLETENESS,
+    "A server keeps every entry that it has acknowledged, unless the current leader sends a "
+    "conflicting one.",
+)
+REJECTS_OLD_LEADER = _safety(
+    LEADER_COMPLETENESS, "A server accepts no AppendEntries from the leader of an earlier term."
+)
+COMMITS_OWN_TERM = _safety(
+    LEADER_COMPLETENESS,
+    "A leader commits an entry of an earlier term only once a majority stores an entry of its own "
+    "term (Figure 8).",
+)
+
+# ---- State Machine Safety ------------------------------------------------------------------------
+
+SAME_COMMANDS = _safety(
+    STATE_MACHINE_SAFETY, "All state machines apply the same commands in the same order."
+)
+COMMITS_BY_MAJORITY = _safety(
+    STATE_MACHINE_SAFETY,
+    "An entry is committed and applied only after a majority of all servers has acknowledged that "
+    "entry to its current leader.",
+)
+APPLIES_ONLY_COMMITTED = _safety(
+    STATE_MACHINE_SAFETY,
+    "A follower applies entries only up to both leaderCommit and the last entry of a request that it "
+    "accepted.",
+)

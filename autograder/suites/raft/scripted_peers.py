@@ -108,7 +108,7 @@ class ScriptedPeers:
         self._replied_in = 0  # the highest term in the server's replies
         self._voters: dict[int, set[str]] = {}  # the peers that voted for the server, by term
         self._clients = {peer: Client(cluster, peer) for peer in self.peers}
-        ScriptedFigure3(cluster, "n1", self.peers)
+        cluster.trace.diagnoses.append(ScriptedFigure3(cluster, "n1", self.peers).find_cause)
         for peer in self.peers:
             cluster.attach(peer, self._on_message)
             cluster.trace.names[peer] = "scripted peer"
