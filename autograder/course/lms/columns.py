@@ -28,7 +28,8 @@ _NO_POINTS = re.compile(
     r"Total Pts: (?:up to|0 Text)"  # Blackboard
     r"|(?:Numer|Denomin)ator\Z"  # Brightspace
     r"|\AFeedback: |\((?:percent|porcent|pourcent|prozent|letter|l?letra|lettre|"  # Moodle
-    r"ehuneko|nota alfab|graduatoria |процент|буква|百分比|分数段|パーセン|文字|백분율|문자)\w*\)\Z"
+    r"ehuneko|portzent|nota alfab|graduatoria |"
+    r"процент|буква|百分比|分数段|パーセン|文字|백분율|문자)\w*\)\Z"
     r"|\AAufgabe:.*\(Note\)\Z",
     re.IGNORECASE,
 )

@@ -42,7 +42,7 @@ class DownloadTimes:
         if not download.is_zip:  # its parts may come from different downloads
             earliest = min(earliest, modified_at(_dated_files(download, submission.entries)))
         elif submission.platform == "Canvas" and packed and packed.latest < earliest:
-            earliest = packed.earliest  # Canvas dates the entries as it packs, so this is a copy
+            earliest = packed.earliest  # a copy, or a zip that Canvas has reused
         uploaded = min(submission.moment or DISTANT_PAST, whole.latest)
         return Interval(max(earliest, uploaded), whole.latest)
 

@@ -8,6 +8,8 @@ draft has parentheses, only an extension has a date, and an upload's only other 
 from __future__ import annotations
 
 import re
+from collections import Counter
+from collections.abc import Sequence
 
 from autograder.course.lms.platform_times import moodle_date
 from autograder.course.spreadsheets.column_labels import LATE
@@ -78,6 +80,21 @@ def late_remark(text: str) -> str:
     return next(
         (remark for remark in others if re.search(r"\d", remark) or LATE.search(remark)), ""
     )
+
+
+def unusual_statuses(texts: Sequence[str]) -> set[str]:
+    """Return those statuses of a class's uploads whose unknown state may not mean "submitted".
+
+    If no upload has a known word for that, the state of more than half of them is taken for it.
+    """
+    states = {text: state or "".join(rest[:1]) for text in texts for state, rest in [_split(text)]}
+    counts = Counter(states[text] for text in texts)
+    return {
+        text
+        for text, state in states.items()
+        if state and state not in _STATES
+        if counts["submitted"] or 2 * counts[state] <= len(texts)
+    }
 
 
 def _split(text: str) -> tuple[str, list[str]]:

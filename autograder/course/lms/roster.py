@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.course.lms.moodle_status import late_remark
+from autograder.course.lms.moodle_status import late_remark, unusual_statuses
 from autograder.course.lms.worksheet import time_column
 from autograder.course.spreadsheets.column_labels import (
     IDS,
@@ -65,6 +65,7 @@ class Person:
         is_locked: Whether Moodle ignores a new grade for the student.
         is_english: Whether the roster is Moodle's worksheet in English.
         platform: "Moodle" or "Gradescope" if the roster describes one assignment's submissions.
+        is_unusual: Whether Moodle's status is unknown, and differs from that of most uploads.
     """
 
     key: str
@@ -81,6 +82,7 @@ class Person:
     is_locked: bool = False
     is_english: bool = False
     platform: str = ""
+    is_unusual: bool = False
 
     @property
     def shown(self) -> str:
@@ -127,11 +129,13 @@ def people_in(rows: Rows) -> dict[int, Person]:
         if n > at and not _is_label_row(row, header, kinds)
     }
     is_numbered = detect_participant_ids([person.ids for person in found.values()])
+    unusual = unusual_statuses([p.status for p in found.values() if p.modified.strip("'-")])
     for person in found.values():
         if is_gradescope:
             person.platform = "Gradescope"
         elif column is not None or is_numbered:
             person.platform, person.is_english = "Moodle", not MOODLE.isdisjoint(labels)
+            person.is_unusual = person.status in unusual
             person.late = person.status if late_remark(person.status) else ""
     identified = {normalize_name(person.name) for person in found.values() if person.ids}
     # Among rows with identifiers, a row with only a name is usually a remark. It is kept if it could be

@@ -18,6 +18,8 @@ def status_of(person: Person) -> Status:
     """Return the facts in a student's row, which are none if the roster is only a class list."""
     if person.platform == "Moodle":
         status = parse_status(person.status, person.modified, person.is_english)
+        if person.is_unusual and not status.doubt:
+            status = replace(status, doubt=f"Moodle's status {person.status!r} is unknown")
         extension = status.extension or moodle_date(person.due.strip("'-"))
         return replace(status, extension=extension, participant=person.ids.get("participant", ""))
     return _gradescope(person) if person.platform == "Gradescope" else Status()

@@ -305,3 +305,17 @@ def test_a_failed_write_leaves_no_backup(failing: str, monkeypatch: pytest.Monke
     with pytest.raises(OSError, match="disk full"):
         save(Path("book.csv"), b"new")
     assert {path.name: path.read_text() for path in Path().iterdir()} == {"book.csv": "old"}
+
+
+@pytest.mark.parametrize(
+    ("states", "doubts"),
+    [
+        (["Zur Bewertung abgegeben", "Xx", "Xx"], [False, True, True]),
+        (["Xx", "Xx - Zz", "Yy"], [False, False, True]),
+        (["Xx", "Yy"], [True, True]),
+    ],
+)
+def test_an_unknown_translated_state_is_a_doubt_unless_it_is_the_usual_one(states, doubts) -> None:
+    rows = [["Anmeldename", "Status", "Zuletzt geändert (Abgabe)"]]
+    rows += [[f"user{n}", state, TIME] for n, state in enumerate(states)]
+    assert [bool(status_of(person).doubt) for person in people_in(rows).values()] == doubts
