@@ -18,16 +18,16 @@ SCENARIO = lab_scenarios("quorum")["concurrent_puts"]
 @pytest.mark.parametrize(
     ("name", "rule"),
     [
-        ("write_back_in_the_background", "(rule 4)"),
-        ("write_back_counts_a_replica_twice", "(rule 4)"),
-        ("replica_ignores_the_tag", "(rules 1 and 8)"),
+        ("write_back_in_the_background", 4),
+        ("write_back_counts_a_replica_twice", 4),
+        ("replica_ignores_the_tag", 1),
     ],
 )
 def test_one_fault_at_most_exposes_a_mutant(name, rule, tmp_path):
     recipe = mutants.read(mutants.HERE / "quorum" / f"{name}.toml")
     root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
     with Simulator(SCENARIO, root) as simulator:
-        assert rule in search(simulator, 1).failure.outcome.seen
+        assert search(simulator, 1).failure.outcome.failure.rule.number == rule
 
 
 @pytest.mark.slow

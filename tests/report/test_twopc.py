@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import draw
 from tests.report.scenes import RunBuilder
 
 SEEN = "T1 committed at A but aborted at B"
+FAILURE = Failure(Kind.SAFETY, details={"transactions": "T1"})
 
 
 def split_decision(writes=None) -> RunBuilder:
@@ -28,7 +30,7 @@ def split_decision(writes=None) -> RunBuilder:
 
 
 def test_it_follows_the_transaction_that_the_failure_names() -> None:
-    drawing = draw(split_decision().scene("test", seen=SEEN)).drawing
+    drawing = draw(split_decision().scene("test", seen=SEEN, failure=FAILURE)).drawing
     assert [drawing.rows[n].text for n in drawing.open] == [
         "Prepare T1: write alice=5",
         "A votes yes on T1",
@@ -42,7 +44,7 @@ def test_it_follows_the_transaction_that_the_failure_names() -> None:
 
 
 def test_locks_are_held_from_the_vote_to_the_acknowledgment() -> None:
-    drawing = draw(split_decision().scene("test", seen=SEEN)).drawing
+    drawing = draw(split_decision().scene("test", seen=SEEN, failure=FAILURE)).drawing
     at_a, at_b = (span for span in drawing.spans if span.look == "holds")
     assert at_a.title == "A holds the locks of T1 (inferred)"
     assert drawing.rows[at_a.first].text.startswith("Prepare T1")
@@ -65,7 +67,7 @@ def test_the_outcome_is_shown_when_it_ends_an_operation() -> None:
 
 def test_malformed_and_huge_fields_are_drawn() -> None:
     for writes in ({"alice": [1]}, {f"<b>{n}": "x" * 1000 for n in range(100)}):
-        diagram = draw(split_decision(writes).scene("test", seen=SEEN))
+        diagram = draw(split_decision(writes).scene("test", seen=SEEN, failure=FAILURE))
         assert "<b>" not in diagram.svg()
         assert all(len(row.text) <= 160 for row in diagram.drawing.rows)
 
@@ -76,5 +78,5 @@ def test_it_shows_a_transaction_that_the_named_one_overtook() -> None:
     for at, (name, client, number) in enumerate(requests, 1):
         body = {"type": name, "msg_id": at, "client": client, "number": number}
         story.sends(at, "TC1", "A1", body, at + 0.2)
-    drawing = draw(story.scene("test", seen="T1 holds locks")).drawing
+    drawing = draw(story.scene("test", seen="a lock is held", failure=FAILURE)).drawing
     assert [drawing.rows[n].text for n in drawing.open][:-1] == ["Abort T1", "Abort T3"]

@@ -12,7 +12,7 @@ from autograder.cluster.runner.runs import Outcome
 from autograder.grading import tests
 from autograder.report.diagram_input import Scene
 from autograder.report.events.timeline import timeline_for
-from autograder.testing import Verdict, run_test
+from autograder.testing import Verdict, run_test, suite_of
 
 # Each edit removes the work of one step from the reference.
 NO_DISK = "replica.py", "self._journal.add([request.key, request.timestamp, request.value])", "pass"
@@ -28,13 +28,17 @@ ONE_WRITER = (
 )
 
 
-def run_step(directory: Path, module: str, *edits: tuple[str, str, str]) -> list[Outcome]:
+def edit_solution(directory: Path, *edits: tuple[str, str, str]) -> None:
     shutil.copytree(REPOSITORY / "solutions" / "quorum", directory / "quorum")
     for name, old, new in edits:
         file = directory / "quorum" / name
         text = file.read_text(encoding="utf-8")
         assert text.count(old) == 1
         file.write_text(text.replace(old, new), encoding="utf-8")
+
+
+def run_step(directory: Path, module: str, *edits: tuple[str, str, str]) -> list[Outcome]:
+    edit_solution(directory, *edits)
     found = tests.tests_in(tests.module_of(LABS["quorum"], module))
     return [run_test(test.function, directory, host="inline") for test in found]
 
@@ -73,3 +77,19 @@ def test_diagram_shows_the_quorums_of_an_inversion(tmp_path: Path) -> None:
     assert routes("store x=new @2") == {("c1", "n1")}
     assert routes("query x → new @2") == {("n1", "c2")}
     assert routes("query x → old @1") == {("n2", "c2"), ("n2", "c3"), ("n3", "c3")}
+
+
+@pytest.mark.parametrize(
+    ("edit", "rule"),
+    [
+        (("clerk.py", "Query(key)", "Query(key.upper())"), 2),
+        (("replica.py", "request.timestamp, request.value)", "request.timestamp, request.key)"), 1),
+        (("replica.py", "return StoreOk()", "await self.main()"), 1),
+    ],
+)
+def test_a_failure_of_the_whole_store_names_its_cause(edit, rule: int, tmp_path: Path) -> None:
+    edit_solution(tmp_path, edit)
+    failure = run_test(
+        suite_of("quorum")["test_unreliable_network"], tmp_path, host="inline"
+    ).failure
+    assert (failure.rule.number, failure.files) == (rule, (f"quorum/{edit[0]}",))

@@ -78,3 +78,18 @@ def test_the_suite_places_keys_as_the_provided_config_does() -> None:
     config = Config(["TC1"], {group: [f"{group}1"] for group in GROUPS})
     keys = ["", "0", "a", "Alice", "azz", "b", "carol", "yz", "z", "zoe", "é"]
     assert [*map(group_of_key, keys)] == [*map(config.group_of, keys)] == [*"AAAAABBBZZZ"]
+
+
+@pytest.mark.parametrize(
+    ("mutant", "test", "rule", "file"),
+    [
+        ("retry_has_new_number", "test_each_message_is_lost", 9, "clerk.py"),
+        ("unknown_abort_fails", "test_each_message_is_lost", 4, "participant.py"),
+        ("no_recovery", "test_blocking", 10, "coordinator.py"),
+    ],
+)
+def test_a_failure_of_the_whole_store_names_its_cause(mutant, test, rule, file, tmp_path) -> None:
+    recipe = mutants.read(mutants.HERE / "twopc" / f"{mutant}.toml")
+    root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
+    failure = run_test(suite_of("twopc")[test], root, host="inline").failure
+    assert (failure.rule.number, failure.files) == (rule, (f"twopc/{file}",))

@@ -5,20 +5,26 @@ from __future__ import annotations
 import asyncio
 from collections import Counter
 from collections.abc import Collection, Coroutine, Iterator, Mapping, Sequence
+from functools import partial
 from pathlib import Path
 from random import Random
 from typing import Any, NamedTuple
 
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
-from autograder.suites.quorum.fakes import Entry, FakeReplica, Timestamp
+from autograder.cluster.runner.violation import record_of
+from autograder.failure import Kind
+from autograder.suites.quorum import requirements as req
+from autograder.suites.quorum.causes import explained, find_cause
+from autograder.suites.quorum.fakes import EMPTY, Entry, FakeReplica, Timestamp
 from autograder.suites.quorum.monitor import QUORUMS, TIMESTAMPS, WRITE_BACK, Monitor
-from autograder.suites.support.pending import PendingOperation, operation_name, overdue
+from autograder.suites.support.pending import PendingOperation, overdue
 from autograder.testing import (
     Cluster,
     InstalledRule,
     Member,
     Message,
+    Requirement,
     Session,
     Violation,
     assert_linearizable,
@@ -89,12 +95,10 @@ class Clerk:
 
     async def must_get(self, key: str, value: str, because: str = "") -> None:
         """Run a get, which must return `value`."""
-        if (found := await self.get(key)) != value:
-            raise Violation(
-                f"{operation_name(self.id, 'get', key)} returned {short(found)}; expected {short(value)}"
-                + (f", because {because}" if because else ""),
-                [self._session.last],
-            )
+        get = self.begin("get", key)
+        if (found := await get.result(self.timeout)) != value:
+            reason = f", because {because}" if because else ""
+            raise get.wrong_result(f"returned {short(found)}; expected {short(value)}{reason}")
 
 
 class Pending(PendingOperation):
@@ -103,12 +107,29 @@ class Pending(PendingOperation):
     def __init__(self, store: Store, session: Session, name: str, args: tuple[str, ...]) -> None:
         self._store, self._session = store, session
         self._progress = store.monitor.begin(session, *args)
+        self._first_event = len(store.cluster.trace.events)
         super().__init__(str(self._progress), self._run(name, args), lambda: [session.last])
 
     async def _run(self, name: str, args: tuple[str, ...]) -> Any:
         result = await self._session.invoke(name, *args, type=str if name == "get" else None)
         self._store.monitor.end(self._progress, result)
         return result
+
+    def _broke(self, requirement: Requirement, predicate: str) -> Violation:
+        # The student's replicas can stall a correct clerk, or make it raise an exception.
+        at_fault = "" if self._store.replicas else self._session.id
+        return self.failure(predicate, requirement, at_fault=at_fault)
+
+    def wrong_result(self, predicate: str) -> Violation:
+        """Return the failure of a get that returned a wrong value, perhaps due to an earlier put."""
+        if (broken := self._progress.broken) in (req.READ_QUORUM, req.NEWEST_REPLY):
+            return self.failure(predicate, broken, at_fault=self._session.id)
+        return self._store.with_cause(self.failure(predicate, req.LINEARIZABLE))
+
+    def _returned_early(self, predicate: str) -> Violation:
+        """Cite the monitor's finding, or else the phase that the operation must have cut short."""
+        phase = req.WRITES_BACK if self._progress.value is None else req.HIGHER_TIMESTAMP
+        return self._broke(self._progress.broken or phase, predicate)
 
     async def result(self, seconds: float = RECOVERY_LIMIT, when: str = "") -> Any:
         """Wait for the operation to return. `when` describes the circumstances for a failure."""
@@ -117,13 +138,17 @@ class Pending(PendingOperation):
             state = f" ({faults})" if faults else ""
             state += f": {self._store.monitor.describe(self._progress)}"
             when = when or f"with any R = {r} and W = {w} replicas"
-            raise self.failure(overdue(seconds, f"it to return {when} (rules 6 and 7)", state))
+            events = self._store.cluster.trace.events[self._first_event :]
+            needs_retry = self._store.replicas or any(event.kind == "heal" for event in events)
+            broken = req.RESENDS if needs_retry else req.AVAILABLE
+            raise self._broke(broken, overdue(seconds, f"it to return {when}", state))
         await asyncio.sleep(_GAP)
         try:
             return self.task.result()
         except RPCError as error:
-            raise self.failure(
-                f"raised {type(error).__name__} ({error}); expected it to retry until it has a quorum"
+            raise self._broke(
+                req.NEVER_RAISES,
+                f"raised {type(error).__name__} ({error}); expected it to retry until it has a quorum",
             ) from None
 
     async def must_wait(self, although: str, expected: str, seconds: float = STALL) -> None:
@@ -133,7 +158,7 @@ class Pending(PendingOperation):
         """
         if await self.ends_within(seconds):
             await self.result()
-            raise self.failure(
+            raise self._returned_early(
                 f"returned although {although}: "
                 f"{self._store.monitor.describe(self._progress)}; expected it to wait for {expected}"
             )
@@ -143,16 +168,22 @@ class Pending(PendingOperation):
         await self.ends_within(CANCEL_AFTER + RECOVERY_LIMIT)
         error = self.task.exception() if self.task.done() else None
         if not isinstance(error, CallTimeout):
-            await self.result(FAST, "or ends when it is canceled")
-            raise self.failure("returned without a quorum; expected it to wait")
+            if not await self.ends_within(FAST):
+                raise self._broke(
+                    req.CANCELABLE, "was canceled but kept running; expected it to end"
+                )
+            await self.result()
+            raise self._returned_early("returned without a quorum; expected it to wait")
 
     async def cancel(self) -> None:
         """Cancel the operation, unless it returns first. Its client must be the first of `add_tasks`."""
         await asyncio.sleep(0)  # the operation is invoked first
+        self._store.cluster.injected(f"{self.name} is canceled")
         await self._store.cluster.ask(self._session.member, "cancel")
         if not await self.ends_within(RECOVERY_LIMIT):
-            raise self.failure(
-                f"was still running {RECOVERY_LIMIT:g} s after it was canceled; expected it to end (rule 5)"
+            raise self._broke(
+                req.CANCELABLE,
+                f"was still running {RECOVERY_LIMIT:g} s after it was canceled; expected it to end",
             )
         if not isinstance(self.task.exception(), CallTimeout):
             await self.result()
@@ -232,12 +263,20 @@ class Store:
             entry = self.fakes[id].entries.get(key)
             return entry is not None and entry.value == value
 
-        await self.cluster.until(
-            lambda: all(map(has_value, replicas)),
-            RECOVERY_LIMIT,
-            f"the put of {short(value)} sends {rules.names(replicas)} a Store whose timestamp is "
-            "higher than the earlier ones",
-        )
+        try:
+            with req.RESENDS.checking():
+                await self.cluster.until(
+                    lambda: all(map(has_value, replicas)),
+                    RECOVERY_LIMIT,
+                    f"the put of {short(value)} sends {rules.names(replicas)} a Store whose timestamp "
+                    "is higher than the earlier ones",
+                )
+        except AssertionError as timeout:
+            *earlier, last = self.monitor.entries(key) or [EMPTY]
+            if last.value == value and any(entry.timestamp >= last.timestamp for entry in earlier):
+                sentence = f"{last} was sent after {max(earlier)}"
+                raise explained(timeout, req.HIGHER_TIMESTAMP.broken(sentence)) from None
+            raise
 
     def faults(self) -> list[str]:
         """Describe the network's active faults."""
@@ -260,14 +299,22 @@ class Store:
         """
         history = self.cluster.history
         try:
-            assert_linearizable([op for op in history if op.args[0] not in self._seeded], KeyValue)
+            with req.LINEARIZABLE.checking():
+                assert_linearizable(
+                    [op for op in history if op.args[0] not in self._seeded], KeyValue
+                )
         except Violation as anomaly:
-            cause = self.monitor.first_violation((QUORUMS, WRITE_BACK, TIMESTAMPS))
-            if cause is None:
-                raise
-            sentence = f"{str(anomaly).rstrip('.')}. The first broken rule: {cause}"
-            raise Violation(sentence, anomaly.evidence) from None
+            raise self.with_cause(anomaly) from None
         self.check_messages(*later_rules)
+
+    def with_cause(self, anomaly: Violation) -> Violation:
+        """Add the first unsafe step to the failure for a wrong result, if the messages show one."""
+        try:
+            self.check_messages(WRITE_BACK, TIMESTAMPS)
+        except Violation as cause:
+            if (record := record_of(cause)) and record.kind is Kind.SAFETY:
+                return explained(anomaly, cause)
+        return anomaly
 
     def check_messages(self, *later_rules: int, key: str | None = None) -> None:
         """Do the checks of `check` that need no history. `key` limits those of the timestamps."""
@@ -282,9 +329,13 @@ class Store:
     def _check_timestamps(self, key: str, puts: Counter[tuple[str, ...]]) -> None:
         values: dict[Timestamp, str] = {}
         timestamps: dict[str, list[Timestamp]] = {}
-        for timestamp, value in self.monitor.entries(key):
+        seeds, is_from_get = self._seeded.get(key, ()), False
+        for entry in self.monitor.entries(key):
+            timestamp, value = entry
+            is_from_get |= self.monitor.is_from_get(key, entry) and entry not in seeds
             if (other := values.setdefault(timestamp, value)) != value:
                 raise self._violation(
+                    req.ORIGINAL_ENTRY if is_from_get else req.UNIQUE_TIMESTAMP,
                     f"{short(other)} and {short(value)} were both sent for key {short(key)} with "
                     f"timestamp {short(timestamp)}; expected a different timestamp for each put",
                     (key, other),
@@ -292,17 +343,19 @@ class Store:
                 )
             used = timestamps.setdefault(value, [])
             used.append(timestamp)
-            seeded = sum(entry.value == value for entry in self._seeded.get(key, ()))
+            seeded = sum(seed.value == value for seed in seeds)
             if len(used) > max(puts[key, value] + seeded, 1):
                 raise self._violation(
+                    req.ORIGINAL_ENTRY if is_from_get else req.ONE_TIMESTAMP,
                     f"{short(value)} was sent for key {short(key)} with timestamps "
                     f"{' and '.join(map(short, sorted(used)))}; expected one timestamp for each "
                     "put, which its retries and write-backs keep",
                     (key, value),
                 )
 
-    def _violation(self, sentence: str, *puts: tuple[str, str]) -> Violation:
-        return Violation(sentence, [op for op in self.cluster.history if tuple(op.args) in puts])
+    def _violation(self, broken: Requirement, sentence: str, *puts: tuple[str, str]) -> Violation:
+        evidence = [op for op in self.cluster.history if tuple(op.args) in puts]
+        return broken.broken(sentence, evidence, files=["quorum/clerk.py"])
 
 
 async def start_clerks(
@@ -311,6 +364,7 @@ async def start_clerks(
     """Start the student's clerks with fake replicas."""
     store = Store(cluster, size)
     store.fakes = {id: FakeReplica(cluster, id) for id in store.ids}
+    cluster.trace.diagnoses.append(partial(find_cause, cluster, store.ids))
     await store.add_clerks(clerks, processes)
     return store
 
@@ -319,6 +373,7 @@ async def start(cluster: Cluster, size: Sizes = THREE, clerks: int = 1) -> Store
     """Start the student's replicas and clerks."""
     store = Store(cluster, size)
     store.replicas = [await cluster.start(REPLICA, id) for id in store.ids]
+    cluster.trace.diagnoses.append(partial(find_cause, cluster, store.ids))
     await store.add_clerks(clerks)
     return store
 
@@ -352,7 +407,8 @@ async def run_during(
         nemesis.result()
     cluster.network.heal()
     await cluster.restart(*(replica for replica in store.replicas if not replica.running))
-    await within(times * store.clerks[0].timeout, work, "all operations return")
+    with req.RESENDS.checking():
+        await within(times * store.clerks[0].timeout, work, "all operations return")
     await check_final_values(store)
 
 

@@ -13,9 +13,10 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from autograder.checkers.history import short
+from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.fakes import ZERO, Entry, Store, Timestamp, reply_in, request_in
 from autograder.suites.support.pending import operation_name
-from autograder.testing import Cluster, Message, Session, Violation, rules
+from autograder.testing import Cluster, Message, Requirement, Session, Violation, rules
 
 QUORUMS, WRITE_BACK, TIMESTAMPS = 3, 4, 5  # the handout's rules
 
@@ -34,6 +35,7 @@ class Progress:
         floor: The highest timestamp of the operations that had returned when it began.
         replies: The lowest entry that each replica has reported.
         acknowledged: The replicas that have acknowledged each entry.
+        broken: The requirement that it broke by returning, if any.
     """
 
     session: Session
@@ -42,6 +44,7 @@ class Progress:
     floor: Timestamp
     replies: dict[str, Entry] = field(default_factory=dict)
     acknowledged: dict[Entry, set[str]] = field(default_factory=dict)
+    broken: Requirement | None = None
 
     def __str__(self) -> str:
         call = ("get", self.key) if self.value is None else ("put", self.key, self.value)
@@ -74,11 +77,18 @@ class Monitor:
         # By key: the entries that exist, and the highest timestamp of an operation that has returned.
         self._entries: defaultdict[str, dict[Entry, None]] = defaultdict(dict)
         self._finished: dict[str, Timestamp] = {}
+        self._origins: dict[tuple[str, Entry], tuple[Progress, ...]] = {}  # at the first `Store`
+        self._crashed: set[tuple[str, str]] = set()  # promises whose replica has crashed since
 
     def entries(self, key: str) -> list[Entry]:
         """Return the entries of a key that have been seeded or sent in a `Store`, oldest first."""
         self._read_trace()
         return [*self._entries[key]]
+
+    def is_from_get(self, key: str, entry: Entry) -> bool:
+        """Return whether an entry was first sent during a get, and during no put of its value."""
+        values = {operation.value for operation in self._origins.get((key, entry), ())}
+        return None in values and entry.value not in values
 
     def first_violation(self, numbers: Collection[int]) -> Violation | None:
         """Return the earliest violation of these rules or of a replica's promise."""
@@ -123,6 +133,8 @@ class Monitor:
         events, self._position = self._events[self._position :], len(self._events)
         for event in events:
             if (message := event.message) is None:
+                if event.kind == "crash":
+                    self._crashed |= {place for place in self._promised if place[0] == event.node}
                 continue
             if event.kind == "send" and message.dest in self._replicas:
                 self._on_request(message)
@@ -135,10 +147,11 @@ class Monitor:
         request = request_in(message)
         key = request.key
         stored = Entry(request.timestamp, request.value) if isinstance(request, Store) else None
+        running = tuple(self._running[message.src, key])
         if stored and stored.timestamp != ZERO:
             self._entries[key][stored] = None
+            self._origins.setdefault((key, stored), running)
         promised = self._promised.get((message.dest, key), ZERO)
-        running = tuple(self._running[message.src, key])
         self._calls[message.src, message.msg_id] = _Call(key, stored, promised, running)
 
     def _on_reply(self, message: Message) -> None:
@@ -153,9 +166,12 @@ class Monitor:
             problem = (
                 f"{message.src} reported {entry} for key {short(call.key)} after it had acknowledged "
                 f"or reported timestamp {short(call.promised)}; expected that timestamp or a higher "
-                "one (rules 1 and 8)"
+                "one"
             )
-            self._violations.setdefault(1, Violation(problem, ()))
+            broken = req.DURABLE if place in self._crashed else req.KEEPS_HIGHEST
+            self._violations.setdefault(1, broken.broken(problem, at_fault=message.src))
+        elif call.stored is None:
+            self._crashed.discard(place)
 
     def _on_arrival(self, message: Message, call: _Call, entry: Entry) -> None:
         replica, known = message.src, self._known[message.dest, call.key]
@@ -174,11 +190,13 @@ class Monitor:
         if not stored:
             most = max(own.values(), key=len, default=set[str]())
             observed = f"returned when {only(most)} had acknowledged its Store"
-            self._fail(QUORUMS, put, observed, f"it to wait for W = {self._w} replicas")
+            overlaps = len(most) + self._r > len(self._replicas)
+            broken = req.FULL_QUORUM if overlaps else req.WRITE_QUORUM
+            self._fail(broken, put, observed, f"it to wait for W = {self._w} replicas")
         elif max(stored) <= put.floor:
             observed = f"used timestamp {short(max(stored))}"
             expected = f"a higher one than {short(put.floor)}, whose operation had already returned"
-            self._fail(TIMESTAMPS, put, observed, expected)
+            self._fail(req.HIGHER_TIMESTAMP, put, observed, expected)
         else:
             self._record_finished(put.key, min(each for each in stored if each > put.floor))
 
@@ -188,7 +206,9 @@ class Monitor:
             observed = (
                 f"{returned} when {only(get.replies)} had answered a Query sent after it began"
             )
-            self._fail(QUORUMS, get, observed, f"it to wait for R = {self._r} replicas")
+            overlaps = len(get.replies) + self._w > len(self._replicas)
+            broken = req.FULL_QUORUM if overlaps else req.READ_QUORUM
+            self._fail(broken, get, observed, f"it to wait for R = {self._r} replicas")
             return
         # The clerk may have collected any R of the replies, so assume the lowest.
         newest, replica = sorted((entry, id) for id, entry in get.replies.items())[self._r - 1]
@@ -196,7 +216,7 @@ class Monitor:
         fitting = [e.timestamp for e in entries if e.value == result and e[0] >= newest.timestamp]
         if not fitting:
             observed = f"{returned} although {replica} had reported {newest}"
-            self._fail(QUORUMS, get, observed, "the value with the highest timestamp")
+            self._fail(req.NEWEST_REPLY, get, observed, "the value with the highest timestamp")
             return
         timestamp, known = min(fitting), self._known[get.session.member.id, get.key]
         holders = [id for id in self._replicas if known.get(id, ZERO) >= timestamp]
@@ -207,13 +227,16 @@ class Monitor:
                 "acknowledged that timestamp"
             )
             self._fail(
-                WRITE_BACK, get, observed, f"it to wait until W = {self._w} replicas have it"
+                req.WRITES_BACK, get, observed, f"it to wait until W = {self._w} replicas have it"
             )
         self._record_finished(get.key, timestamp)
 
     def _record_finished(self, key: str, timestamp: Timestamp) -> None:
         self._finished[key] = max(timestamp, self._finished.get(key, ZERO))
 
-    def _fail(self, rule: int, operation: Progress, observed: str, expected: str) -> None:
-        sentence = f"{operation} {observed}; expected {expected} (rule {rule})"
-        self._violations.setdefault(rule, Violation(sentence, [operation.session.last]))
+    def _fail(self, broken: Requirement, operation: Progress, observed: str, expected: str) -> None:
+        assert broken.rule is not None
+        operation.broken, session = broken, operation.session
+        sentence = f"{operation} {observed}; expected {expected}"
+        violation = broken.broken(sentence, [session.last], at_fault=session.id)
+        self._violations.setdefault(broken.rule.number, violation)

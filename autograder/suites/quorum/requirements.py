@@ -1,6 +1,10 @@
-"""The rules of the `quorum` handout, and the requirements that the suite's checks cite."""
+"""The rules of the `quorum` handout, and the requirements that the suite's checks cite.
 
-from autograder.failure import INVARIANTS, Rule
+The handout's invariants restate rules 1, 3, 4, 5 and 8, so the checks cite those rules.
+"""
+
+from autograder.failure import Kind, Rule
+from autograder.testing import Requirement
 
 REPLICAS = Rule("quorum", "Replicas", 1)
 STRINGS = Rule("quorum", "Strings", 2)
@@ -10,10 +14,125 @@ TIMESTAMPS = Rule("quorum", "Timestamps", 5)
 AVAILABILITY = Rule("quorum", "Availability", 6)
 RETRIES = Rule("quorum", "Retries", 7)
 DURABILITY = Rule("quorum", "Durability", 8)
-A_REPLICA_NEVER_GOES_BACK = Rule("quorum", "A replica never goes back", section=INVARIANTS)
-A_TIMESTAMP_IDENTIFIES_A_VALUE = Rule(
-    "quorum", "A timestamp identifies a value", section=INVARIANTS
+
+# ---- the replica ---------------------------------------------------------------------------------
+
+KEEPS_HIGHEST = Requirement(
+    REPLICAS,
+    Kind.SAFETY,
+    "For each key, a replica reports the entry with the highest timestamp that it has received, "
+    "or ZERO and an empty value if it has none.",
+    "linearizability",
 )
-A_FINISHED_OPERATION_IS_ON_A_WRITE_QUORUM = Rule(
-    "quorum", "A finished operation is on a write quorum", section=INVARIANTS
+REPLIES = Requirement(
+    REPLICAS,
+    Kind.PROGRESS,
+    "A replica replies to every Query with QueryOk and to every Store with StoreOk, within 5 ms.",
+)
+KEEPS_STRINGS = Requirement(
+    STRINGS,
+    Kind.SAFETY,
+    "Keys and values can be any string. They stay unchanged, and different keys stay separate.",
+    "data integrity",
+)
+DURABLE = Requirement(
+    DURABILITY,
+    Kind.SAFETY,
+    "Once a replica has acknowledged or reported an entry, it has that entry or a newer one, even "
+    "after a crash or a power failure.",
+    "durability",
+)
+
+# ---- the clerk -----------------------------------------------------------------------------------
+
+WRITE_QUORUM = Requirement(
+    QUORUMS,
+    Kind.SAFETY,
+    "A put returns only after W different replicas have acknowledged its own Store.",
+    "linearizability",
+)
+READ_QUORUM = Requirement(
+    QUORUMS,
+    Kind.SAFETY,
+    "A get returns only after R different replicas have replied to its own Query.",
+    "linearizability",
+)
+FULL_QUORUM = Requirement(
+    QUORUMS,
+    Kind.DEVIATION,
+    "An operation waits for R or W replicas, even if fewer would overlap with every other quorum.",
+)
+NEWEST_REPLY = Requirement(
+    QUORUMS,
+    Kind.SAFETY,
+    "A get returns the value with the highest timestamp among its replies.",
+    "linearizability",
+)
+WRITES_BACK = Requirement(
+    WRITE_BACK,
+    Kind.SAFETY,
+    "A get returns a value only once it knows that W different replicas have that value's "
+    "timestamp or a higher one.",
+    "linearizability",
+)
+ORIGINAL_ENTRY = Requirement(
+    WRITE_BACK,
+    Kind.SAFETY,
+    "A get writes a value back with that value's original timestamp.",
+    "linearizability",
+)
+HIGHER_TIMESTAMP = Requirement(
+    TIMESTAMPS,
+    Kind.SAFETY,
+    "A put queries a read quorum, and uses a higher timestamp than every operation on its key "
+    "that returned before it began.",
+    "linearizability",
+)
+UNIQUE_TIMESTAMP = Requirement(
+    TIMESTAMPS,
+    Kind.SAFETY,
+    "Different puts of a key have different timestamps, even if they share a clerk or a node, or "
+    "follow a cancellation or a restart.",
+    "linearizability",
+)
+ONE_TIMESTAMP = Requirement(
+    TIMESTAMPS,
+    Kind.SAFETY,
+    "A put uses one timestamp in all of its Store requests, including retries.",
+    "linearizability",
+)
+CANCELABLE = Requirement(TIMESTAMPS, Kind.PROGRESS, "An operation ends when it is canceled.")
+AVAILABLE = Requirement(
+    AVAILABILITY,
+    Kind.PROGRESS,
+    "An operation returns promptly if any R replicas answer its Query and any W its Store, "
+    "whatever the other replicas do.",
+)
+RESENDS = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "A waiting operation sends its request to each replica that hasn't replied at least every 2 "
+    "s, and returns within 5 s once a quorum replies.",
+)
+NEVER_RAISES = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "An operation waits until it has a quorum, and raises no exception unless it is canceled.",
+)
+RATE = Requirement(
+    RETRIES, Kind.COST, "An operation sends each replica at most 50 requests in any second."
+)
+STOPS = Requirement(
+    RETRIES,
+    Kind.COST,
+    "A clerk stops sending an operation's requests within 5 s after it returns or is canceled.",
+)
+
+# ---- either program ------------------------------------------------------------------------------
+
+LINEARIZABLE = Requirement(
+    None,
+    Kind.SAFETY,
+    "Operations appear to execute one at a time, each between its call and its return.",
+    "linearizability",
 )

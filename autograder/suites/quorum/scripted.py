@@ -9,9 +9,10 @@ from typing import Any
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.suites.quorum.fakes import Entry, QueryOk
+from autograder.suites.quorum import requirements as req
+from autograder.suites.quorum.fakes import EMPTY, Entry, QueryOk
 from autograder.suites.quorum.harness import REPLICA
-from autograder.testing import Cluster, Member, NodeFault
+from autograder.testing import Cluster, Member, NodeFault, Requirement
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain
@@ -39,9 +40,11 @@ class Replica:
         self.member = member
         self._limit = limit
         self._cluster = cluster
+        self._stored: set[tuple[str, Entry]] = set()
 
     async def store(self, key: str, entry: Entry) -> None:
         """Send a `Store`, which the replica must acknowledge."""
+        self._stored.add((key, entry))
         await self._call({"type": "store", "key": key, **entry._asdict()})
 
     async def query(self, key: str) -> Entry:
@@ -57,11 +60,20 @@ class Replica:
     async def must_have(self, key: str, *allowed: Entry, after: str = "") -> Entry:
         """Send a `Query`, whose reply must be one of the `allowed` entries."""
         entry = await self.query(key)
-        assert entry in allowed, (
-            f"{self.member.id} reported {entry} for key {short(key)}"
-            f"{f' after {after}' if after else ''}; expected {' or '.join(map(str, allowed))}"
-        )
+        if entry not in allowed:
+            raise self._broken_by(key, entry).broken(
+                f"{self.member.id} reported {entry} for key {short(key)}"
+                f"{f' after {after}' if after else ''}; expected {' or '.join(map(str, allowed))}"
+            )
         return entry
+
+    def _broken_by(self, key: str, wrong: Entry) -> Requirement:
+        if self.member.starts > 1:
+            return req.DURABLE
+        is_foreign = wrong != EMPTY and (key, wrong) not in self._stored
+        if is_foreign and any(entry == wrong for _, entry in self._stored):
+            return req.KEEPS_STRINGS
+        return req.KEEPS_HIGHEST
 
     async def send_together(
         self, gap: int, *requests: Coroutine[Any, Any, Entry | None]
@@ -79,7 +91,7 @@ class Replica:
         try:
             reply = await self._cluster.call(self.member, body, self._limit)
         except CallTimeout:
-            raise AssertionError(
+            raise req.REPLIES.broken(
                 f"{self.member.id} did not reply to a {request} in time; the limit is 5 ms"
             ) from None
         except RPCError as error:
@@ -87,7 +99,7 @@ class Replica:
         else:
             if (observed := str(reply["type"])) == f"{body['type']}_ok":
                 return reply
-        raise AssertionError(
+        raise req.REPLIES.broken(
             f"{self.member.id} replied to a {request} with {observed}; "
             f"expected {body['type'].capitalize()}Ok"
         )

@@ -6,6 +6,7 @@ import asyncio
 import itertools
 from bisect import bisect_left
 
+from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.conditions import (
     HISTORIES,
     Case,
@@ -141,14 +142,18 @@ def check_pace(store: Store, begin: float, first_event: int, silent: list[str]) 
     for id in store.ids:
         times = [time for time, sent in store.requests(first_event) if sent.dest == id]
         peak = max((bisect_left(times, t + 1.0) - n for n, t in enumerate(times)), default=0)
-        assert peak <= MAX_REQUEST_RATE + 1, (
-            f"one operation sent {id} {peak} requests in one second; the limit is {MAX_REQUEST_RATE}"
-        )
+        if peak > MAX_REQUEST_RATE + 1:
+            raise req.RATE.broken(
+                f"one operation sent {id} {peak} requests in one second; the limit is {MAX_REQUEST_RATE}",
+                involved=[id],
+            )
         pause = max(b - a for a, b in itertools.pairwise([begin, *times, store.cluster.now]))
-        assert id not in silent or pause <= MAX_RETRY_INTERVAL + SLACK, (
-            f"a waiting operation sent no request to {id} for {pause:.1f} s; "
-            f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s"
-        )
+        if id in silent and pause > MAX_RETRY_INTERVAL + SLACK:
+            raise req.RESENDS.broken(
+                f"a waiting operation sent no request to {id} for {pause:.1f} s; "
+                f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s",
+                involved=[id],
+            )
 
 
 @points(2)
@@ -195,10 +200,12 @@ async def check_silence(store: Store, ending: str) -> None:
     end, first_event = store.cluster.now, len(store.cluster.trace.events)
     await asyncio.sleep(STOP_LIMIT + 2 * MAX_RETRY_INTERVAL)
     for time, message in store.requests(first_event):
-        assert time <= end + STOP_LIMIT + SLACK, (
-            f"the clerk sent {message.dest} a {message.type.capitalize()} {time - end:.1f} s after "
-            f"its last operation {ending}; expected no request after {STOP_LIMIT:g} s"
-        )
+        if time > end + STOP_LIMIT + SLACK:
+            raise req.STOPS.broken(
+                f"the clerk sent {message.dest} a {message.type.capitalize()} {time - end:.1f} s after "
+                f"its last operation {ending}; expected no request after {STOP_LIMIT:g} s",
+                involved=[message.src, message.dest],
+            )
 
 
 @points(3)

@@ -10,6 +10,7 @@ from itertools import pairwise
 from random import Random
 from typing import NamedTuple
 
+from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.fakes import EMPTY, Entry
 from autograder.suites.quorum.harness import (
     LONG_VALUE,
@@ -154,10 +155,11 @@ async def test_crash_during_a_store(cluster: Cluster) -> None:
         await replica.store("x", OLD)
     with crash_points(member) as in_store:
         await replica.store("x", NEW)
-    assert in_store, (
-        f"{member.id} acknowledged a Store without using the files of its disk; "
-        "expected the entry to be durable first"
-    )
+    if not in_store:
+        raise req.DURABLE.broken(
+            f"{member.id} acknowledged a Store without using the files of its disk; "
+            "expected the entry to be durable first"
+        )
     await check_rare_stores(cluster, replica, usual=(in_first, in_store))
     for disk in cases(
         cluster, choose(cluster, in_first[1:], MAX_RARE_POINTS, "a key's first Store")

@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.suites.support.fake_raft import Server
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import lose
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
 from autograder.suites.twopc.monitor import RELEASE_LIMIT
@@ -99,10 +100,12 @@ async def _stay_cut_off(peers: ScriptedPeers, leader: Server) -> AsyncIterator[N
 
 
 def _must_run(server: Server) -> None:
-    assert server.member.running, (
-        f"{server.id} exited when it lost its leadership; expected `main` never to end, even if "
-        "`Log.submit` raises an error"
-    )
+    if not server.member.running:
+        raise req.KEEPS_RUNNING.broken(
+            f"{server.id} exited when it lost its leadership; expected `main` never to end, even if "
+            "`Log.submit` raises an error",
+            at_fault=server.id,
+        )
 
 
 def _lead_again(outage: float) -> Failure:
@@ -274,7 +277,7 @@ async def vote_during_recovery(peers: ScriptedPeers) -> None:
             await asyncio.sleep(0.1)
             await peers.coordinator.restart_all()
             await asyncio.sleep(delay)
-        with cluster.network.hold(lambda m: (m.type, m.src) == ("prepare_ok", "B1")) as votes:
+        with peers.hold_votes() as votes:
             await peers.send_once(transaction)
             await asyncio.sleep(0.02)
             appended = asyncio.Event()

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 from autograder.checkers import judge_transactions
@@ -13,11 +14,13 @@ from autograder.suites.support.group import Group
 from autograder.suites.support.own_group import OwnGroup
 from autograder.suites.support.own_layers import uses_own_layers
 from autograder.suites.twopc import harness
+from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.causes import find_cause
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, list_keys
 from autograder.suites.twopc.monitor import Monitor
 from autograder.suites.twopc.participant_monitor import ParticipantMonitor
-from autograder.testing import Cluster, Session, Verdict, Violation, within
+from autograder.testing import Cluster, Session, Verdict, within
 from labs.node import RPCError, TransactionConflict
 
 KEYS = "alice", "amy", "bob", "carol", "zoe"
@@ -56,6 +59,7 @@ class Deployment:
             self.monitor.slack = _OWN_SLACK
         for group in groups.values():
             ParticipantMonitor(cluster, self.monitor.ledger, group)
+        cluster.trace.diagnoses.append(partial(find_cause, cluster, self.monitor.ledger))
         self._numbers = itertools.count(1)
 
     @property
@@ -85,24 +89,30 @@ class Deployment:
         except TransactionConflict:
             return False
         except RPCError as error:
-            raise AssertionError(
+            raise req.ENDS.broken(
                 f"{client}'s clerk raised {error_name(error.code)} ({error.text:.200}); expected no "
-                "error other than TransactionConflict"
+                "error other than TransactionConflict",
+                involved=[client.id],
             ) from None
         return True
 
     async def end(self, transaction: Awaitable[bool], what: str, limit: float = END_LIMIT) -> bool:
         """Wait for a transaction that `begin` has started, and return whether it has committed."""
         extra = _OWN_SLACK * isinstance(self.coordinator, OwnGroup)
-        return await within(limit + extra, transaction, f"{what} ends")
+        with req.ENDS.checking():
+            return await within(limit + extra, transaction, f"{what} ends")
 
     async def must_commit(self, client: Session, steps: list[Step], why: str) -> None:
         """Run a transaction that has no reason to abort."""
         what = f"{client}'s transaction on {list_keys(key for _, key, _ in steps)}"
-        committed = await within(
-            _CALM_LIMIT, self.begin(client, steps), f"{what} ends, because {why}"
-        )
-        assert committed, f"{what} was aborted; expected it to commit, because {why}"
+        with req.ENDS.checking(involved=[client.id]):
+            committed = await within(
+                _CALM_LIMIT, self.begin(client, steps), f"{what} ends, because {why}"
+            )
+        if not committed:
+            raise req.COMMITS.broken(
+                f"{what} was aborted; expected it to commit, because {why}", involved=[client.id]
+            )
 
     async def run_concurrently(self, rounds: int) -> None:
         """Run up to `rounds` random transactions on each client, and then heal the network."""
@@ -135,7 +145,8 @@ class Deployment:
             within(END_LIMIT, task, f"{client}'s transaction ends after the last fault")
             for client, task in work.items()
         )
-        await asyncio.gather(*waits)
+        with req.ENDS.checking():
+            await asyncio.gather(*waits)
 
     def _random_steps(self) -> list[Step]:
         random = self.cluster.random
@@ -160,7 +171,7 @@ class Deployment:
         """Check that the transactions so far are strictly serializable."""
         finding, _ = judge_transactions(self.cluster.history, "strict-serializable", appends=True)
         if finding.verdict is Verdict.FAIL:
-            raise Violation(finding.sentence, finding.evidence, finding.cycle)
+            raise req.SERIALIZABLE.broken(finding.sentence, finding.evidence, finding.cycle)
 
 
 async def deploy(

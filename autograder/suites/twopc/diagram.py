@@ -7,7 +7,6 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import dropwhile
 
 from autograder.report.diagram_input import Scene
-from autograder.report.events.blame import unquoted_words
 from autograder.report.events.causes import direct_causes
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.events.spans import Span, find_spans
@@ -15,6 +14,7 @@ from autograder.report.events.timeline import LaneIndexes, Timeline
 from autograder.sanitize import line
 from autograder.suites.twopc.ledger import (
     COORDINATOR,
+    FOCUS,
     REQUESTS,
     Body,
     Ledger,
@@ -87,8 +87,12 @@ class TransactionTimeline(Timeline):
 
     def _find_focus(self) -> list[Transaction]:
         """Return the transactions that the failure names, or else the one that held locks longest."""
-        words = set(unquoted_words(self.scene.seen))
-        if named := [each for each in self._sent if each.name in words]:
+        failure = self.scene.failure
+        names = str(failure.details.get(FOCUS, "")).split() if failure else []
+        names += [
+            f"T{n}" for n, op in enumerate(self.scene.operations) if op in self.scene.evidence
+        ]
+        if named := [each for each in self._sent if each.name in names]:
             first = named[0]
             overtaken = [  # earlier transactions of its client that were sent after it
                 each

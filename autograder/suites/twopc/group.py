@@ -68,6 +68,8 @@ class SteeredGroup(SimulatedGroup):
     async def install_snapshot(self) -> None:
         """End the partition, so that the absent server catches up from a new snapshot."""
         await self.take_snapshot()
+        if self.absent:
+            self.cluster.injected(f"{self.absent.id} catches up from a snapshot")
         self.heal()
         await asyncio.sleep(CATCH_UP)
 
@@ -80,3 +82,4 @@ class SteeredGroup(SimulatedGroup):
         """Restart all servers right after the leader has taken a snapshot."""
         await self.take_snapshot()
         await self.restart_all()
+        self.cluster.injected(f"the state of {', '.join(self.names)} is restored from a snapshot")

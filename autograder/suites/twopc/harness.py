@@ -15,6 +15,7 @@ from autograder.suites.support.fake_log import ASK, FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.fake_raft import Server, start_server
 from autograder.suites.support.own_group import OWN_LOG, OwnGroup, start_own_group
 from autograder.suites.support.requests import DEPOSED
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_server
 from autograder.testing import Cluster, InstalledRule, Member, Session, rules
@@ -97,12 +98,17 @@ async def start_clerks(
     return await cluster.clients(number, _CLIENT, config=config(coordinators, replicas), **options)
 
 
+def suspect(cluster: Cluster, sender: str) -> str:
+    """Return the sender of a wrong message, or "" if the student's lower layers could have caused it."""
+    return sender if cluster.trace.attribute is None else ""
+
+
 def field_of(reply: Mapping[str, Any], name: str, type: type[ValueT]) -> ValueT:
     """Return a field of a reply, or fail the test if it is missing or has another type."""
     try:
         return msgspec.convert(reply.get(name), type)
     except msgspec.ValidationError:
-        raise AssertionError(
+        raise req.WELL_FORMED.broken(
             f"a server replied with {short(reply)}; expected a reply with the field `{name}`, as in "
             "messages.py"
         ) from None

@@ -15,6 +15,7 @@ from labs.node.messages import DECODE_ERRORS
 _UNSENT = "a new transaction"  # the name of a transaction that the test has yet to send
 COORDINATOR = "TC"
 GROUPS = "ABZ"
+FOCUS = "transactions"  # a key of `Failure.details`
 DECISIONS = "commit", "abort"
 REQUESTS = "transact", "prepare", *DECISIONS
 
@@ -120,6 +121,11 @@ class Transaction:
         """The groups that may hold its locks and have acknowledged no decision."""
         unacknowledged = (group for group in self.asked if group not in self.acknowledged)
         return [group for group in unacknowledged if self.votes.get(group, True)]
+
+
+def focus(*transactions: Transaction) -> dict[str, str]:
+    """Return the details of a failure whose diagram should follow these transactions."""
+    return {FOCUS: " ".join(each.name for each in transactions)}
 
 
 class Sighting(NamedTuple):

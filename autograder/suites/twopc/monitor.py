@@ -11,6 +11,8 @@ from contextlib import suppress
 from typing import NamedTuple
 
 from autograder.checkers.history import short
+from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.harness import suspect
 from autograder.suites.twopc.ledger import (
     COORDINATOR,
     DECISIONS,
@@ -18,12 +20,13 @@ from autograder.suites.twopc.ledger import (
     Ledger,
     Sighting,
     Transaction,
+    focus,
     group_of_key,
     group_of_server,
     list_accesses,
     list_keys,
 )
-from autograder.testing import Cluster, Event, Message
+from autograder.testing import Cluster, Event, Message, Requirement, Violation
 
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log
@@ -49,6 +52,9 @@ class Decision(NamedTuple):
         if self.group:
             return f"{self.server} sent {'Commit' if self.commit else 'Abort'} to {self.group}"
         return f"{self.server} replied {'committed' if self.commit else 'aborted'} to the client"
+
+
+_Problem = tuple[Requirement, str]
 
 
 class Monitor:
@@ -92,18 +98,55 @@ class Monitor:
             # Recovery may yet send the first `Prepare` of an undecided transaction.
             return transaction in self.decisions and {*transaction.waiting} <= {*down}
 
+        begin = self._cluster.engine.now
         pending = [each for each in self.ledger.transactions.values() if not is_over(each)]
         with suppress(AssertionError):
             await self._cluster.until(lambda: all(map(is_over, pending)), limit + self.slack)
         outage = f", with {' and '.join(down)} unreachable" if down else ""
         for transaction in pending:
             for group in transaction.waiting:
-                assert group in down, (
-                    f"{transaction} is still open at {group}, where it "
-                    f"{list_accesses(transaction, group)}, {limit:g} s after {since}{outage}: "
-                    f"{self._progress(transaction, group)}; expected the coordinator to resend the "
-                    "decision, which releases the locks, until it is acknowledged (rule 8)"
-                )
+                if group not in down:
+                    raise self._still_open(
+                        transaction,
+                        group,
+                        begin,
+                        f"{transaction} is still open at {group}, where it "
+                        f"{list_accesses(transaction, group)}, {limit:g} s after {since}{outage}: "
+                        f"{self._progress(transaction, group)}; expected the coordinator to resend the "
+                        "decision, which releases the locks, until it is acknowledged (rule 8)",
+                    )
+
+    def stalled(self, transaction: Transaction, usual: Requirement) -> Requirement:
+        """Return the requirement that a stalled transaction breaks: `usual`, unless it needs recovery."""
+        if transaction not in self._interrupted:
+            return usual
+        return req.FINISHES_AFTER_FAILOVER if self._is_replicated else req.FINISHES_AFTER_RESTART
+
+    def _finality(self, transaction: Transaction) -> Requirement:
+        if transaction not in self._interrupted:
+            return req.FINAL
+        return req.FINAL_AFTER_FAILOVER if self._is_replicated else req.FINAL_AFTER_RESTART
+
+    @property
+    def _is_replicated(self) -> bool:
+        return f"{COORDINATOR}2" in self._cluster.members
+
+    def _still_open(
+        self, transaction: Transaction, group: str, begin: int, sentence: str
+    ) -> Violation:
+        """Blame the coordinator, unless it has sent the student's group a decision since `begin`."""
+        members, details = self._cluster.members, focus(transaction)
+        servers = [id for id in members if group_of_server(id) in (COORDINATOR, group)]
+        sent = max(
+            each.last_sent.get(group, 0)
+            for each in self.ledger.transactions.values()
+            if group in each.waiting
+        )
+        if f"{group}1" in members and sent > begin:
+            return req.ENDS.broken(sentence, involved=servers, details=details)
+        files = ["twopc/coordinator.py"] if suspect(self._cluster, COORDINATOR) else []
+        broken = self.stalled(transaction, req.DELIVERS)
+        return broken.broken(sentence, involved=servers, files=files, details=details)
 
     def _progress(self, transaction: Transaction, group: str) -> str:
         """Describe how far the decision on a transaction has come on its way to a group."""
@@ -123,11 +166,19 @@ class Monitor:
                 self.note_interruption()
             return
         if event.kind == "send" and (problem := self._problem(event.message, sighting)):
-            self._cluster.engine.fail(AssertionError(problem))
+            broken, sentence = problem
+            sender, receiver = event.message.src, event.message.dest
+            violation = broken.broken(
+                sentence,
+                at_fault=suspect(self._cluster, sender),
+                involved=[sender, receiver],
+                details=focus(sighting.transaction),
+            )
+            self._cluster.engine.fail(violation)
         self._cluster.notify()
 
-    def _problem(self, message: Message, sighting: Sighting) -> str:
-        """Return the failure message for a message that breaks a rule, and otherwise ""."""
+    def _problem(self, message: Message, sighting: Sighting) -> _Problem | None:
+        """Return the requirement that a message breaks and the failure message, if it breaks one."""
         transaction, group, body = sighting
         if message.type == "transact":
             return self._transact_problem(transaction, body)
@@ -135,15 +186,15 @@ class Monitor:
         if message.type == "transact_ok" and is_awaited and not self._clerks_only:
             return self._decision_problem(transaction, Decision(body.committed, message.src, ""))
         if message.type not in ("prepare", *DECISIONS):
-            return ""
+            return None
         sent = f"{message.src} sent {message.type.title()}"
         if transaction not in self._requested:
-            return (
+            return req.ADDRESSES, (
                 f"{sent} with the client {short(body.client)} and the number {body.number}; "
                 "expected the ID of a Transact that it has received (rule 6)"
             )
         if group not in transaction.groups:
-            return (
+            return req.ADDRESSES, (
                 f"{sent} for {transaction} to {group}; expected messages only to the groups that "
                 f"store its keys, {list_keys(transaction.keys)} (rule 6)"
             )
@@ -152,54 +203,54 @@ class Monitor:
         decision = Decision(message.type == "commit", message.src, group)
         return self._decision_problem(transaction, decision)
 
-    def _transact_problem(self, transaction: Transaction, body: Body) -> str:
+    def _transact_problem(self, transaction: Transaction, body: Body) -> _Problem | None:
         latest = self._latest.get(body.client, 0)
         if transaction not in self._requested and body.number <= latest:
-            return (
+            return req.UNIQUE_ID if latest else req.POSITIVE_NUMBER, (
                 f"a clerk sent {transaction} with the number {body.number}; expected a number above "
                 f"{latest}, because numbers are positive and increase (rule 9)"
             )
         if (body.checks, body.writes) != (transaction.checks, transaction.writes):
-            return (
+            return req.UNIQUE_ID, (
                 f"two different transactions have the client {short(body.client)} and the number "
                 f"{body.number}: {transaction} with {_contents(transaction)}, and one with "
                 f"{_contents(body)}; expected each transaction to have its own ID (rule 9)"
             )
         self._requested.add(transaction)
         self._latest[body.client] = max(latest, body.number)
-        return ""
+        return None
 
-    def _decision_problem(self, transaction: Transaction, decision: Decision) -> str:
+    def _decision_problem(self, transaction: Transaction, decision: Decision) -> _Problem | None:
         first = self.decisions.setdefault(transaction, decision)
         if first.commit != decision.commit:
-            return (
+            return self._finality(transaction), (
                 f"{transaction} {_contradiction(first, decision)}: {decision} after {first}; "
                 "expected one decision, which never changes (rule 7)"
             )
         if first is not decision:
-            return ""
+            return None
         if not decision.commit:
             return self._abort_problem(transaction, decision)
         for group in transaction.groups:
             if group not in transaction.yes_received:
                 voted_no = transaction.votes.get(group) is False
                 reason = f"{group} voted no" if voted_no else f"no vote from {group} had arrived"
-                return (
+                return req.UNANIMOUS, (
                     f"{transaction} {decision.outcome} although {reason}: {decision}; expected a "
                     "commit only after a yes vote from every group (rule 6)"
                 )
-        return ""
+        return None
 
-    def _abort_problem(self, transaction: Transaction, decision: Decision) -> str:
+    def _abort_problem(self, transaction: Transaction, decision: Decision) -> _Problem | None:
         now = self._cluster.engine.now
         waited = (now - min(transaction.asked.values(), default=now)) / 1e6
         has_no_vote = not all(transaction.votes.values())
         if has_no_vote or waited >= _MIN_VOTE_TIMEOUT or transaction in self._interrupted:
-            return ""
+            return None
         when = (
             f"{waited:.2f} s after the first Prepare" if transaction.asked else "before any Prepare"
         )
-        return (
+        return req.JUSTIFIED_ABORT, (
             f"{transaction} {decision.outcome} although no group voted no: {decision} {when}; "
             "expected an abort only after a no vote, after 1 s without a vote, or after a crash "
             "or change of leader (rule 6)"
@@ -214,15 +265,18 @@ def _contradiction(first: Decision, second: Decision) -> str:
     return "was reported as both committed and aborted"
 
 
-def _share_problem(sent: str, sighting: Sighting) -> str:
+def _share_problem(sent: str, sighting: Sighting) -> _Problem | None:
     transaction, group, body = sighting
     share = Body(
         checks={key: n for key, n in transaction.checks.items() if group_of_key(key) == group},
         writes={key: v for key, v in transaction.writes.items() if group_of_key(key) == group},
     )
     if (body.checks, body.writes) == (share.checks, share.writes):
-        return ""
-    return (
+        return None
+    has_all = (
+        share.checks.items() <= body.checks.items() and share.writes.items() <= body.writes.items()
+    )
+    return req.ONLY_SHARE if has_all else req.WHOLE_SHARE, (
         f"{sent} for {transaction} to {group} with {_contents(body)}; expected that group's share, "
         f"{_contents(share)} (rule 6)"
     )

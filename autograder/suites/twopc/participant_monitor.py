@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from dataclasses import replace
 from typing import NamedTuple
 
 from autograder.checkers.history import short
+from autograder.report.diagram_input import decode_body
 from autograder.suites.support.group import Group
 from autograder.suites.support.simulated_group import SimulatedGroup
+from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.harness import suspect
 from autograder.suites.twopc.ledger import (
     DECISIONS,
     Body,
     Ledger,
     Transaction,
     body_of,
+    focus,
     list_accesses,
 )
-from autograder.testing import Cluster, Event, Message
+from autograder.testing import Cluster, Event, Message, Requirement, Violation
+from labs.node import TransactionConflict
 
 _REQUESTS = "get", "prepare", *DECISIONS
+_ACROSS_FAULTS = " This holds across restarts, snapshots and changes of leader too (rule 5)."
 
 
 class _Arrival(NamedTuple):
@@ -58,7 +65,37 @@ class ParticipantMonitor:
         self._decided: set[Transaction] = set()
         self._votes: dict[Transaction, bool] = {}
         self._prepared: dict[Transaction, Body] = {}  # the group's share of each
+        self._late: set[str] = set()  # keys whose last yes vote came after its decision
+        # For each write lock that has rejected a `Get`, the number of elections until then.
+        self._enforced: dict[tuple[Transaction, str], int] = {}
         cluster.trace.watchers.append(self._on_event)
+
+    def violation(
+        self, broken: Requirement, server: str, subject: Transaction | str, sentence: str
+    ) -> Violation:
+        """Return the failure for a server's wrong reply about a transaction or a key."""
+        keys, own = ([subject], []) if isinstance(subject, str) else (subject.keys, [subject])
+        if broken in (req.VOTES_YES, req.READABLE, req.RELEASES) and self._late.intersection(keys):
+            broken = req.LATE_PREPARE
+        if self._elections.total() > 1 and broken.rule != req.LOG:
+            broken = replace(broken, expected=broken.expected + _ACROSS_FAULTS)
+        return broken.broken(
+            sentence,
+            at_fault=suspect(self._cluster, server),
+            involved=[server],
+            details=focus(*self._last_users(keys, own), *own),
+        )
+
+    def _last_users(
+        self, keys: Collection[str], excluded: Collection[Transaction]
+    ) -> list[Transaction]:
+        """Return the last transactions that hold locks on these keys, or else that have used them."""
+        users = [
+            each
+            for each in self._ledger.transactions.values()
+            if each.asked and each not in excluded and {*each.keys}.intersection(keys)
+        ]
+        return ([each for each in users if each in self._prepared] or users)[-2:]
 
     def _on_event(self, event: Event) -> None:
         if event.node not in self._servers:
@@ -68,7 +105,7 @@ class ParticipantMonitor:
         elif event.kind == "deliver" and message.type in _REQUESTS:
             self._on_request(message)
         elif event.kind == "send" and (problem := self._problem(message)):
-            self._cluster.engine.fail(AssertionError(problem))
+            self._cluster.engine.fail(problem)
 
     def _leads(self, server: str) -> bool:
         if not isinstance(self._group, SimulatedGroup):
@@ -88,49 +125,82 @@ class ParticipantMonitor:
                 self._decided.add(sighting.transaction)
                 self._prepared.pop(sighting.transaction, None)
 
-    def _problem(self, reply: Message) -> str:
-        """Return the failure message for a reply that breaks a rule, and otherwise ""."""
+    def _problem(self, reply: Message) -> Violation | None:
+        """Return the failure for a reply, if it breaks a rule."""
         server = reply.src
         arrival = self._arrivals.get((server, reply.dest, reply.in_reply_to))
-        if arrival is None or reply.type == "error":
-            return ""
+        if arrival is None:
+            return None
+        if reply.type == "error":
+            if decode_body(reply).get("code") == TransactionConflict.code:
+                for holder in arrival.prepared:
+                    self._enforced[holder, body_of(arrival.request).key] = self._elections.total()
+            return None
         request, sighting = arrival.request, self._ledger.about(arrival.request)
         if not (arrival.led or self._leads(server) or self._elections[server] > arrival.elections):
+            vote = sighting and self._votes.get(sighting.transaction)
+            is_repeated = request.type == "prepare" and vote == body_of(reply).yes
+            broken = req.REDIRECTS if is_repeated else req.ONLY_LEADER
             subject = sighting.transaction if sighting else short(body_of(request).key)
-            return (
+            return self.violation(
+                broken,
+                server,
+                sighting.transaction if sighting else body_of(request).key,
                 f"{server} replied to {request.type.title()} for {subject} with "
                 f"{reply.type.title().replace('_', '')} although "
                 "it is not a leader with a majority; expected the error that `Log.submit` raises "
-                "(rule 5)"
+                "(rule 5)",
             )
         if request.type == "get":
             return self._get_problem(server, body_of(request).key, arrival.prepared)
         if sighting and request.type == "prepare" and (vote := self._ledger.about(reply)):
             return self._vote_problem(server, sighting.transaction, sighting.body, vote.body.yes)
-        return ""
+        return None
 
-    def _get_problem(self, server: str, key: str, prepared: Iterable[Transaction]) -> str:
+    def _get_problem(
+        self, server: str, key: str, prepared: Iterable[Transaction]
+    ) -> Violation | None:
         for holder in prepared:
             if holder in self._prepared and key in holder.writes:
-                return (
+                return self.violation(
+                    self._missing_lock(holder, key),
+                    server,
+                    key,
                     f"{server} replied to Get for {short(key)} with a value; expected "
                     f"TransactionConflict, because {holder} is prepared to write that key and has "
-                    "had no decision (rules 2 and 3)"
+                    "had no decision (rules 2 and 3)",
                 )
-        return ""
+        return None
 
-    def _vote_problem(self, server: str, transaction: Transaction, share: Body, yes: bool) -> str:
+    def _missing_lock(self, holder: Transaction, key: str) -> Requirement:
+        """Distinguish a lock that was lost from one that may never have worked."""
+        if (elections := self._enforced.get((holder, key))) is None:
+            return req.HIDES_LOCKED_KEY
+        return req.KEEPS_LOCKS if elections == self._elections.total() else req.DURABLE_LOCKS
+
+    def _vote_problem(
+        self, server: str, transaction: Transaction, share: Body, yes: bool
+    ) -> Violation | None:
+        if yes and transaction in self._decided:
+            self._late.update(transaction.keys)
+        elif yes:
+            self._late.difference_update(transaction.keys)
         if transaction in self._decided or transaction.number < self._latest[transaction.client]:
-            return ""  # rule 4 allows either vote
+            return None  # rule 4 allows either vote
         given, other = ("yes", "no") if yes else ("no", "yes")
-        why = ""
+        broken, why = req.SAME_VOTE, ""
         if self._votes.setdefault(transaction, yes) != yes:
             why = f"it has already voted {other} on this transaction (rule 4)"
         elif yes and transaction not in self._prepared:
             if conflict := find_conflict(share, self._prepared):
-                why = f"{conflict} (rule 1)"
+                broken, why = req.VOTES_NO, f"{conflict} (rule 1)"
             self._prepared[transaction] = share
-        return why and (
+        if not why:
+            return None
+        return self.violation(
+            broken,
+            server,
+            transaction,
             f"{server} voted {given} on {transaction}, which {list_accesses(share)}; expected "
-            f"{other}, because {why}"
+            f"{other}, because {why}",
         )

@@ -1,19 +1,267 @@
-"""The rules of the `twopc` handout, and the requirements that the suite's checks cite."""
+"""The rules of the `twopc` handout, and the requirements that the suite's checks cite.
 
-from autograder.failure import INVARIANTS, Rule
+The monitors stop a half-applied commit at its first wrong message, so a failure of atomicity cites the
+numbered rule that the message breaks.
+"""
+
+from autograder.failure import INVARIANTS, Kind, Rule
+from autograder.testing import Requirement
 
 VOTES = Rule("twopc", "Votes", 1)
 READS_AND_WRITES = Rule("twopc", "Reads and writes", 2)
-A_YES_VOTE_IS_BINDING = Rule("twopc", "A yes vote is binding", 3)
-DUPLICATE_AND_LATE_REQUESTS = Rule("twopc", "Duplicate and late requests", 4)
-ONLY_THE_LOG_CHANGES_A_GROUP_S_STATE = Rule("twopc", "Only the log changes a group's state", 5)
+BINDING = Rule("twopc", "A yes vote is binding", 3)
+DUPLICATES = Rule("twopc", "Duplicate and late requests", 4)
+LOG = Rule("twopc", "Only the log changes a group's state", 5)
 PHASE_1 = Rule("twopc", "Phase 1", 6)
 ONE_DECISION = Rule("twopc", "One decision", 7)
 PHASE_2 = Rule("twopc", "Phase 2", 8)
-THE_CLERK = Rule("twopc", "The clerk", 9)
+CLERK = Rule("twopc", "The clerk", 9)
 RECOVERY = Rule("twopc", "Recovery", 10)
 BOUNDED_STATE = Rule("twopc", "Bounded state", 11)
 FAILOVER = Rule("twopc", "Failover", 12)
-ATOMICITY = Rule("twopc", "Atomicity", section=INVARIANTS)
-STRICT_SERIALIZABILITY = Rule("twopc", "Strict serializability", section=INVARIANTS)
+SERIALIZABILITY = Rule("twopc", "Strict serializability", section=INVARIANTS)
 PROGRESS = Rule("twopc", "Progress", section=INVARIANTS)
+
+# ---- the participant -----------------------------------------------------------------------------
+
+VOTES_NO = Requirement(
+    VOTES,
+    Kind.SAFETY,
+    "A group votes no if a checked version is not current, or if a prepared transaction holds a "
+    "conflicting lock.",
+    "serializability",
+)
+VOTES_YES = Requirement(
+    VOTES,
+    Kind.PROGRESS,
+    "A group votes yes if the checked versions are current and no lock conflicts. Only a "
+    "transaction with a yes vote and no decision holds locks.",
+)
+REPLIES = Requirement(
+    VOTES,
+    Kind.PROGRESS,
+    "A group's leader answers each request within 0.1 s, and never waits for a lock.",
+)
+COMMITTED_VALUE = Requirement(
+    READS_AND_WRITES,
+    Kind.SAFETY,
+    "Get returns the committed value and version. Only Commit changes them, once for each "
+    "transaction.",
+    "serializability",
+)
+HIDES_LOCKED_KEY = Requirement(
+    READS_AND_WRITES,
+    Kind.SAFETY,
+    "Get fails with TransactionConflict from a writer's yes vote until that writer's decision.",
+    "serializability",
+)
+READABLE = Requirement(
+    READS_AND_WRITES,
+    Kind.PROGRESS,
+    "Get returns a value unless an undecided transaction holds a write lock on that key.",
+)
+RELEASES = Requirement(
+    READS_AND_WRITES, Kind.PROGRESS, "Commit and Abort release all locks of their transaction."
+)
+KEEPS_LOCKS = Requirement(
+    BINDING,
+    Kind.SAFETY,
+    "After a yes vote, a group keeps the transaction's locks until its own decision arrives.",
+    "serializability",
+)
+SAME_VOTE = Requirement(
+    DUPLICATES,
+    Kind.PROGRESS,
+    "Until the decision arrives, a duplicate Prepare gets the same vote as the original.",
+)
+LATE_PREPARE = Requirement(
+    DUPLICATES,
+    Kind.PROGRESS,
+    "A Prepare that arrives after its decision leaves no locks, because nothing would release "
+    "them.",
+)
+ACKNOWLEDGES = Requirement(
+    DUPLICATES,
+    Kind.PROGRESS,
+    "A group acknowledges every Commit and Abort, even a duplicate or an Abort of an unknown "
+    "transaction.",
+)
+DURABLE_LOCKS = Requirement(
+    LOG,
+    Kind.SAFETY,
+    "A prepared transaction's locks survive restarts, snapshots and changes of leader.",
+    "serializability",
+)
+ONLY_LEADER = Requirement(
+    LOG,
+    Kind.SAFETY,
+    "Only a leader with a majority votes, acknowledges a decision or returns a value.",
+    "serializability",
+)
+REDIRECTS = Requirement(
+    LOG,
+    Kind.DEVIATION,
+    "A server that does not lead replies with the error that Log.submit raises.",
+)
+
+# ---- the coordinator -----------------------------------------------------------------------------
+
+ADDRESSES = Requirement(
+    PHASE_1,
+    Kind.DEVIATION,
+    "The coordinator sends only Prepare, Commit and Abort, with the ID from the Transact, and "
+    "only to the groups that store its keys.",
+)
+WHOLE_SHARE = Requirement(
+    PHASE_1,
+    Kind.SAFETY,
+    "A Prepare carries all of its group's checks and writes, unchanged.",
+    "serializability",
+)
+ONLY_SHARE = Requirement(
+    PHASE_1, Kind.DEVIATION, "A Prepare carries only its own group's checks and writes."
+)
+UNANIMOUS = Requirement(
+    PHASE_1,
+    Kind.SAFETY,
+    "The coordinator commits only after a yes vote from every group at which the transaction "
+    "reads or writes.",
+    "atomicity",
+)
+JUSTIFIED_ABORT = Requirement(
+    PHASE_1,
+    Kind.PROGRESS,
+    "The coordinator aborts only after a no vote, after 1 s without a vote, or after a crash or "
+    "change of leader.",
+)
+ASKS = Requirement(
+    PHASE_1,
+    Kind.PROGRESS,
+    "The coordinator gets a vote from the leader of each of the transaction's groups.",
+)
+DECIDES = Requirement(
+    PHASE_1,
+    Kind.PROGRESS,
+    "The coordinator replies with an outcome within 4 s, even if a vote never arrives.",
+)
+FINAL = Requirement(
+    ONE_DECISION,
+    Kind.SAFETY,
+    "A transaction has one decision, which every group and every reply to the client gets.",
+    "atomicity",
+)
+REPEATS_OUTCOME = Requirement(
+    ONE_DECISION,
+    Kind.PROGRESS,
+    "A duplicate Transact for a decided transaction gets its outcome within 0.1 s.",
+)
+REPLIES_PROMPTLY = Requirement(
+    PHASE_2,
+    Kind.PROGRESS,
+    "If the groups vote at once, the coordinator replies within 1 s, without waiting for "
+    "acknowledgments or for other transactions.",
+)
+DELIVERS = Requirement(
+    PHASE_2,
+    Kind.PROGRESS,
+    "The coordinator sends a decision to every group that may have voted yes, and resends it "
+    "until that group acknowledges it, even while another group is down.",
+)
+FINAL_AFTER_RESTART = Requirement(
+    RECOVERY,
+    Kind.SAFETY,
+    "The coordinator logs a decision before it reveals it, and keeps to it after a restart (rule "
+    "7 holds across crashes).",
+    "atomicity",
+)
+FINISHES_AFTER_RESTART = Requirement(
+    RECOVERY,
+    Kind.PROGRESS,
+    "A restarted coordinator finishes every transaction that it had begun, even if the client is "
+    "gone or another group is down (rules 6 and 8 hold across crashes).",
+)
+FINAL_AFTER_FAILOVER = Requirement(
+    FAILOVER,
+    Kind.SAFETY,
+    "Old and new leaders reveal only the decision that the log holds (rule 7 holds across changes "
+    "of leader).",
+    "atomicity",
+)
+FINISHES_AFTER_FAILOVER = Requirement(
+    FAILOVER,
+    Kind.PROGRESS,
+    "Each new or reelected leader finishes every open transaction, even if the client is gone or "
+    "another group is down (rules 6 and 8 hold across changes of leader).",
+)
+KEEPS_RUNNING = Requirement(
+    FAILOVER, Kind.PROGRESS, "A server keeps running when it loses its leadership."
+)
+
+# ---- the clerk -----------------------------------------------------------------------------------
+
+UNIQUE_ID = Requirement(
+    CLERK,
+    Kind.SAFETY,
+    "Each transaction has its own ID: its clerk's unique name, and an increasing number.",
+    "atomicity",
+)
+POSITIVE_NUMBER = Requirement(CLERK, Kind.DEVIATION, "A clerk's transaction numbers are positive.")
+ONE_NAME = Requirement(CLERK, Kind.COST, "A clerk uses one name for all of its transactions.")
+SAME_TRANSACT = Requirement(
+    CLERK,
+    Kind.SAFETY,
+    "commit sends its arguments in one Transact, and resends that same request until it learns "
+    "the outcome.",
+    "atomicity",
+)
+TRUE_OUTCOME = Requirement(
+    CLERK,
+    Kind.SAFETY,
+    "commit raises TransactionConflict if and only if the coordinator reports an abort.",
+    "atomicity",
+)
+TRUE_VALUE = Requirement(
+    CLERK,
+    Kind.SAFETY,
+    "get returns the value and version in the group's reply to this call.",
+    "serializability",
+)
+RETRIES = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk never gives up, and returns within 3 s once a reply is available.",
+)
+ROUTES = Requirement(
+    CLERK, Kind.PROGRESS, "A clerk sends Get to the key's group, and Transact to the coordinator."
+)
+RATE = Requirement(CLERK, Kind.COST, "A waiting clerk sends at most 100 requests per second.")
+
+# ---- any program ---------------------------------------------------------------------------------
+
+WELL_FORMED = Requirement(None, Kind.ERROR, "Requests and replies are those of messages.py.")
+BOUNDED = Requirement(
+    BOUNDED_STATE,
+    Kind.COST,
+    "Finished transactions leave only one record per client in a snapshot.",
+)
+BLOCKS = Requirement(
+    RECOVERY,
+    Kind.SAFETY,
+    "While the coordinator is down, a get of a key that a prepared transaction writes must wait.",
+    "serializability",
+)
+SERIALIZABLE = Requirement(
+    SERIALIZABILITY,
+    Kind.SAFETY,
+    "Committed transactions and gets appear to run one at a time, each between its call and its "
+    "return, and aborted transactions have no effect.",
+    "serializability",
+)
+ENDS = Requirement(
+    PROGRESS,
+    Kind.PROGRESS,
+    "Once the faults are over, every transaction commits or aborts, and its locks are released.",
+)
+COMMITS = Requirement(
+    PROGRESS, Kind.PROGRESS, "A transaction commits unless it meets a conflict or a fault."
+)

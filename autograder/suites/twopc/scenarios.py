@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.support.fake_raft import Server
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.deployment import Deployment, read
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.monitor import RELEASE_LIMIT
@@ -32,10 +33,14 @@ async def strand_transaction(store: Deployment) -> Server:
 
     cluster.trace.watchers.append(crash_at_last_vote)
     store.begin(client, store.append("alice", "bob"))
-    await cluster.until(lambda: not client.member.running, 10, "A and B vote on a transaction")
+    with req.ENDS.checking():
+        await cluster.until(lambda: not client.member.running, 10, "A and B vote on a transaction")
     cluster.trace.watchers.remove(crash_at_last_vote)
     down = [server for server in store.coordinator.servers if not server.member.running]
-    assert down, f"a participant sent its vote to {votes!r:.200}; expected the coordinator"
+    if not down:
+        raise req.WELL_FORMED.broken(
+            f"a participant sent its vote to {votes!r:.200}; expected the coordinator"
+        )
     return down[0]
 
 
@@ -46,10 +51,12 @@ async def must_block(store: Deployment, seconds: float) -> asyncio.Task[bool]:
     reading = store.begin(reader, read("bob"))
     await asyncio.wait([reading], timeout=seconds)
     if reading.done():
-        reading.result()
-        raise AssertionError(
+        broken, at_fault = (req.BLOCKS, "") if reading.result() else (req.RETRIES, reader.id)
+        raise broken.broken(
             f"{reader}'s get of 'bob' ended while the coordinator was down; expected it to wait, "
-            "because B has voted yes on a transaction that writes 'bob' and can't know the decision"
+            "because B has voted yes on a transaction that writes 'bob' and can't know the decision",
+            at_fault=at_fault,
+            involved=[reader.id],
         )
     return reading
 

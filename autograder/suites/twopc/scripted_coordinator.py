@@ -11,14 +11,16 @@ from typing import Any, NamedTuple
 from autograder.checkers.history import error_name, short
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.twopc import harness
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import Body, Ledger, Transaction, list_accesses
 from autograder.suites.twopc.monitor import SLACK
 from autograder.suites.twopc.participant_monitor import ParticipantMonitor
-from autograder.testing import Cluster, Event
+from autograder.testing import Cluster, Event, Requirement
 from labs.node import CallTimeout, RPCError, TransactionConflict
 
 _REPLY_LIMIT = 0.1  # seconds (rule 1); well within the time that `Ask` waits for a reply
+_ANSWERS = {"get": req.READABLE, "commit": req.ACKNOWLEDGES, "abort": req.ACKNOWLEDGES}
 NEVER_WRITTEN = "", 0
 
 
@@ -68,7 +70,7 @@ class ScriptedCoordinator:
         self._ledger = Ledger(cluster.trace.glossary)
         self._keys, self._clients = itertools.count(1), itertools.count(1)
         cluster.trace.watchers.append(self._observe)
-        ParticipantMonitor(cluster, self._ledger, group)
+        self._monitor = ParticipantMonitor(cluster, self._ledger, group)
 
     def _observe(self, event: Event) -> None:
         self._ledger.observe(event)
@@ -140,19 +142,23 @@ class ScriptedCoordinator:
         try:
             return await self.client.call(leader.id, body, _REPLY_LIMIT + SLACK)
         except CallTimeout:
+            broken = req.REPLIES
             problem = (
                 f"did not reply to {name} for {subject}; expected a reply within {_REPLY_LIMIT:g} s"
             )
         except RPCError as error:
             if body["type"] == "get" and isinstance(error, TransactionConflict):
                 raise
+            broken = _ANSWERS.get(body["type"], req.REPLIES)
             problem = (
                 f"replied to {name} for {subject} with {error_name(error.code)} "
                 f"({error.text:.200}); expected {name}Ok"
             )
         finally:
             self._replier = leader.id
-        raise AssertionError(f"{leader.id} {problem}")
+        raise self._monitor.violation(
+            broken, leader.id, body.get("key", subject), f"{leader.id} {problem}"
+        )
 
     async def _try(self, server: str, body: dict[str, Any]) -> None:
         with suppress(RPCError):
@@ -162,11 +168,20 @@ class ScriptedCoordinator:
 
     async def must_vote(self, transaction: Transaction, yes: bool, why: str) -> None:
         """Send `Prepare`, and require this vote."""
+        await self._must_vote(transaction, yes, why, req.VOTES_YES if yes else req.VOTES_NO)
+
+    async def _must_vote(
+        self, transaction: Transaction, yes: bool, why: str, broken: Requirement
+    ) -> None:
         vote = await self.prepare(transaction)
-        assert vote == yes, (
-            f"{self._replier} voted {'yes' if vote else 'no'} on {transaction}, which "
-            f"{list_accesses(transaction)}; expected {'yes' if yes else 'no'}, because {why}"
-        )
+        if vote != yes:
+            raise self._monitor.violation(
+                broken,
+                self._replier,
+                transaction,
+                f"{self._replier} voted {'yes' if vote else 'no'} on {transaction}, which "
+                f"{list_accesses(transaction)}; expected {'yes' if yes else 'no'}, because {why}",
+            )
 
     async def prepared(
         self,
@@ -186,10 +201,15 @@ class ScriptedCoordinator:
     async def must_get(self, key: str, expected: tuple[str, int] | None, why: str) -> None:
         """Require that a `Get` returns this value and version, or fails if `expected` is None."""
         found = await self.get(key)
-        assert found == expected, (
-            f"{self._replier} replied to Get for {short(key)} with {_describe_entry(found)}; "
-            f"expected {_describe_entry(expected)}, because {why}"
-        )
+        if found != expected:
+            wrong = req.COMMITTED_VALUE if expected else req.HIDES_LOCKED_KEY
+            raise self._monitor.violation(
+                req.READABLE if found is None else wrong,
+                self._replier,
+                key,
+                f"{self._replier} replied to Get for {short(key)} with {_describe_entry(found)}; "
+                f"expected {_describe_entry(expected)}, because {why}",
+            )
 
     async def must_hold_locks(self, transaction: Transaction) -> None:
         """Require that a transaction's keys cannot be written, nor read if it writes them."""
@@ -202,7 +222,8 @@ class ScriptedCoordinator:
     async def must_hold_no_locks(self, transaction: Transaction, why: str) -> None:
         """Require that another transaction can lock all of this one's keys."""
         probe = self.new(writes=dict.fromkeys(transaction.keys, "probe"))
-        await self.must_vote(probe, True, f"{transaction} {why}, so it must hold no locks")
+        broken = req.RELEASES if transaction.informed else req.VOTES_YES
+        await self._must_vote(probe, True, f"{transaction} {why}, so it must hold no locks", broken)
         await self.abort(probe)
 
 

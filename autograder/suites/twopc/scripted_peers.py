@@ -11,11 +11,12 @@ from typing import Any, NamedTuple
 from autograder.checkers.history import error_name, short
 from autograder.suites.support.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import harness
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.group import SteeredGroup
-from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction
+from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction, focus
 from autograder.suites.twopc.monitor import SLACK, Monitor
 from autograder.suites.twopc.scripted_coordinator import request
-from autograder.testing import Cluster, InstalledRule, Message, rules, within
+from autograder.testing import Cluster, Hold, InstalledRule, Message, rules, within
 from labs.node import RPCError, Unavailable
 
 PROMPT = 1.0  # seconds from the last vote to the decision and the reply (rule 8)
@@ -61,6 +62,7 @@ class ScriptedPeers:
         self._client = attach_client(cluster, "c", "scripted clients")
         self._clients = itertools.count(1)
         self._votes: dict[tuple[Transaction, str], bool] = {}
+        self._answered: set[Transaction] = set()
         for group in GROUPS:
             for server in harness.server_names(group, replicas):
                 cluster.attach(server, self._on_request)
@@ -112,6 +114,11 @@ class ScriptedPeers:
 
         return self.cluster.network.rule(rule, what=what)
 
+    def hold_votes(self) -> Hold:
+        """Hold the votes of B until the test releases them."""
+        self.cluster.injected("the votes of B are held back")
+        return self.cluster.network.hold(lambda m: (m.type, m.src) == ("prepare_ok", "B1"))
+
     def delay_votes(self, transactions: Container[Transaction]) -> InstalledRule:
         """Make B's vote on each of these transactions arrive 0.85 s after the first `Prepare`."""
 
@@ -149,15 +156,26 @@ class ScriptedPeers:
                 text += f". It has decided, but `Ask` waits only {_ATTEMPT:g} s for each reply"
             return text
 
-        return await within(limit + SLACK, sent or self.send(transaction), what)
+        usual = req.REPLIES_PROMPTLY if limit <= PROMPT else req.DECIDES
+        if transaction in self._answered:
+            usual = req.REPEATS_OUTCOME
+        try:
+            committed = await within(limit + SLACK, sent or self.send(transaction), what)
+        except AssertionError:  # a transaction has its name only once it has been sent
+            with self.monitor.stalled(transaction, usual).checking(details=focus(transaction)):
+                raise
+        self._answered.add(transaction)
+        return committed
 
     async def run(self, transaction: Transaction) -> None:
         """Send a transaction that meets no fault, and require that both phases are prompt."""
         committed = await self.outcome(transaction, PROMPT)
-        assert committed or not all(transaction.votes.values()), (
-            f"{transaction} was aborted although no group voted no, and the leader of each group "
-            f"(server {self.leader}) votes at once; expected it to commit"
-        )
+        if not committed and all(transaction.votes.values()):
+            raise req.ASKS.broken(
+                f"{transaction} was aborted although no group voted no, and the leader of each group "
+                f"(server {self.leader}) votes at once; expected it to commit",
+                details=focus(transaction),
+            )
         await self.monitor.must_release("the last vote", PROMPT)
 
     async def repeat_all(self) -> None:
@@ -186,10 +204,13 @@ class ScriptedPeers:
                 other.client == transaction.client and other.number > transaction.number
                 for other in self.monitor.ledger.transactions.values()
             )
-            assert error.code in harness.NOT_LEADER or is_stale, (  # noqa: PT017
-                f"{server} replied to the Transact for {transaction} with {error_name(error.code)} "
-                f"({error.text:.200}); expected TransactOk"
-            )
+            if error.code not in harness.NOT_LEADER and not is_stale:
+                raise req.DECIDES.broken(
+                    f"{server} replied to the Transact for {transaction} with {error_name(error.code)} "
+                    f"({error.text:.200}); expected TransactOk",
+                    at_fault=server,
+                    details=focus(transaction),
+                ) from None
             return None
         return harness.field_of(reply, "committed", bool)
 
@@ -202,7 +223,7 @@ class ScriptedPeers:
                 f"{message.src} sent {short(message.type)} to {message.dest}; expected only Prepare, "
                 "Commit and Abort"
             )
-            self.cluster.engine.fail(AssertionError(problem))
+            self.cluster.engine.fail(req.ADDRESSES.broken(problem, at_fault=message.src))
             return
         transaction, group, _ = sighting
         reply: dict[str, Any] = {"type": f"{message.type}_ok"}

@@ -11,6 +11,7 @@ from autograder.report.diagram_input import decode_body
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.twopc import harness
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import lose, start_clerks
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
 from autograder.suites.twopc.monitor import SLACK, Monitor
@@ -69,18 +70,19 @@ class _Servers:
         self._arrivals = [*self._arrivals[-_MAX_RATE:], self.cluster.now]
         key, group = str(decode_body(message).get("key")), group_of_server(message.dest)
         right = group_of_key(key) if message.type == "get" else COORDINATOR
-        problem = ""
+        broken, problem = req.ROUTES, ""
         if message.type not in ("get", "transact") or group != right:
             problem = (
                 f"the clerk sent {short(message.type)} to {message.dest}; expected a Get to the "
                 "key's group or a Transact to the coordinator"
             )
         elif self._exceeds_rate():
+            broken = req.RATE
             problem = (
                 f"the clerk sent over {_MAX_RATE} requests in 1 s; expected at most {_MAX_RATE}"
             )
         if problem:
-            self.cluster.engine.fail(AssertionError(problem))
+            self.cluster.engine.fail(broken.broken(problem))
         reply: dict[str, Any] = {"type": "get_ok", "value": self.entry[0], "version": self.entry[1]}
         if message.dest != f"{group}{self.leader}":
             reply = error_body(Unavailable.code, "it is not the leader")
@@ -105,59 +107,77 @@ class _Servers:
         try:
             entry = await clerk.invoke("get", key, type=tuple[str, int])
         except RPCError as error:
-            raise AssertionError(
+            raise req.RETRIES.broken(
                 f"{clerk}'s get raised {error_name(error.code)}; expected it to retry until it has "
-                "a value"
+                "a value",
+                at_fault=clerk.id,
             ) from None
-        assert entry == self.entry, (
-            f"{clerk}'s get of {short(key)} returned {short(entry)}; expected the group's reply, "
-            f"{self.entry}"
-        )
+        if entry != self.entry:
+            raise req.TRUE_VALUE.broken(
+                f"{clerk}'s get of {short(key)} returned {short(entry)}; expected the group's reply, "
+                f"{self.entry}",
+                at_fault=clerk.id,
+            )
 
     async def commit(self, clerk: Session, checks: dict[str, int], writes: dict[str, str]) -> None:
         """Call `commit`, which must send one transaction and report the coordinator's outcome."""
         self._begin_call()
         before, result = len(self._ledger.transactions), "returned"
-        began = self.cluster.now
+        began, has_outcome = self.cluster.now, True
         try:
             await clerk.invoke("commit", checks, writes, type=None)
         except RPCError as error:
             result = f"raised {error_name(error.code)}"
+            has_outcome = isinstance(error, TransactionConflict)
         sent = [*self._ledger.transactions.values()][before:]
         if sent or checks or writes:  # an empty transaction may commit without the coordinator
             arguments = f"the checks {checks} and the writes {writes}"
             observed = "reused an earlier ID" if self.last_request > began else "sent no Transact"
-            assert sent, (
-                f"{clerk}'s commit with {arguments} {observed} and {result}; expected a Transact "
-                "with a new ID, because only the groups know whether it can commit"
-            )
-            assert len(sent) == 1, (
-                f"{clerk}'s commit sent Transact with {len(sent)} new IDs; expected one ID, which "
-                "all of its retries share"
-            )
-            assert (sent[0].checks, sent[0].writes) == (checks, writes), (
-                f"{clerk} sent {sent[0]} with the checks {short(sent[0].checks)} and the writes "
-                f"{short(sent[0].writes)}; expected the arguments of commit, {arguments}"
-            )
+            if not sent:
+                unsent = req.SAME_TRANSACT if result == "returned" else req.RETRIES
+                broken = req.UNIQUE_ID if self.last_request > began else unsent
+                raise broken.broken(
+                    f"{clerk}'s commit with {arguments} {observed} and {result}; expected a Transact "
+                    "with a new ID, because only the groups know whether it can commit",
+                    at_fault=clerk.id,
+                )
+            if len(sent) != 1:
+                raise req.SAME_TRANSACT.broken(
+                    f"{clerk}'s commit sent Transact with {len(sent)} new IDs; expected one ID, which "
+                    "all of its retries share",
+                    at_fault=clerk.id,
+                )
+            if (sent[0].checks, sent[0].writes) != (checks, writes):
+                raise req.SAME_TRANSACT.broken(
+                    f"{clerk} sent {sent[0]} with the checks {short(sent[0].checks)} and the writes "
+                    f"{short(sent[0].writes)}; expected the arguments of commit, {arguments}",
+                    at_fault=clerk.id,
+                )
             self._check_name(clerk, sent[0].client)
         expected = "returned" if self.commits else f"raised {error_name(TransactionConflict.code)}"
-        assert result == expected, (
-            f"{clerk}'s commit {result}; expected it to have {expected}, because the "
-            f"coordinator's outcome is {'committed' if self.commits else 'aborted'}"
-        )
+        if result != expected:
+            raise (req.TRUE_OUTCOME if has_outcome else req.RETRIES).broken(
+                f"{clerk}'s commit {result}; expected it to have {expected}, because the "
+                f"coordinator's outcome is {'committed' if self.commits else 'aborted'}",
+                at_fault=clerk.id,
+            )
 
     def _check_name(self, clerk: Session, name: str) -> None:
         instance = clerk, clerk.member.starts
         for other, known in self._names.items():
-            assert other == instance or known != name, (
-                f"{clerk} used the name {short(name)}, as {other[0]} did before; expected a unique "
-                "name, even among the clerks of one node and after a restart"
-            )
+            if other != instance and known == name:
+                raise req.UNIQUE_ID.broken(
+                    f"{clerk} used the name {short(name)}, as {other[0]} did before; expected a unique "
+                    "name, even among the clerks of one node and after a restart",
+                    at_fault=clerk.id,
+                )
         first = self._names.setdefault(instance, name)
-        assert name == first, (
-            f"{clerk} used the name {short(first)} and then {short(name)}; expected one name with "
-            "increasing numbers, because the servers keep a record for each name"
-        )
+        if name != first:
+            raise req.ONE_NAME.broken(
+                f"{clerk} used the name {short(first)} and then {short(name)}; expected one name with "
+                "increasing numbers, because the servers keep a record for each name",
+                at_fault=clerk.id,
+            )
 
     async def must_retry(self, call: asyncio.Future[None], name: str, seconds: float) -> None:
         """Require that a call that can get no reply stays pending, and that it keeps asking."""
@@ -165,11 +185,14 @@ class _Servers:
         asks = await harness.keeps_sending(self.cluster, lambda: self.last_request, seconds, limit)
         if call.done():
             call.result()
-            raise AssertionError(f"{name} ended before a reply was available; expected it to retry")
-        assert asks, (
-            f"{name} has sent no request for {self.cluster.now - self.last_request:.1f} s; expected "
-            f"it to retry, so that it returns within {_RETURN_LIMIT:g} s whenever a reply is available"
-        )
+            raise (req.TRUE_OUTCOME if name == "commit" else req.TRUE_VALUE).broken(
+                f"{name} ended before a reply was available; expected it to retry"
+            )
+        if not asks:
+            raise req.RETRIES.broken(
+                f"{name} has sent no request for {self.cluster.now - self.last_request:.1f} s; expected "
+                f"it to retry, so that it returns within {_RETURN_LIMIT:g} s whenever a reply is available"
+            )
 
     async def must_retry_for_an_hour(
         self, clerk: Session, call: asyncio.Future[None], name: str, steps: int
@@ -184,7 +207,10 @@ class _Servers:
 
 
 async def _returns(call: Any, name: str) -> None:
-    await within(_RETURN_LIMIT + SLACK, call, f"{name} returns within 3 s once it can get a reply")
+    with req.RETRIES.checking():
+        await within(
+            _RETURN_LIMIT + SLACK, call, f"{name} returns within 3 s once it can get a reply"
+        )
 
 
 @points(1)

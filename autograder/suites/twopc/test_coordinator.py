@@ -9,8 +9,9 @@ from functools import partial
 
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.requests import DEPOSED
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import in_time, keeps_sending, lose, wait_an_hour
-from autograder.suites.twopc.ledger import DECISIONS, Transaction
+from autograder.suites.twopc.ledger import DECISIONS, Transaction, focus
 from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK
 from autograder.suites.twopc.scripted_peers import (
     OUTCOMES,
@@ -168,16 +169,19 @@ async def _must_resend(
     def last_sent() -> float:
         return max(each.last_sent.get("A", 0) for each in undelivered) / 1e6
 
-    assert await keeps_sending(peers.cluster, last_sent, seconds, RELEASE_LIMIT + SLACK), (
-        f"the coordinator has sent no decision to A for {peers.cluster.now - last_sent():.1f} s, "
-        f"although {undelivered[0]} is still open there; expected it to keep resending, so that A "
-        f"gets the decision within {RELEASE_LIMIT:g} s whenever the outage ends"
-    )
+    if not await keeps_sending(peers.cluster, last_sent, seconds, RELEASE_LIMIT + SLACK):
+        raise req.DELIVERS.broken(
+            f"the coordinator has sent no decision to A for {peers.cluster.now - last_sent():.1f} s, "
+            f"although {undelivered[0]} is still open there; expected it to keep resending, so that A "
+            f"gets the decision within {RELEASE_LIMIT:g} s whenever the outage ends",
+            details=focus(undelivered[0]),
+        )
 
 
 @contextmanager
 def _deposed_after_vote(peers: ScriptedPeers) -> Iterator[None]:
     peers.errors["A"] = DEPOSED
+    peers.cluster.injected("A loses its leader after each vote, and rejects decisions")
     yield
     del peers.errors["A"]
 
@@ -202,7 +206,10 @@ async def test_duplicate_transact(cluster: Cluster) -> None:
         await _duplicate_earlier(peers, transaction, "" if no else "B")
     for no, shape in cases(cluster, pairwise(OUTCOMES, SHAPES | {"it has no keys": Shape("", "")})):
         await peers.run(transaction := peers.new(no, shape=shape))
-        with in_time(cluster, f"the reply to a duplicate Transact for the decided {transaction}"):
+        with (
+            req.REPEATS_OUTCOME.checking(details=focus(transaction)),
+            in_time(cluster, f"the reply to a duplicate Transact for the decided {transaction}"),
+        ):
             await peers.outcome(transaction, PROMPT)
     for _ in cases(cluster, {"the client's previous transaction is still open": None}):
         with lose(cluster, "Z", *DECISIONS):
@@ -274,13 +281,14 @@ async def test_first_decision_wins(cluster: Cluster) -> None:
 
 async def _vote_after_timeout(peers: ScriptedPeers, transaction: Transaction) -> Transaction:
     cluster = peers.cluster
-    with cluster.network.hold(_is_vote_of_b) as votes:
+    with peers.hold_votes() as votes:
         sent = peers.send(transaction)
-        await cluster.until(
-            lambda: transaction in peers.monitor.decisions,
-            REPLY_LIMIT + SLACK,
-            lambda: f"the coordinator decides {transaction} without B's vote",
-        )
+        with req.DECIDES.checking():
+            await cluster.until(
+                lambda: transaction in peers.monitor.decisions,
+                REPLY_LIMIT + SLACK,
+                lambda: f"the coordinator decides {transaction} without B's vote",
+            )
     votes.release()
     await peers.outcome(transaction, REPLY_LIMIT, sent)
     return transaction
@@ -307,7 +315,7 @@ async def _timeout_after_next(peers: ScriptedPeers, transaction: Transaction) ->
 
 async def _vote_during_next(peers: ScriptedPeers, transaction: Transaction) -> Transaction:
     """Deliver a yes vote on an aborted transaction while the next one lacks the same group's vote."""
-    with peers.cluster.network.hold(_is_vote_of_b) as votes:
+    with peers.hold_votes() as votes:
         await peers.outcome(transaction, REPLY_LIMIT)
     following = peers.new(after=transaction)
     with peers.lose(
@@ -331,9 +339,10 @@ async def _two_transacts(peers: ScriptedPeers, transaction: Transaction, gap: in
 
 async def _vote_and_transact(peers: ScriptedPeers, transaction: Transaction, gap: int) -> None:
     cluster = peers.cluster
-    with cluster.network.hold(_is_vote_of_b) as votes:
+    with peers.hold_votes() as votes:
         await peers.send_once(transaction)
-        await votes.wait(REPLY_LIMIT, f"the coordinator sends Prepare for {transaction} to B")
+        with req.ASKS.checking():
+            await votes.wait(REPLY_LIMIT, f"the coordinator sends Prepare for {transaction} to B")
     with cluster.network.rule(First(1, _is_vote_of_b), what="B's next vote is lost"):
         async with cluster.one_step(peers.coordinator.servers[0].member, gap):
             votes.release()
@@ -343,9 +352,10 @@ async def _vote_and_transact(peers: ScriptedPeers, transaction: Transaction, gap
 
 async def _vote_at_timeout(peers: ScriptedPeers, transaction: Transaction, gap: int) -> None:
     cluster = peers.cluster
-    with cluster.network.hold(_is_vote_of_b) as votes:
+    with peers.hold_votes() as votes:
         await peers.send_once(transaction)
-        await votes.wait(REPLY_LIMIT, f"the coordinator sends Prepare for {transaction} to B")
+        with req.ASKS.checking():
+            await votes.wait(REPLY_LIMIT, f"the coordinator sends Prepare for {transaction} to B")
         await asyncio.sleep(0.95)
     async with cluster.one_step(peers.coordinator.servers[0].member, gap):
         await asyncio.sleep(0.1)
@@ -365,6 +375,7 @@ async def test_transactions_are_independent(cluster: Cluster) -> None:
             previous = latest = peers.new(writes={"alice": "1", "zoe": "2"}, after=previous)
             await peers.outcome(latest, PROMPT)
             what = f"A and Z receive the decision on {latest} while B is unreachable"
-            await cluster.until(lambda: not latest.waiting, PROMPT + SLACK, what)  # noqa: B023
+            with req.DELIVERS.checking(details=focus(latest)):
+                await cluster.until(lambda: not latest.waiting, PROMPT + SLACK, what)  # noqa: B023
             await asyncio.sleep(0.6)
     await peers.monitor.must_release("B became reachable again")

@@ -6,6 +6,7 @@ import asyncio
 from functools import partial
 
 from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc import scripted_coordinator, scripted_peers
 from autograder.suites.twopc.backlog import recover_backlog, restart_from_snapshot, restart_twice
 from autograder.suites.twopc.crash_points import RESTART, crash_everywhere, vote_during_recovery
@@ -177,10 +178,11 @@ async def _settled_size(group: SteeredGroup) -> int:
 
 
 def _check_growth(who: str, before: int, after: int) -> None:
-    assert after - before <= _MAX_GROWTH, (
-        f"the snapshot of {who} grew from {before:,} to {after:,} characters during {_TRANSACTIONS} "
-        f"transactions of one client; expected it to grow by at most {_MAX_GROWTH}"
-    )
+    if after - before > _MAX_GROWTH:
+        raise req.BOUNDED.broken(
+            f"the snapshot of {who} grew from {before:,} to {after:,} characters during {_TRANSACTIONS} "
+            f"transactions of one client; expected it to grow by at most {_MAX_GROWTH}"
+        )
 
 
 test_blocking_on_own_layers = on_own_layers(test_blocking)

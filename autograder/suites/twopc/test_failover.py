@@ -7,6 +7,7 @@ from functools import partial
 
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc import scripted_peers
 from autograder.suites.twopc.backlog import crash_leader, elect_from_snapshot, recover_backlog
 from autograder.suites.twopc.crash_points import (
@@ -88,9 +89,12 @@ async def test_deposed_coordinator(cluster: Cluster) -> None:
     receivers = {"only the old leader gets the votes": True, "only the new leader does": False}
     for reach_old in cases(cluster, receivers):
         old, transaction = await peers.coordinator.wait_for_leader(), peers.new()
-        with cluster.network.hold(lambda m: (m.type, m.src) == ("prepare_ok", "B1")) as votes:
+        with peers.hold_votes() as votes:
             await peers.send_once(transaction)
-            await votes.wait(REPLY_LIMIT, f"the coordinator sends Prepare for {transaction} to B")
+            with req.ASKS.checking():
+                await votes.wait(
+                    REPLY_LIMIT, f"the coordinator sends Prepare for {transaction} to B"
+                )
         others = {*peers.coordinator.names} - {old.id}
         with peers.coordinator.split_off(old):
             with cluster.network.cut({"B1"}, others if reach_old else {old.id}):

@@ -11,10 +11,11 @@ from typing import Any
 from autograder.checkers.history import error_name
 from autograder.suites.support.fake_raft import Server
 from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.group import CATCH_UP
 from autograder.suites.twopc.harness import NOT_LEADER, in_time
 from autograder.suites.twopc.interleaving import Interleaving
-from autograder.suites.twopc.ledger import Transaction
+from autograder.suites.twopc.ledger import Transaction, focus
 from autograder.suites.twopc.scripted_coordinator import (
     FAULTS,
     NEVER_WRITTEN,
@@ -115,7 +116,10 @@ async def test_conflicting_locks(cluster: Cluster, fault: Fault) -> None:
                 newcomer = tc.new(checks, {free: "10", **values}, latest if same_client else None)
                 latest = newcomer if same_client else latest
                 if writes or holder_writes:
-                    with in_time(cluster, f"A's no vote because of {holder}"):
+                    with (
+                        req.REPLIES.checking(),
+                        in_time(cluster, f"A's no vote because of {holder}"),
+                    ):
                         await tc.must_vote(newcomer, False, why)
                     await tc.must_get(free, NEVER_WRITTEN, f"{newcomer} got a no vote")
                 else:
@@ -296,10 +300,12 @@ async def _two_prepares(tc: ScriptedCoordinator, together: _Together) -> None:
     key = tc.key()
     writer, reader = tc.new(writes={key: "10"}), tc.new({key: 0})
     votes = await together(tc.prepare(writer), tc.prepare(reader))  # the monitor allows one yes
-    assert any(votes), (
-        f"A voted no on both {writer} and {reader}; expected one yes, because a transaction that "
-        "gets a no vote takes no locks"
-    )
+    if not any(votes):
+        raise req.VOTES_YES.broken(
+            f"A voted no on both {writer} and {reader}; expected one yes, because a transaction that "
+            "gets a no vote takes no locks",
+            details=focus(writer, reader),
+        )
 
 
 async def _prepare_and_duplicate(tc: ScriptedCoordinator, together: _Together) -> None:
@@ -361,11 +367,13 @@ async def _must_not_serve(tc: ScriptedCoordinator, server: Server, body: dict[st
     try:
         await tc.client.call(server.id, body, 2.0)
     except RPCError as error:
-        assert error.code in NOT_LEADER, (  # noqa: PT017
-            f"{server.id} replied to {body['type'].title()} with {error_name(error.code)} although "
-            "it is not a leader with a majority; expected the error that `Log.submit` raises, so "
-            "that `Ask` tries another server"
-        )
+        if error.code not in NOT_LEADER:
+            raise req.REDIRECTS.broken(
+                f"{server.id} replied to {body['type'].title()} with {error_name(error.code)} although "
+                "it is not a leader with a majority; expected the error that `Log.submit` raises, so "
+                "that `Ask` tries another server",
+                at_fault=server.id,
+            ) from None
 
 
 @points(1)

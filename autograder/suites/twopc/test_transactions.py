@@ -9,6 +9,7 @@ from typing import TypeVar
 
 from autograder.checkers.history import error_name
 from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.deployment import Deployment, deploy, read
 from autograder.suites.twopc.harness import INVARIANTS, lose
 from autograder.suites.twopc.ledger import COORDINATOR, DECISIONS
@@ -56,11 +57,12 @@ async def test_conflicting_transactions(cluster: Cluster) -> None:
         with cluster.network.rule(_crosswise(store), what="Prepares cross, and decisions are late"):
             with cluster.network.hold(lambda message: message.type == "transact") as requests:
                 both = [*map(store.begin, store.clients, pair)]
-                await cluster.until(
-                    lambda: len({message.src for message in requests.messages}) == len(both),  # noqa: B023
-                    10,
-                    "both clerks read their keys and send Transact",
-                )
+                with req.ENDS.checking():
+                    await cluster.until(
+                        lambda: len({message.src for message in requests.messages}) == len(both),  # noqa: B023
+                        10,
+                        "both clerks read their keys and send Transact",
+                    )
             requests.release()
             for client, transaction in zip(store.clients, both, strict=True):
                 await store.end(transaction, f"{client}'s transaction")
@@ -145,10 +147,12 @@ async def test_bank(cluster: Cluster) -> None:
 
     async def audit(client: Session) -> dict[str, int]:
         balances: dict[str, int] = await client.invoke("balances", _ACCOUNTS, type=dict[str, int])
-        assert sum(balances.values()) == 0, (
-            f"{client} read the balances {balances!r:.200} in one transaction; expected a total of "
-            "0, because transfers only move money"
-        )
+        if sum(balances.values()) != 0:
+            raise req.SERIALIZABLE.broken(
+                f"{client} read the balances {balances!r:.200} in one transaction; expected a total of "
+                "0, because transfers only move money",
+                involved=[client.id],
+            )
         return balances
 
     async def run_client(client: Session) -> None:
@@ -165,13 +169,14 @@ async def test_bank(cluster: Cluster) -> None:
         await _complete(store, work, "each client completes three transfers and audits")
         final = await _complete(store, audit(store.clients[0]), "the last audit completes")
     except RPCError as error:
-        raise AssertionError(
+        raise req.ENDS.broken(
             f"a clerk raised {error_name(error.code)} ({error.text:.200}); expected only "
             "TransactionConflict, and only from commit"
         ) from None
-    assert final == expected, (
-        f"the final balances are {final!r:.200}; expected {expected}, the sum of all transfers"
-    )
+    if final != expected:
+        raise req.SERIALIZABLE.broken(
+            f"the final balances are {final!r:.200}; expected {expected}, the sum of all transfers"
+        )
 
 
 async def _complete(store: Deployment, work: Awaitable[ResultT], what: str) -> ResultT:
@@ -181,7 +186,7 @@ async def _complete(store: Deployment, work: Awaitable[ResultT], what: str) -> R
             return await work
     except TimeoutError:
         await store.monitor.must_release(f"the clients' limit of {_BANK_LIMIT:g} s")
-        raise AssertionError(f"timed out after {_BANK_LIMIT:g} s; expected: {what}") from None
+        raise req.ENDS.broken(f"timed out after {_BANK_LIMIT:g} s; expected: {what}") from None
 
 
 test_lone_client_commits_on_own_layers = on_own_layers(test_lone_client_commits)

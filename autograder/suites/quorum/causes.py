@@ -1,0 +1,91 @@
+"""Earlier mistakes in the trace that explain the failure of a clerk's operation."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+
+from autograder.checkers.history import short
+from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.failure import Kind
+from autograder.suites.quorum import requirements as req
+from autograder.suites.quorum.fakes import EMPTY, Entry, Query, Store, reply_in, request_in
+from autograder.testing import Cluster, NodeFault, Violation
+
+_SILENCE = 1_000_000  # microseconds; far more than a replica may take
+
+
+def explained(symptom: Exception, cause: Violation) -> Violation:
+    """Return a failure with both messages and the record of the cause."""
+    first, newline, rest = str(symptom).partition("\n")
+    sentence = f"{first.rstrip('.')}. The first broken rule: {cause}{newline}{rest}"
+    violation = Violation(sentence, symptom.evidence if isinstance(symptom, Violation) else ())
+    if record := record_of(cause):
+        attach_record(violation, record)
+    return violation
+
+
+def find_cause(cluster: Cluster, replicas: Collection[str], error: Exception) -> Violation | None:
+    """Explain a wrong result by altered data, and any other failure by a missing reply."""
+    record = record_of(error)
+    if (record and record.at_fault in replicas) or (
+        isinstance(error, NodeFault) and error.node in replicas
+    ):
+        return None
+    find = _altered_data if record and record.kind is Kind.SAFETY else _missing_reply
+    try:
+        cause = find(cluster, replicas)
+    except NodeFault:  # a malformed request
+        return None
+    return cause and explained(error, cause)
+
+
+def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | None:
+    """Find a key, value or entry that a program sent although it had never received it."""
+    strings = {"", *(text for operation in cluster.history for text in operation.args)}
+    requests: dict[tuple[str, int | None], Query | Store] = {}
+    stored: set[tuple[str, Entry]] = set()
+    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
+        sender = message.src
+        if message.dest in replicas:
+            request = requests[sender, message.msg_id] = request_in(message)
+            fields = {"key": request.key}
+            if isinstance(request, Store):
+                fields["value"] = request.value
+                stored.add((request.key, Entry(request.timestamp, request.value)))
+            for name, text in fields.items():
+                if text not in strings:
+                    sentence = f"{sender} sent the {name} {short(text)}, which no operation has"
+                    return req.KEEPS_STRINGS.broken(sentence, at_fault=sender)
+        elif (query := requests.get((message.dest, message.in_reply_to))) and (
+            entry := reply_in(message)
+        ):
+            strings.add(entry.value)
+            if sender in cluster.members and entry != EMPTY and (query.key, entry) not in stored:
+                broken = req.DURABLE if cluster.members[sender].starts > 1 else req.KEEPS_HIGHEST
+                return broken.broken(
+                    f"{sender} reported {entry} for key {short(query.key)}, which no Store had",
+                    at_fault=sender,
+                )
+    return None
+
+
+def _missing_reply(cluster: Cluster, replicas: Collection[str]) -> Violation | None:
+    """Find a request that a running replica rejected or never answered."""
+    waiting: dict[tuple[str, str, int | None], tuple[int, str]] = {}
+    for event in cluster.trace.events:
+        if (message := event.message) is None:
+            if event.kind in ("crash", "start"):
+                waiting = {id: request for id, request in waiting.items() if id[0] != event.node}
+        elif event.kind == "deliver" and message.dest in replicas:
+            request_in(message)  # a replica may reject a malformed request
+            waiting[message.dest, message.src, message.msg_id] = event.now, message.type
+        elif event.kind == "send":
+            _, type = waiting.pop((message.src, message.dest, message.in_reply_to), (0, ""))
+            if type and message.type != f"{type}_ok":
+                sentence = f"{message.src} replied to a {type.title()} with {short(message.type)}"
+                return req.REPLIES.broken(sentence, at_fault=message.src)
+    for (replica, _, _), (since, type) in waiting.items():
+        if cluster.engine.now - since > _SILENCE:
+            sentence = f"{replica} did not reply to a {type.title()}"
+            return req.REPLIES.broken(sentence, at_fault=replica)
+    return None
