@@ -79,6 +79,8 @@ class Monitor:
         self._requested: set[Transaction] = set()
         self._interrupted: set[Transaction] = set()  # begun before a crash or change of leader
         self._latest: dict[str, int] = {}  # the highest number that each client has sent
+        self._leader = ""  # the server of the coordinator that was elected last
+        self._resumed: set[tuple[Transaction, str]] = set()  # groups that it has sent a decision
         cluster.trace.watchers.append(self._on_event)
 
     def note_interruption(self) -> None:
@@ -145,7 +147,8 @@ class Monitor:
         if f"{group}1" in members and sent > begin:
             return req.ENDS.broken(sentence, involved=servers, details=details)
         files = ["twopc/coordinator.py"] if suspect(self._cluster, COORDINATOR) else []
-        broken = self.stalled(transaction, req.DELIVERS)
+        is_resumed = (transaction, group) in self._resumed
+        broken = req.DELIVERS if is_resumed else self.stalled(transaction, req.DELIVERS)
         return broken.broken(sentence, involved=servers, files=files, details=details)
 
     def _progress(self, transaction: Transaction, group: str) -> str:
@@ -164,6 +167,8 @@ class Monitor:
             changes_leader = event.kind == "crash" or event.detail.startswith(_LEADER_REPORTS)
             if changes_leader and group_of_server(event.node) == COORDINATOR:
                 self.note_interruption()
+                if event.detail.startswith('["leading"'):
+                    self._leader, self._resumed = event.node, set()
             return
         if event.kind == "send" and (problem := self._problem(event.message, sighting)):
             broken, sentence = problem
@@ -200,6 +205,8 @@ class Monitor:
             )
         if message.type == "prepare":
             return _share_problem(sent, sighting)
+        if message.src == self._leader:
+            self._resumed.add((transaction, group))
         decision = Decision(message.type == "commit", message.src, group)
         return self._decision_problem(transaction, decision)
 
