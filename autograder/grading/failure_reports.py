@@ -1,17 +1,31 @@
-"""The pytest plugin that fits the report of a failed cluster test to the terminal."""
+"""The pytest plugin that reports each lab's total and rules, and one failure for each problem.
+
+Only the terminal's output is shortened. Exit codes, counts and other plugins include every failure.
+"""
 
 from __future__ import annotations
 
-import re
-from dataclasses import dataclass
+import os
+from collections.abc import Generator, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 
-from autograder.report.failure_text import wrap_fields
-from autograder.verdict import PROPERTY
+from autograder.catalog import LABS, Lab
+from autograder.grading.course_points import PointsError, for_practice, is_working_in
+from autograder.grading.options import lab_options
+from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
+from autograder.report.failure_text import format_fields, wrap, wrap_fields
+from autograder.report.rule_status import rule_lines
+from autograder.report.summary import describe_others, describe_total, list_problems
+from autograder.sanitize import MAX_EVIDENCE, line
+from autograder.verdict import PROPERTY, TestVerdict
 
-_OBSERVED = re.compile(r"^observed +(.*)", re.MULTILINE)
+_DEFAULT_SUMMARY = "fE"  # of pytest's option -r
 
 
 @dataclass(frozen=True)
@@ -22,29 +36,131 @@ class _Summary:
         return self.message
 
 
-@dataclass(frozen=True)
+@dataclass
 class _Failure:
     """A report's `longrepr`. Pytest shows its `reprcrash` after `FAILED` in the short summary."""
 
     text: str
     reprcrash: _Summary
+    heading: str = ""
+    others: str = ""
 
     def __str__(self) -> str:
         return self.text
 
     def toterminal(self, writer: Any) -> None:
+        if self.heading:
+            writer.line(wrap(self.heading), bold=True)
         writer.line(wrap_fields(self.text))
+        if self.others:
+            writer.line(wrap_fields(format_fields(("also", self.others))))
+
+
+@dataclass(frozen=True)
+class _Result:
+    report: pytest.TestReport
+    verdict: TestVerdict
+    failure: _Failure | None
 
 
 class FailureReports:
-    """A pytest plugin that wraps failure reports, and summarizes each by the observed behavior."""
+    """A pytest plugin that wraps failure reports, and groups those of a lab's tests by problem."""
+
+    def __init__(self) -> None:
+        self._results: dict[str, dict[tuple[str, str], _Result]] = {}  # by lab, file and test
+        self._failed: list[pytest.TestReport] = []
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Replace a report's text. With pytest-xdist, this also runs in the process that prints."""
-        text = report.longrepr
-        has_verdict = report.when == "call" and PROPERTY in dict(report.user_properties)
-        if has_verdict and isinstance(text, str):
-            observed = _OBSERVED.search(text)
-            summary = _Summary(observed[1] if observed else text)
-            report.longrepr = _Failure(text, summary)  # type: ignore[assignment]
+        if report.when != "call":
+            return
+        try:
+            verdict = msgspec.convert(dict(report.user_properties).get(PROPERTY), TestVerdict)
+        except msgspec.ValidationError:  # it is not a cluster test
+            return
+        failure = None
+        if report.failed and isinstance(report.longrepr, str):
+            observed = line(verdict.evidence.partition("\n")[0], MAX_EVIDENCE)
+            failure = _Failure(report.longrepr, _Summary(observed))
+            report.longrepr = failure  # type: ignore[assignment]
+        path = Path(report.nodeid.partition("::")[0])
+        results = self._results.setdefault(path.parent.name, {})
+        results.setdefault((path.name, verdict.name), _Result(report, verdict, failure))
+
+    @pytest.hookimpl(wrapper=True, tryfirst=True)
+    def pytest_terminal_summary(
+        self, terminalreporter: pytest.TerminalReporter, config: pytest.Config
+    ) -> Generator[None]:
+        """Print the totals and rules, and choose the failures that pytest's own sections show."""
+        terminal = terminalreporter
+        self._failed = terminal.stats.get("failed", [])
+        labs = [] if terminal.no_summary else list(self._labs(config))
+        if labs:
+            terminal.section("points and rules")
+        totals = [_print_overview(terminal, lab, results) for lab, results in labs]
+        shows_all = terminal.verbosity > 0 or (
+            "f" in terminal.reportchars and terminal.reportchars.strip("w") != _DEFAULT_SUMMARY
+        )
+        groups = [group for lab, results in labs for group in _group(lab, results)]
+        grouped = {report for group in groups for report in group}
+        shown = [report for group in groups for report in (group if shows_all else group[:1])]
+        shown += [report for report in self._failed if report not in grouped]
+        with _listing(terminal, shown):
+            yield
+        if groups and "f" in terminal.reportchars:
+            if omitted := len(self._failed) - len(shown):
+                terminal.line(wrap(f"Each problem is shown once. Add -v to see {omitted} more."))
+            terminal.line(wrap("\n".join(totals)), bold=True)
+
+    @pytest.hookimpl(wrapper=True, trylast=True, specname="pytest_terminal_summary")
+    def pytest_other_summaries(self, terminalreporter: pytest.TerminalReporter) -> Generator[None]:
+        """Give every failure to the other plugins, which run between pytest's own sections."""
+        with _listing(terminalreporter, self._failed):
+            yield
+
+    def _labs(self, config: pytest.Config) -> Iterator[tuple[Lab, list[_Result]]]:
+        """Yield each lab's results in the suite's order, without the student's own tests."""
+        root = Path(os.path.abspath(lab_options(config).root or ""))
+        for lab in (lab for lab in LABS.values() if lab.name in self._results and lab.has_suite):
+            try:
+                course = for_practice(lab, root if is_working_in(root) else None).lab
+            except PointsError:  # the total is unknown
+                continue
+            modules = tests_by_module(replace(course, own_layers=True), optional=True)
+            keys = ((path.name, test.name) for path, tests in modules.items() for test in tests)
+            if found := list(filter(None, map(self._results[lab.name].get, keys))):
+                yield course, [replace(r, verdict=weighted(course, r.verdict)) for r in found]
+
+
+def _print_overview(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result]) -> str:
+    """Print a lab's total and rules, and return the total."""
+    tests = [result.verdict for result in results]
+    graded, planned = [test for test in tests if test.counts], len(list_tests(lab))
+    part = f" ({len(graded)} of {planned} tests ran)" if len(graded) < planned else ""
+    points = describe_total(sum_up(lab.name, graded, [])) + part
+    total = f"{lab.assignment}: {points if graded else 'only optional tests ran'}"
+    terminal.line(wrap(total), bold=True)
+    for rules in rule_lines(lab.name, tests):
+        terminal.line(wrap(f"  {rules}"))
+    return total
+
+
+def _group(lab: Lab, results: list[_Result]) -> Iterator[list[pytest.TestReport]]:
+    """Yield the reports of each problem, after adding the problem's heading to the first one."""
+    failed = {result.verdict.name: result for result in results if result.failure}
+    for heading, group in list_problems(lab.name, [result.verdict for result in failed.values()]):
+        if first := failed[group[0].name].failure:
+            first.heading, first.others = heading, describe_others(group)
+        yield [failed[test.name].report for test in group]
+
+
+@contextmanager
+def _listing(terminal: pytest.TerminalReporter, failed: list[pytest.TestReport]) -> Iterator[None]:
+    """Replace the terminal's list of failures within a `with` block."""
+    before = {"failed": terminal.stats["failed"]} if "failed" in terminal.stats else {}
+    terminal.stats.update(dict.fromkeys(before, failed))
+    try:
+        yield
+    finally:
+        terminal.stats.update(before)

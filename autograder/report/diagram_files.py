@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from autograder.cluster.runner.runs import Outcome
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
-from autograder.report.page import MAX_EMBEDDED_EVENTS, tests_to_illustrate
+from autograder.report.page import MAX_EMBEDDED_EVENTS, tests_to_illustrate, with_details
 from autograder.verdict import LabVerdict, TestVerdict
 
 
@@ -34,14 +36,21 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
 
 def save_page(folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome) -> Path:
     """Save a failure's diagram as a complete page and return its path."""
-    return save_file(folder, lab, verdict.name, draw(failure_scene(verdict, outcome)).page())
+    page = draw(failure_scene(verdict, outcome)).page()
+    return save_file(folder, lab, verdict.name, _described(page, verdict, outcome))
 
 
 def save_figure(folder: Path, lab: str, verdict: TestVerdict, outcome: Outcome) -> None:
     """Save a failure's diagram as an HTML fragment and as an SVG, for inclusion in a report."""
     diagram = draw(failure_scene(verdict, outcome), MAX_EMBEDDED_EVENTS)
-    save_file(folder, lab, verdict.name, diagram.figure())
+    save_file(folder, lab, verdict.name, _described(diagram.figure(), verdict, outcome))
     save_file(folder, lab, verdict.name, diagram.svg(words=False), "svg")
+
+
+def _described(diagram: str, verdict: TestVerdict, outcome: Outcome) -> str:
+    """Add a failure's fields to its diagram, which shows the nodes' state itself if it has any."""
+    notice = outcome.states.notice if outcome.states and not outcome.states.steps else ""
+    return with_details(diagram, replace(verdict, state=notice))
 
 
 def save_file(folder: Path, lab: str, test: str, text: str, suffix: str = "html") -> Path:

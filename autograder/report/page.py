@@ -4,15 +4,20 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable, Mapping
 
-from autograder.checkers.labels import counted
-from autograder.report.render.html import document, render_failure, render_heading, render_prose
+from autograder.cluster.runner.task_report import without_tasks
+from autograder.report.failure_text import failure_fields
+from autograder.report.render.html import document, render_heading, render_prose
+from autograder.report.rule_status import cited_rule, describe_rules
 from autograder.report.summary import (
     confinement,
     describe_optional,
+    describe_others,
     describe_total,
     describe_unavailable,
     group_failures,
     has_failure,
+    list_problems,
+    problem_title,
 )
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
@@ -20,6 +25,7 @@ from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
 _FOLDED_MESSAGE = 160  # characters
+_FINDING = '<dl class="run-finding">'
 NAME = 120  # maximum characters in the name of a test or student
 Pictures = Mapping[tuple[str, str], str]
 
@@ -42,9 +48,9 @@ def grade_page(
         f"<h1>{escaped(title)}</h1>"
         + "".join(f"<p>{escaped(line(text, MAX_SENTENCE))}</p>" for text in remarks)
         + "".join(_problem(text) for text in grade.problems)
-        + f'<ul class="run-summary">{"".join(map(_summary, grade.labs))}</ul>'
+        + "".join(map(_summary, grade.labs))
         + "".join(map(notices, grade.labs))
-        + "".join(failures(lab, pictures) for lab in grade.labs)
+        + "".join(failures(lab, pictures, names_lab=len(grade.labs) > 1) for lab in grade.labs)
         + "".join(map(table, grade.labs))
         + f"<p>{escaped(confinement(grade.provenance.sandbox))}</p>"
         + (f"<p>Graded by autograder {escaped(version)}.</p>" if version else ""),
@@ -57,8 +63,17 @@ def _problem(message: str) -> str:
 
 
 def _summary(lab: LabVerdict) -> str:
-    points = escaped(describe_total(lab))
-    return f"<li><b>{escaped(lab.lab)}</b>: {points}</li>"
+    total = escaped(f"{lab.lab}: {describe_total(lab)}")
+    return f'<h2 class="run-summary">{total}</h2>{render_rules(lab.lab, lab.reported)}'
+
+
+def render_rules(lab: str, tests: list[TestVerdict]) -> str:
+    """Render the status of a lab's rules. It needs no style sheet, because notebooks have none."""
+    items = "".join(
+        f"<li><b>{status.value}:</b> {escaped(rules)}</li>"
+        for status, rules in describe_rules(lab, tests).items()
+    )
+    return items and f'<ul style="margin-block: 0.4em">{items}</ul>'
 
 
 def notices(lab: LabVerdict) -> str:
@@ -67,36 +82,46 @@ def notices(lab: LabVerdict) -> str:
     return "".join(f"<p>{escaped(line(text, MAX_EVIDENCE))}</p>" for text in texts)
 
 
-def failures(lab: LabVerdict, pictures: Pictures, folded: bool = False) -> str:
-    """Render the tests of a lab that did not pass, collapsing those with the same message.
+def failures(
+    lab: LabVerdict, pictures: Pictures, folded: bool = False, names_lab: bool = False
+) -> str:
+    """Render one failure for each of a lab's problems, and collapse the others.
 
-    If `folded`, each message takes one line until the reader opens it.
+    If `folded`, each problem takes one line until the reader opens it.
     """
-    render = _folded_group if folded else _failure_group
-    sections = "".join(render(lab.lab, group, pictures) for group in group_failures(lab.reported))
-    return f"<h2>{escaped(lab.lab)}: tests that did not pass</h2>{sections}" if sections else ""
+    if folded:
+        groups = group_failures(lab.reported)
+        return "".join(_folded_group(lab.lab, group, pictures) for group in groups)
+    prefix = f"{lab.lab}: " if names_lab else ""
+    return "".join(
+        f"<h2>{escaped(prefix + heading)}</h2>{_failure_group(lab.lab, group, pictures)}"
+        for heading, group in list_problems(lab.lab, lab.reported)
+    )
 
 
 def tests_to_illustrate(tests: list[TestVerdict], drawn: Container[str]) -> list[TestVerdict]:
-    """Choose the failed tests whose diagrams a report includes, at most `_MAX_DIAGRAMS`.
+    """Choose the failures whose diagrams a report includes: those that it shows in full, if `drawn`.
 
-    Of tests with the same failure message, only the first is chosen, and only if its name is in
-    `drawn`.
+    A program can fail in any number of ways, so only broken rules may exceed `_MAX_DIAGRAMS`.
     """
-    firsts = [group[0] for group in group_failures(tests)]
-    return [test for test in firsts if test.name in drawn][:_MAX_DIAGRAMS]
+    firsts = [first for first, *_ in group_failures(tests) if first.name in drawn]
+    return [
+        test for number, test in enumerate(firsts) if number < _MAX_DIAGRAMS or cited_rule(test)
+    ]
 
 
 def _failure_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> str:
     first, *others = (_failure(lab, test, pictures) for test in group)
     if not others:
         return first
-    more = f"the same failure in {counted(len(others), 'more test')}"
-    return f'{first}<details class="run-alike"><summary>{more}</summary>{"".join(others)}</details>'
+    more = escaped(f"Also {describe_others(group) or 'in other tests'}")
+    summary = f'<summary style="overflow-wrap: anywhere">{more}</summary>'
+    return f'{first}<details class="run-alike">{summary}{"".join(others)}</details>'
 
 
 def _folded_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> str:
     name = line(group[0].name, NAME) + (f" and {len(group) - 1} more" if group[1:] else "")
+    name = f"{problem_title('', group[0])}, in {name}" if group[0].failure else name
     message = line(group[0].evidence.partition("\n")[0], _FOLDED_MESSAGE)
     return (
         f'<details class="run-folded"><summary><b>{escaped(name)}:</b> {render_prose(message)}</summary>'
@@ -115,10 +140,27 @@ def _failure(lab: str, test: TestVerdict, pictures: Pictures) -> str:
 
 
 def render_details(test: TestVerdict) -> str:
-    """Render the text of a failure."""
-    return render_failure(
-        test.promise, test.evidence, test.command, test.smaller, test.rule, test.state
-    )
+    """Render the text of a failure, to follow a heading with the test's name."""
+    rows = []
+    for label, text in failure_fields(test).items():
+        html = render_prose(text) if label in ("expected", "handout", "test") else escaped(text)
+        if label == "observed":
+            first, _, rest = html.partition("\n")
+            html = f'<span class="reason">{first}</span>' + (rest and f"<pre>{rest}</pre>")
+        elif label == "details":
+            opened = " open" * (without_tasks(test.evidence) != test.evidence)
+            html = f"<details{opened}><summary>rest of the message</summary><pre>{html}</pre></details>"
+        elif tag := {"state": "pre", "repeat": "code"}.get(label):
+            html = f"<{tag}>{html}</{tag}>"
+        if (label, text) != ("test", test.name):
+            rows.append(f"<dt>{label}</dt><dd>{html}</dd>")
+    return f"{_FINDING}{''.join(rows)}</dl>"
+
+
+def with_details(diagram: str, test: TestVerdict) -> str:
+    """Replace the short description in a diagram's HTML with `render_details`."""
+    before, _, rest = diagram.partition(_FINDING)
+    return before + render_details(test) + rest.partition("</dl>")[2]
 
 
 def _anchor(lab: str, test: TestVerdict) -> str:

@@ -66,8 +66,8 @@ def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
     for test in filter(has_failure, tests):
         groups.setdefault(_problem(test), []).append(test)
     for group in groups.values():
-        group.insert(0, group.pop(group.index(min(group, key=_preference))))
-    return sorted(groups.values(), key=lambda group: _gravity(group[0]))
+        group.insert(0, group.pop(group.index(min(group, key=preference))))
+    return sorted(groups.values(), key=lambda group: gravity(group[0]))
 
 
 def _problem(test: TestVerdict) -> object:
@@ -78,17 +78,18 @@ def _problem(test: TestVerdict) -> object:
     return failure.stub or failure.rule or (failure.kind, exception)
 
 
-def _gravity(test: TestVerdict) -> tuple[bool, bool, int]:
-    """Return a sort key. The stubs of later steps must not hide a bug in the code that is written."""
+def gravity(test: TestVerdict) -> tuple[bool, bool, int]:
+    """Return the sort key of a group's first test. Stubs come late, so that they hide no bug."""
     return not test.counts, is_stub(test), test.failure.kind.rank if test.failure else len(Kind)
 
 
-def _preference(test: TestVerdict) -> tuple[int, ...]:
+def preference(test: TestVerdict) -> tuple[int, ...]:
+    """Return the sort key that selects the test of a group to show in full."""
     if test.failure is None or test.failure.stub:
-        return _gravity(test)
+        return gravity(test)
     names_program = test.failure.at_fault or test.failure.files
     is_hidden = not test.command  # students cannot repeat it
-    return *_gravity(test), is_hidden, not names_program, test.events
+    return *gravity(test), is_hidden, not names_program, test.events
 
 
 def is_stub(test: TestVerdict) -> bool:
@@ -97,20 +98,23 @@ def is_stub(test: TestVerdict) -> bool:
 
 
 def problem_title(lab: str, test: TestVerdict) -> str:
-    """Name the problem of the group that starts with this test, as in "Rule 3 (Retries)"."""
+    """Name the problem of the group that starts with this test, as in "Rule 3 (Retries)".
+
+    If `lab` is given, a rule of another lab is marked as such.
+    """
     if (failure := test.failure) is None:
         return line(test.name, _MAX_NAME)
     if failure.stub:
         return f"{line(failure.stub, _MAX_NAME)} is not written yet"
     if rule := failure.rule:
-        other_lab = "" if rule.lab == lab else f" of {line(rule.lab, _MAX_NAME)}"
+        other_lab = "" if lab in ("", rule.lab) else f" of {line(rule.lab, _MAX_NAME)}"
         return "Rule " * (rule.number > 0 and rule.section == RULES) + rule_label(rule) + other_lab
     if failure.kind is Kind.ERROR and failure.exception:
         return f"An unexpected {line(failure.exception, _MAX_NAME)}"
     return _TITLES[failure.kind]
 
 
-def problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[TestVerdict]]]:
+def list_problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[TestVerdict]]]:
     """Return the groups of `group_failures`, each after its heading."""
     groups, titled = group_failures(tests), []
     for number, group in enumerate(groups, 1):

@@ -17,9 +17,9 @@ from autograder.report.summary import (
     describe_others,
     describe_total,
     describe_unavailable,
-    group_failures,
+    has_failure,
     is_stub,
-    problems,
+    list_problems,
 )
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
@@ -90,8 +90,8 @@ def _show_lab(lab: LabVerdict, root: str, console: Console, real: bool = True) -
     _show_findings(lab, console)
     console.print("", table(lab, root, real))
     console.print(summary(lab))  # again, because the start may have scrolled out of view
-    if group_failures(lab.tests):
-        console.print("The failures are explained above the table, with the gravest one first.")
+    if any(map(has_failure, lab.tests)):
+        console.print("The failures are explained above the table.")
 
 
 def _show_findings(lab: LabVerdict, console: Console) -> None:
@@ -100,7 +100,7 @@ def _show_findings(lab: LabVerdict, console: Console) -> None:
         text = Text(wrap(f"  {status.value}: {rules}", console.width))
         text.highlight_words([f"{status.value}:"], _RULE_STYLES.get(status, "yellow"))
         console.print(text)
-    for heading, group in problems(lab.lab, lab.reported):
+    for heading, group in list_problems(lab.lab, lab.reported):
         _show_failure(group, console, heading)
     for notice in filter(None, (describe_unavailable(lab), describe_optional(lab))):
         console.print(Text(f"\n{line(notice, MAX_EVIDENCE)}", "yellow"))

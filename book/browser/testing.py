@@ -7,6 +7,7 @@ import builtins
 import re
 import shlex
 import tempfile
+from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
 from itertools import pairwise
@@ -28,8 +29,18 @@ from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
+from autograder.grading.tests import sum_up
 from autograder.report.diagram_files import figures_in
+from autograder.report.failure_text import failure_fields
 from autograder.report.render.html import document
+from autograder.report.rule_status import Status, cited_rule, describe_rules, rule_statuses
+from autograder.report.summary import (
+    describe_total,
+    gravity,
+    has_failure,
+    preference,
+    problem_title,
+)
 from autograder.sanitize import MAX_EVIDENCE, block
 from autograder.verdict import NEEDS_PROCESSES, TestVerdict
 from labs.node.hosts.virtual_loop import forbidden
@@ -118,6 +129,7 @@ class _Reporter:
         self._send = send
         self._remaining = 0  # planned tests without a result
         self._has_stopped = False
+        self._verdicts: list[TestVerdict] = []
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
@@ -149,6 +161,7 @@ class _Reporter:
                 self._remaining = len(tests)
                 self._send("planned", str(len(tests)))
             case Decided(verdict, _, output) if not self._has_stopped:
+                self._verdicts.append(verdict)
                 self._send("result", msgspec.json.encode(self._describe(verdict, output)).decode())
                 self._remaining -= 1
                 self._has_stopped = bool(verdict.infinite_loop)
@@ -162,6 +175,7 @@ class _Reporter:
     def _describe(self, verdict: TestVerdict, output: str) -> dict[str, object]:
         figure = figures_in(self._figures).get((self._lab, verdict.name))
         observed = block(verdict.evidence.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE)
+        fields = failure_fields(msgspec.structs.replace(verdict, evidence=observed))
         return {
             "name": verdict.name,
             "verdict": verdict.verdict.value,
@@ -169,8 +183,11 @@ class _Reporter:
             "points": verdict.points,
             "max_points": verdict.max_points,
             "guarantee": verdict.promise,
-            "observed": observed,
-            "rule": verdict.rule,
+            "observed": fields.get("observed", ""),
+            "rule": verdict.citation or verdict.rule,
+            "problem": self._describe_problem(verdict, fields) if verdict.failure else None,
+            "details": fields.get("details", ""),
+            "overview": self._describe_run(),
             "state": block(verdict.state, MAX_EVIDENCE),
             "notice": _STATE_NOTICES.get(verdict.state, ""),
             "seed": str(verdict.seed),
@@ -179,6 +196,33 @@ class _Reporter:
             "output": _printed(output, observed),
             "drawn": figure is not None,
             "diagram": figure and document(verdict.name, _DIAGRAM_ONLY + figure),
+        }
+
+    def _describe_problem(self, verdict: TestVerdict, fields: dict[str, str]) -> dict[str, object]:
+        rule = cited_rule(verdict)
+        return {
+            "title": problem_title(self._lab, verdict),
+            "gravity": gravity(verdict),
+            "preference": preference(verdict),
+            "expected": verdict.expected,
+            "atFault": fields.get("at fault", ""),
+            "faults": fields.get("faults", ""),
+            "rule": rule and {"lab": rule.lab, "key": rule.key},
+            "hasCitation": bool(verdict.citation),
+        }
+
+    def _describe_run(self) -> dict[str, object] | None:
+        """Return the total and the rules so far, or None if no test that counts has failed."""
+        graded = [test for test in self._verdicts if test.counts]
+        if not any(map(has_failure, graded)):
+            return None
+        counts = Counter(rule_statuses(self._lab, self._verdicts).values())
+        text = ", ".join(f"{counts[each]} {each.value.lower()}" for each in Status if counts[each])
+        rules = describe_rules(self._lab, self._verdicts)
+        return {
+            "total": describe_total(sum_up(self._lab, graded, [])),
+            "counts": text and f"Rules: {text}",
+            "rules": {status.value: names for status, names in rules.items()},
         }
 
 

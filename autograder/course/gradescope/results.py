@@ -31,10 +31,17 @@ from autograder.course.settings.course_toml import (
 )
 from autograder.course.settings.grading_config import UNCONFINED
 from autograder.grading.tests import hidden_test_names, is_undecided, sum_up
-from autograder.report.failure_text import state_with_hint
-from autograder.report.summary import confinement, describe_optional
+from autograder.report.failure_text import essential_fields, failure_fields
+from autograder.report.rule_status import rule_lines
+from autograder.report.summary import (
+    confinement,
+    describe_optional,
+    describe_others,
+    describe_total,
+    list_problems,
+)
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import TestVerdict, Verdict
+from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 PLAN, SECRET = "plan.json", "secret"  # file names in the zip
 
@@ -119,11 +126,42 @@ def build_results(
             "secret": result.secret,
             "hand_in": result.hand_in,
         },
-        tests=[
+        tests=_build_overview(lab, grade.problems, hidden, usual)
+        + [
             _build_entry(number, test, grade.problems, late if test.name in hidden else usual)
             for number, test in enumerate(listed, 1)
         ],
     )
+
+
+def _build_overview(
+    lab: LabVerdict, problems: Sequence[str], hidden: Collection[str], visibility: Visibility
+) -> list[TestEntry]:
+    """Return an entry with the total, the rules and the problems, unless no visible test failed.
+
+    It is an entry because the submission's own output is visible before the tests are.
+    """
+    if hidden:
+        parts = ([t for t in tests if t.name not in hidden] for tests in (lab.tests, lab.optional))
+        lab = sum_up(lab.lab, next(parts), next(parts))
+    if problems or not any(test.failure for test in lab.tests):
+        return []
+    lines = rule_lines(lab.lab, lab.reported)
+    for heading, group in list_problems(lab.lab, lab.reported):
+        fields = essential_fields(group[0]) | {"also": describe_others(group)}
+        lines += ["", heading, *(f"{label}: {text}" for label, text in fields.items() if text)]
+    entry = TestEntry(
+        name=f"{'visible tests' if hidden else 'tests'}: {describe_total(lab)}",
+        number="0",
+        score=0,
+        max_score=0,
+        output=block("\n".join(lines), 2 * MAX_EVIDENCE),
+        visibility=visibility,
+        output_format="text",
+        name_format="text",
+        status="failed",
+    )
+    return [entry]
 
 
 def _explain_undecided(result: GradingResult) -> Iterator[str]:
@@ -163,7 +201,7 @@ def with_statement(
     order = get_args(Visibility).index
     entry = TestEntry(
         name=name + (" (needs review)" if statement.pending else ""),
-        number=str(len(results.tests) + 1),
+        number=str(int(results.tests[-1].number) + 1),
         score=round(statement.points - statement.earned, 2),
         max_score=0,
         output=block("\n".join(statement.sentences()), MAX_EVIDENCE),
@@ -192,11 +230,7 @@ def _build_entry(
     """
     lines = [f"expected: {line(test.promise, MAX_SENTENCE)}"]
     if test.verdict is not Verdict.PASS and test.evidence not in problems:
-        lines += [f"observed: {block(test.evidence, MAX_EVIDENCE)}"]
-        lines += [f"handout: {line(test.rule, MAX_SENTENCE)}"] if test.rule else []
-        lines += [f"state: {state_with_hint(test.state, test.command)}"] if test.state else []
-        lines += [f"repeat: {line(test.command, MAX_SENTENCE)}"] if test.command else []
-        lines += [f"minimized: {line(test.smaller, MAX_SENTENCE)}"] if test.smaller else []
+        lines = [f"{label}: {text}" for label, text in failure_fields(test).items()]
     name = line(test.name.removeprefix("test_").replace("_", " "), MAX_SENTENCE)
     remarks = {
         "optional": not test.counts,

@@ -40,7 +40,7 @@ from autograder.course.nbgrader.points import (
 from autograder.course.nbgrader.staging import file_written_by, read_secret
 from autograder.course.runner.grade_one import DISPLAY_DIR, GradingResult
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
-from autograder.verdict import TestVerdict
+from autograder.verdict import LabVerdict, TestVerdict
 
 JOB, _UNDECIDED = "suite", "undecided"  # in resources["nbgrader"]
 Resources = dict[str, Any]
@@ -74,7 +74,8 @@ class RunSuite(MandatoryPreprocessor):
         unreadable = job.unreadable_message()
         if reason := result.trouble or unreadable:
             self.needs_review[job.student.shown] = reason
-        tests = verdicts_by_cell(lab, apply_weights(job.grading.settings, result.grade))
+        scored = apply_weights(job.grading.settings, result.grade)
+        tests = verdicts_by_cell(lab, scored)
         if read_secret(job.student.folder):
             tests = {id: list(map(_adapt_command, verdicts)) for id, verdicts in tests.items()}
         graded = [cell for cell in nb.cells if cell.cell_type == "code" and utils.is_grade(cell)]
@@ -84,7 +85,7 @@ class RunSuite(MandatoryPreprocessor):
             if not utils.is_solution(cell)
             and (not fill_graded_cell(cell, tests, diagrams) or unreadable)
         ]
-        nb.cells.insert(0, _summary_cell(result))
+        nb.cells.insert(0, _summary_cell(result, scored.labs[0]))
         write_stamp(nb, job.stamp)
         return nb, resources
 
@@ -119,10 +120,10 @@ def _set_output(cell: NotebookNode, points: float, page: str) -> None:
     cell.execution_count = 1
 
 
-def _summary_cell(result: GradingResult) -> NotebookNode:
+def _summary_cell(result: GradingResult, scored: LabVerdict | None = None) -> NotebookNode:
     """Create the locked cell that describes the submission at the top of the notebook."""
     locked = {"deletable": False, "editable": False}
-    cell: NotebookNode = new_markdown_cell(render_summary(result), metadata=locked)
+    cell: NotebookNode = new_markdown_cell(render_summary(result, scored), metadata=locked)
     return cell
 
 

@@ -9,9 +9,12 @@ from typing import Protocol
 
 from autograder.checkers.labels import counted
 from autograder.grading.notebook import kernel
+from autograder.report.page import render_rules
 from autograder.report.render.html import document, render_prose
+from autograder.report.rule_status import rule_lines
+from autograder.report.summary import cause_suffix, list_problems
 from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
-from autograder.verdict import TestVerdict, Verdict
+from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 _FRAME_HEIGHT = 760  # of a diagram's frame, in pixels
 _COLORS = {  # for light and dark themes
@@ -50,10 +53,14 @@ class ResultsTable:
         return Failure(name, messages[name], figure, output)
 
     @property
+    def decided(self) -> list[TestVerdict]:
+        """The verdicts so far, in test order."""
+        return [self.verdicts[name] for name in self.tests if name in self.verdicts]
+
+    @property
     def failed(self) -> list[TestVerdict]:
         """The verdicts other than PASS, in test order, with the optional tests last."""
-        decided = [self.verdicts[name] for name in self.tests if name in self.verdicts]
-        failed = [verdict for verdict in decided if verdict.verdict is not Verdict.PASS]
+        failed = [verdict for verdict in self.decided if verdict.verdict is not Verdict.PASS]
         return sorted(failed, key=lambda verdict: not verdict.counts)
 
     def summary(self) -> str:
@@ -62,13 +69,15 @@ class ResultsTable:
             return f"{self.lab}: no test to run here counts for this assignment"
         if not self.tests:
             return f"{self.lab}: {self.state}"
-        decided = self.verdicts.values()
+        decided = self.decided
         passed = Counter(test.counts for test in decided if test.verdict is Verdict.PASS)
         points, max_points = sum(test.points for test in decided), sum(self.tests.values())
         parts = []
         if graded := len(self.tests) - len(self.optional):
+            lab = LabVerdict(self.lab, points, max_points, [t for t in decided if t.counts])
+            cause = "" if self.state == "running" else cause_suffix(lab)
             parts.append(
-                f"{passed[True]} of {graded} tests passed, {points} of {max_points} points"
+                f"{passed[True]} of {graded} tests passed, {points} of {max_points} points{cause}"
             )
         if self.optional:
             parts.append(
@@ -77,9 +86,16 @@ class ResultsTable:
         text = f"{self.lab}: {'; '.join(parts)}"
         return text if self.state == "done" else f"{text}; {self.state}"
 
+    def overview(self) -> list[str]:
+        """Return the summary and, after the run, a line for each status of rules and each problem."""
+        if self.state == "running":
+            return [self.summary()]
+        headings = (heading for heading, _ in list_problems(self.lab, self.failed))
+        return [self.summary(), *rule_lines(self.lab, self.decided), *headings]
+
     def __repr__(self) -> str:
-        rows = [_format_row(verdict) for name in self.tests if (verdict := self.verdicts.get(name))]
-        return "\n".join([*self.warnings, *rows, self.summary(), *self.not_run()])
+        rows = map(_format_row, self.decided)
+        return "\n".join([*self.warnings, *self.overview(), *rows, *self.not_run()])
 
     def not_run(self) -> Iterator[str]:
         """Yield a message about the tests that cannot run on this platform, if there are any."""
@@ -104,8 +120,13 @@ class ResultsTable:
             f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>" if rows else ""
         )
         skipped = "".join(f"<p>{escaped(message)}</p>" for message in self.not_run())
-        summary = f"<p>{escaped(self.summary())}</p>"
-        return f"{kernel.HIDE_DEAD_CONTROLS}{warnings}{table}{summary}{skipped}"
+        summary = f"<p><b>{escaped(self.summary())}</b></p>"
+        if self.state != "running":
+            summary += render_rules(self.lab, self.decided)
+        if self.state == "done" and (found := list_problems(self.lab, self.failed)):
+            summary += "".join(_html_problem(heading, group) for heading, group in found)
+            table = _fold("All tests", table)  # so that the first failure is in view
+        return f"{kernel.HIDE_DEAD_CONTROLS}{warnings}{summary}{table}{skipped}"
 
     def _html_row(self, name: str, points: int) -> str:
         decided = self.verdicts.get(name)
@@ -127,6 +148,11 @@ class ResultsTable:
         return (
             "<tr>" + "".join(f'<td style="{_CELL_STYLE}">{cell}</td>' for cell in cells) + "</tr>"
         )
+
+
+def _html_problem(heading: str, group: list[TestVerdict]) -> str:
+    names = "\n".join(line(test.name, MAX_SENTENCE) for test in group)
+    return folded(escaped(heading), names)
 
 
 def _format_row(verdict: TestVerdict) -> str:
@@ -162,11 +188,13 @@ class Failure:
 
 def folded(title: str, text: str, is_open: bool = False) -> str:
     """Return HTML that folds a plain text under a title, or "" if the text is empty."""
-    return text and (
-        f'<details{" open" * is_open}><summary style="cursor: pointer">{title}</summary>'
-        f'<pre style="margin: 0.5em 1em; max-height: 24em; overflow: auto">{escaped(text)}</pre>'
-        "</details>"
-    )
+    style = "margin: 0.5em 1em; max-height: 24em; overflow: auto"
+    return text and _fold(title, f'<pre style="{style}">{escaped(text)}</pre>', is_open)
+
+
+def _fold(title: str, html: str, is_open: bool = False) -> str:
+    summary = f'<summary style="cursor: pointer">{title}</summary>'
+    return f"<details{' open' * is_open}>{summary}{html}</details>"
 
 
 class Screen(Protocol):
@@ -203,7 +231,7 @@ class TextScreen:
         if verdict is not None:
             print(_format_row(verdict), flush=True)
         elif board.state != "running":
-            print(board.summary(), *board.not_run(), sep="\n", flush=True)
+            print(*board.overview(), *board.not_run(), sep="\n", flush=True)
 
     def show(self, failure: Failure) -> None:
         print(f"\n{failure!r}", flush=True)

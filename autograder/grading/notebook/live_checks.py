@@ -74,8 +74,10 @@ def show_checks(
     if failed := [test for test in table.failed if test.counts]:
         is_graded = any(path.stem == f"test_{part}" for path in lab.suite)
         notes = _once(warnings) if is_graded else ""
-        first = wrap_failure(failed[0], run.messages[failed[0].name])
-        raise ChecksFailed(f"{table.summary()}.\n{notes}{failed[0].name}\n{first}")
+        first = (group_failures(failed) or [failed])[0][0]
+        text = wrap_failure(first, run.messages[first.name])
+        summary = wrap(f"{table.summary()}.", _ERROR_WIDTH - len("ChecksFailed: "))
+        raise ChecksFailed(f"{summary}\n{notes}{first.name}\n{text}")
 
 
 def _validate_seeds(seed: object, seeds: object) -> None:
@@ -149,6 +151,6 @@ def show_failures(
     words: Mapping[str, str],
     figures: Mapping[tuple[str, str], str],
 ) -> None:
-    """Display the first failures, with one from each group of similar failures."""
+    """Display one failure for each of the gravest problems."""
     for group in group_failures(board.failed)[:_MAX_FAILURES]:
         screen.show(board.details(group[0].name, words, figures))

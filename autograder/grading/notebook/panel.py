@@ -63,7 +63,9 @@ class Panel(CellScreen):
         if is_first or (table.state == "done" if is_rerun else failed):
             self._failed = replace(self._run.request, part="", tests=tuple(failed))
         printed = [name for name in table.outputs if name not in failed]
-        options = [(f"{table.verdicts[name].status} {name}", name) for name in (*failed, *printed)]
+        by_problem = (test.name for group in group_failures(table.failed) for test in group)
+        names = dict.fromkeys([*by_problem, *failed, *printed])
+        options = [(f"{table.verdicts[name].status} {name}", name) for name in names]
         prompt = [("the printed output of…", "")] if printed and not failed else []
         self._tests.options = prompt + options
         self._tests.index = 0 if options else None
@@ -84,7 +86,7 @@ class Panel(CellScreen):
         if name in run.table.verdicts:
             html, text = run.details(name)._repr_html_(), repr(run.details(name))
         firsts = (repr(run.details(group[0].name)) for group in group_failures(run.table.failed))
-        html += folded("Each different failure as text", "\n\n".join(firsts))
+        html += folded("Each problem as text", "\n\n".join(firsts))
         if self._has_raised and run.request is not self._request:
             html += "<p>The error below is older. Run the cell again to replace it.</p>"
         mark, self._reloaded.value = f"shown-{secrets.token_hex(4)}", ""

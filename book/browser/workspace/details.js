@@ -1,12 +1,12 @@
 // The selected test: its guarantee, its failure with links to the rule, hint and code, and its diagram.
 import { diagramFrame } from "../diagram.js";
-import { button, element, note } from "../dom.js";
+import { button, element, link, note } from "../dom.js";
 import { runButton } from "../python.js";
 import { terminalNote } from "../terminal.js";
 import { goToLine, resolveFile } from "./files.js";
 import { byId, count, lab } from "./lab.js";
 import { showLog } from "./log.js";
-import { revealHint, revealRule, ruleLabel } from "./steps.js";
+import { revealHint, revealRule, ruleLabel, stepForRule } from "./steps.js";
 
 // Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
 const LOCATION = /(?<![\w/])([\w/]+\.py)(?::|"?, line )(\d+)/g;
@@ -50,6 +50,17 @@ function diagram({ name, diagram: html, minimized, observed }) {
   return box;
 }
 
+// Return the links to the rule that the failed check cites, or else to the test's rules, and to the hints.
+function helpLinks(name, failure, step) {
+  const { rule, hasCitation = true } = failure?.problem ?? {};
+  const isOfLowerLab = rule ? rule.lab !== lab.lab : failure?.rule?.startsWith("the rules in ");
+  if (isOfLowerLab) return [note(`See ${failure.rule}.`)]; // such as Raft's handout, which this page lacks
+  const cited = rule && lab.rules[rule.key], ids = cited ? [cited] : hasCitation ? lab.tests[name].rules : [];
+  const links = ids.map((id) => actionLink(ruleLabel(id), () => revealRule(id))), home = stepForRule(cited, step);
+  if (failure && step.hints) links.push(actionLink("Hint", revealHint));
+  return home === step ? links : [...links, link(`This rule's step: ${home.title}`, `#${home.id}`)];
+}
+
 // Show a test and its result, if it has one. `run` takes the names of tests and an optional seed.
 export function showDetails(name, result, step, run) {
   leaveFullWindow();
@@ -58,10 +69,9 @@ export function showDetails(name, result, step, run) {
   buttons.replaceChildren();
   pane.scrollTop = 0;
   if (!name) return;
-  const { guarantee, rules, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
-  const isOfLowerLab = result?.rule?.startsWith("the rules in "); // such as Raft's, which this page lacks
-  const help = isOfLowerLab ? [note(`See ${result.rule}.`)] : rules.map((id) => actionLink(ruleLabel(id), () => revealRule(id)));
-  if (failed && step.hints && !isOfLowerLab) help.push(actionLink("Hint", revealHint));
+  const { guarantee, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
+  const { expected = guarantee, atFault, faults } = result?.problem ?? {};
+  const help = helpLinks(name, failed ? result : undefined, step);
   if (lab.terminal.includes(name)) help.push(terminalNote([name]));
   else buttons.append(runButton("Run only this test", () => run([name])));
   if (failed) buttons.append(runButton("Repeat seed", () => run([name], result.seed)));
@@ -71,10 +81,14 @@ export function showDetails(name, result, step, run) {
   else if (result && result.verdict !== "UNKNOWN" && !result.hasOneSeed) help.push(note(`${result.points} of ${count(result.max_points, "point")}`));
   const parts = [
     element("p", "age", "This result is old: your code or the tests have changed since."),
-    field("Expected", element("p", "", ...withCode(guarantee))),
+    field("Expected", element("p", "", ...withCode(expected))),
     result?.observed && field(failed && result.verdict === "FAIL" ? `Observed (seed ${result.seed})` : "Observed", block(result.observed, "observed")),
+    atFault && field("At fault", element("p", "", atFault)),
+    faults && field("Faults", element("p", "", faults)),
     !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
     help.length && element("p", "help", ...help),
+    expected !== guarantee && field("Test", element("p", "", ...withCode(guarantee))),
+    result?.details && field("Details", block(result.details)),
     result?.output && field(`Printed output (seed ${result.seed})`, block(result.output, "output")),
     result?.notice && note(result.notice),
     result?.diagram && diagram(result),

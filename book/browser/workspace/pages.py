@@ -16,7 +16,7 @@ import msgspec
 from bs4 import BeautifulSoup
 
 from autograder.catalog import LABS, SUITES, own_files
-from autograder.cluster.runner.decorators import citations_of, fallback_of
+from autograder.cluster.runner.decorators import Citation, citations_of, fallback_of
 from autograder.grading.tests import all_tests
 from autograder.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.sanitize import script_json
@@ -206,6 +206,10 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),
         "tests": tests,
+        "rules": {
+            rule.key: anchors(Citation(rule.section, (rule.number,) if rule.number else ()))[0]
+            for rule in lab.rules
+        },
         "next": workspace.next,
     }
 

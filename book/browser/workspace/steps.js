@@ -55,16 +55,23 @@ function fillCheck(box, { part, runnable, terminal }, run) {
   if (terminal.length) box.append(terminalNote(terminal));
 }
 
+const citedBy = (step) => new Set(step.tests.flatMap((name) => lab.tests[name].rules));
+
+// Return the step whose hints cover a rule: this step, or else an earlier one whose tests enforce the rule.
+export const stepForRule = (id, step) => [step, ...lab.steps.slice(0, lab.steps.indexOf(step))].find((each) => each.hints && citedBy(each).has(id)) ?? step;
+
+function foldedRule(rule) {
+  const folded = element("details", "rule", element("summary", "", rule.dataset.label), parse(rule.innerHTML));
+  for (const nested of folded.querySelectorAll("[id]")) nested.removeAttribute("id");
+  for (const anchor of folded.querySelectorAll("a[href^='#']")) anchor.replaceWith(...anchor.childNodes);
+  folded.dataset.rule = rule.id;
+  return folded;
+}
+
 // Return the rules that the step's tests enforce, folded, in the handout's order.
 function rulesOf(step) {
-  const cited = new Set(step.tests.flatMap((name) => lab.tests[name].rules));
-  return [...handout.querySelectorAll("[data-label]")].filter(({ id }) => cited.has(id)).map((rule) => {
-    const folded = element("details", "rule", element("summary", "", rule.dataset.label), parse(rule.innerHTML));
-    for (const nested of folded.querySelectorAll("[id]")) nested.removeAttribute("id");
-    for (const anchor of folded.querySelectorAll("a[href^='#']")) anchor.replaceWith(...anchor.childNodes);
-    folded.dataset.rule = rule.id;
-    return folded;
-  });
+  const cited = citedBy(step);
+  return [...handout.querySelectorAll("[data-label]")].filter(({ id }) => cited.has(id)).map(foldedRule);
 }
 
 // Show a step. `run` runs the tests with the given names.
@@ -92,7 +99,8 @@ function reveal(details) {
   for (const each of pane.querySelectorAll("details")) each.classList.toggle("revealed", each === details);
 }
 
-export const revealRule = (id) => reveal(pane.querySelector(`[data-rule="${id}"]`));
+// A failed check may cite a rule that none of the step's tests names.
+export const revealRule = (id) => reveal(pane.querySelector(`[data-rule="${id}"]`) ?? pane.appendChild(foldedRule(handout.getElementById(id))));
 
 // Open the first hint only. The reader decides whether to see more.
 export const revealHint = () => reveal(pane.querySelector(".hint"));

@@ -10,6 +10,7 @@ import { showDetails } from "./details.js";
 import { addedFiles } from "./files.js";
 import { byId, count, isOptional, lab, required, runnable, scored } from "./lab.js";
 import { showPane } from "./layout.js";
+import { groupFailures, showOverview } from "./problems.js";
 import { inState, resultOf, saveResult, stampTests, stateOf, unsolved } from "./results.js";
 import { keepVersion } from "./versions.js";
 
@@ -18,6 +19,7 @@ const LABELS = { old: "passed with older code", terminal: "needs a terminal" };
 const ORDER = ["failed", "undecided", "untried", "old", "passed", "unattempted", "terminal"];
 let step, selected, shownResult, rows = new Map();
 let waiting = new Set(), running; // the tests of the current run that have no result yet
+let isStudying = false; // whether the reader has used the results during the current run
 
 const failuresFirst = (names, progress) => ORDER.flatMap((state) => inState(names, progress, state));
 
@@ -54,10 +56,14 @@ function update() {
   updateBanner(step, progress, waiting.size > 0, runTests);
 }
 
-// List the step's tests with the failures first, and return the first one's name.
+// List the step's tests, beginning with the failures of each problem, and return the first one's name.
 function sortRows() {
-  const names = failuresFirst(step.tests, progressOf(lab)), list = byId("test-list"), focused = document.activeElement;
-  list.replaceChildren(...names.map((name) => element("li", "", rows.get(name))));
+  const progress = progressOf(lab), list = byId("test-list"), focused = document.activeElement;
+  const groups = groupFailures(inState(step.tests, progress, "failed"), (name) => resultOf(name, progress)?.problem);
+  const failed = groups.flatMap(({ tests }) => tests), names = [...new Set([...failed, ...failuresFirst(step.tests, progress)])];
+  const titles = new Map(groups.map(({ title, tests }) => [tests[0], title]));
+  if (groups.length) titles.set(names[failed.length], "Other tests");
+  list.replaceChildren(...names.map((name) => element("li", "", titles.has(name) ? element("div", "problem", titles.get(name)) : "", rows.get(name))));
   list.scrollTop = 0;
   if (list.contains(focused)) focused.focus();
   return names[0];
@@ -65,6 +71,7 @@ function sortRows() {
 
 export function showTestsOf(newStep) {
   step = newStep;
+  showOverview();
   rows = new Map(step.tests.map((name) => [name, button(element("span", "mark"), () => select(name))]));
   for (const [name, row] of rows) {
     const isMarked = lab.tests[name].optional && !isOptional(step); // otherwise the step's title says so
@@ -94,7 +101,10 @@ async function runBatch(names, seed, status, verdicts) {
   for (const file of [...lab.files, ...addedFiles()]) keepVersion(file, textOf(file), "tested");
   waiting = new Set(failuresFirst(names, progressOf(lab)));
   let hasFailure = false;
-  const addResult = (result) => {
+  isStudying = false;
+  showOverview();
+  const addResult = ({ overview, ...result }) => {
+    showOverview(overview);
     verdicts.set(result.name, result.verdict);
     waiting.delete(result.name);
     running = undefined;
@@ -116,12 +126,14 @@ async function runBatch(names, seed, status, verdicts) {
   waiting = new Set();
   running = undefined;
   update();
-  sortRows();
+  const gravest = sortRows();
+  if (hasFailure && !isStudying && gravest !== selected && verdicts.has(gravest)) select(gravest);
   if (messages.length) byId("details").prepend(element("pre", "observed", messages.join("\n")));
   return ok;
 }
 
 export function setUpTests() {
+  for (const type of ["pointerdown", "wheel", "keydown"]) byId("tests-pane").addEventListener(type, () => (isStudying = true), { passive: true });
   onChange(() => step && update());
   addEventListener("themechange", () => shownResult?.diagram && select(selected));
 }
