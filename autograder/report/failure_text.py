@@ -24,7 +24,9 @@ _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
 _MIN_TEXT_WIDTH = 20  # however narrow the terminal or deep the indentation
 _CARETS = re.compile(r" *[~^]+$")  # a traceback's marks below a line of code
-_UNBREAKABLE = re.compile(r'`[^`]+`|File "[^"]+", line \d+')
+_UNBREAKABLE = re.compile(
+    r'`[^`]+`|File "[^"]+", line \d+|\d \([A-Z]'
+)  # the last is a rule's number
 _GLUE = "\0"  # replaces the spaces at which a line must not break
 
 

@@ -47,7 +47,7 @@ def test_page_includes_the_verdicts() -> None:
     )
     for expected in (
         "submissions/one", "kv/clerk.py is missing", "3 of 15 points", "3 undecided: internal error",
-        "Once a value was read, no later get returns an older one.", "the same failure in 1 more test",
+        "Once a value was read, no later get returns an older one.", "Also in 1 more test",
         "autograder grade solutions --lab lock --seed 3", "that passes", "our fault: x",
     ):  # fmt: skip
         assert expected in text
@@ -94,7 +94,7 @@ def test_every_link_of_a_page_leads_somewhere() -> None:
 def test_a_page_without_failures_is_a_table() -> None:
     lab = LabVerdict("kv", 3, 3, [verdict(named("test_that_passes"), Verdict.PASS)])
     page = grade_page(Grade("solutions", [lab]), {})
-    assert "did not pass" not in page
+    assert "Problem 1" not in page
     assert "<table" in page
 
 

@@ -13,6 +13,7 @@ lab.js         reads the lab's description from the page
 steps.js       left pane: the checklist, and the current step with its hints and rules
 files.js       an editor for each file
 tests.js       runs tests and lists them; details.js shows the selected one, and log.js its log
+problems.js    shows the last run's total and rules, and groups the failed tests
 banner.js      announces a finished step or lab
 results.js     saves each test's latest result
 layout.js      resizes the panes, switches between them on a phone, and sets the theme

@@ -83,7 +83,8 @@ def test_check_prints_text_outside_a_notebook(
         "PASS       4/4  test_pace",
         "PASS       4/4  test_waiting_costs_little",
     ]
-    assert lines[2:] == ["lock: 2 of 2 tests passed, 8 of 8 points"]
+    assert lines[2] == "lock: 2 of 2 tests passed, 8 of 8 points"
+    assert lines[3] == "Not broken in these runs: 6 (Polling)"
 
 
 def test_check_raises_and_prints_the_failure(
@@ -92,7 +93,7 @@ def test_check_raises_and_prints_the_failure(
     (tmp_path / "lock").mkdir()
     (tmp_path / "lock" / "lock.py").write_bytes((GIVEN / "lock" / "lock.py").read_bytes())
     monkeypatch.chdir(tmp_path)
-    with pytest.raises(live_checks.ChecksFailed, match=r"0 of 1 tests passed, 0 of 4 points\.\n"):
+    with pytest.raises(live_checks.ChecksFailed, match=r"0 of 4 points; not written yet\.\n"):
         check("lock", "test_waiting_costs_little")
     output = capsys.readouterr().out
     assert "Lock.__init__ is not implemented" in output
@@ -236,9 +237,10 @@ def test_the_table_shows_progress() -> None:
     board.state = "done"
     assert repr(board).splitlines() == [
         "Careful.",
+        "lock: 1 of 2 tests passed, 4 of 8 points",
+        "Undecided: test_a",
         "UNKNOWN    0/4  test_a",
         "PASS       4/4  test_b",
-        "lock: 1 of 2 tests passed, 4 of 8 points",
     ]
     assert [each.name for each in board.failed] == ["test_a"]
     assert "Careful." in board._repr_html_()
