@@ -609,6 +609,8 @@ NAMES: dict[str, str] = {
         _WORDS _trials""",
     "course.batch": """
         Grade=Grader _grade_student keep=autograder.course._released:keep noted=_with_note""",
+    "course.class_report.attribution": """
+        LIVENESS=autograder.course.class_report.older_verdicts:LIVENESS""",
     "course.chosen": """
         Chosen=LoadedSettings NAME=_FILE_NAME choose=find_settings shown=display_path""",
     "course.elsewhere": """
@@ -992,6 +994,7 @@ NAMES: dict[str, str] = {
     "report.drawing": """
         LIMIT=MAX_EVENTS cause=_departure_row drawing=build_drawing folds=_fold_labels
         kept=_included_indexes people=_participants place=_lane_index rows=_build_rows""",
+    "report.events.blame": "nodes_at_fault=relevant_nodes",
     "report.failure": """
         keep=save_file keep_few=prune_figures keep_figure=save_figure keep_page=save_page
         kept=_read_files scene_of=failure_scene""",

@@ -83,6 +83,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         exception: The type of an unexpected exception in the program or in a background task.
         stub: The unfinished method that raised that exception.
         details: Values that the lab's diagram highlights, such as a log index or a shard.
+        suspects: If the node at fault is unknown, some IDs for each program that may be at fault.
     """
 
     kind: Kind
@@ -96,3 +97,4 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     exception: str = ""
     stub: str = ""
     details: dict[str, int | str] = {}
+    suspects: tuple[tuple[str, ...], ...] = ()

@@ -132,6 +132,7 @@ def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path 
         evidence=trial.evidence,
         names=readable_names(trial.cluster.trace.names),
         cycle=trial.judgement.finding.cycle if not trial.outcome.evidence else (),
+        failure=trial.outcome.failure,
     )
     folder.mkdir(parents=True, exist_ok=True)
     page = folder / "picture.html"

@@ -15,6 +15,7 @@ from autograder.explorer.search import Search
 from autograder.explorer.simulator import INTERNAL_ERROR, SEED, Execution
 from autograder.explorer.story import scene_of, tell
 from autograder.report.diagram import draw
+from autograder.report.diagram_input import cause_fields
 from autograder.report.failure_text import format_fields, wrap, wrap_fields
 from autograder.report.logs.text import build_log, log_lines
 from autograder.report.render.html import document
@@ -75,6 +76,18 @@ class Exploration:
             seen = _scenario_traceback(seen, self.scenario.test.__code__.co_filename)
         return block(seen.replace(PYTEST_HINT, "the replay command prints it all"), MAX_EVIDENCE)
 
+    def _diagnosis(self) -> list[tuple[str, str]]:
+        """Return the labeled requirement, program at fault and rule, as far as the check knows them."""
+        failure = self.execution.outcome.failure if self.execution else None
+        if failure is None or not failure.expected:
+            return []
+        fields = {
+            "expected": failure.expected,
+            "at fault": cause_fields(failure).get("at fault", ""),
+            "handout": failure.rule.citation if failure.rule else "",
+        }
+        return [(label, line(text, MAX_SENTENCE)) for label, text in fields.items() if text]
+
     def log(self) -> str:
         """Return the run's messages and the nodes' output, one per line."""
         if self.execution is None:
@@ -97,7 +110,9 @@ class Exploration:
     def details(self, width: int = DEFAULT_WIDTH) -> str:
         """Return the story, the failure message and the replay command as text."""
         faults = [(f"fault {n}", sentence) for n, sentence in enumerate(self.story, 1)]
-        fields = format_fields(*faults, ("observed", self.observed), ("replay", self.command))
+        fields = format_fields(
+            *faults, ("observed", self.observed), *self._diagnosis(), ("replay", self.command)
+        )
         return wrap_fields(fields, width)
 
     def text(self, width: int = DEFAULT_WIDTH) -> str:
@@ -117,6 +132,7 @@ class Exploration:
             *(f"<p>{paragraph}</p>" for paragraph in rest),
             self._story_html(),
             self.observed and pre(f"Observed: {escaped(self.observed)}"),
+            *(pre(f"{label.capitalize()}: {escaped(text)}") for label, text in self._diagnosis()),
             self.command and pre(f"Replay: {escaped(self.command)}"),
             *(f"<p>{escaped(note)}</p>" for note in self.notes),
         ]

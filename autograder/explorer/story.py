@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec.structs import replace
+
 from autograder.explorer.injector import ChoicePoint
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import CRASH, DELAY, DROP, DUPLICATE, TIMEOUT, Fault
@@ -69,10 +71,10 @@ class Narrator:
 
 def scene_of(scenario: Scenario, execution: Execution, seen: str = "", command: str = "") -> Scene:
     """Return the input for a run's diagram. `seen` replaces the run's own failure message."""
-    outcome = execution.outcome
+    outcome, failure = execution.outcome, execution.outcome.failure
     return Scene(
         title=scenario.name,
-        promise=scenario.description,
+        promise=(failure and failure.expected) or scenario.description,
         seen=seen or outcome.seen,
         command=command,
         verdict=outcome.verdict,
@@ -81,4 +83,6 @@ def scene_of(scenario: Scenario, execution: Execution, seen: str = "", command: 
         evidence=outcome.evidence,
         cycle=outcome.cycle,
         names=readable_names(outcome.trace.names),
+        rule=failure.rule.citation if failure and failure.rule else "",
+        failure=failure and replace(failure, faults=()),  # the story lists all of them
     )

@@ -106,10 +106,11 @@ def summarize_state(outcome: Outcome) -> str:
     """Describe the final state of the nodes that a failure involves, or return "" if none is recorded."""
     if outcome.states is None or outcome.verdict is not Verdict.FAIL:
         return ""
-    from autograder.report.events.blame import nodes_at_fault  # slow to import
+    from autograder.report.events.blame import relevant_nodes  # slow to import
 
-    involved = nodes_at_fault(outcome.seen, outcome.trace.events, list(outcome.history))
-    return text.summary(outcome.states, involved)
+    failure = outcome.failure
+    relevant = relevant_nodes(outcome.seen, outcome.trace.events, [*outcome.history], failure)
+    return text.summary(outcome.states, relevant, failure)
 
 
 def _parse(option: str, value: str) -> Moment:

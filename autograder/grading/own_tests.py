@@ -22,6 +22,7 @@ from autograder.cluster import Cluster
 from autograder.cluster.errors import NodeFault, Unfinished, Unsupported
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.runs import Test
+from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.grading.locations import is_own
 from labs.node.errors import NodeError
 from labs.node.hosts import load
@@ -104,4 +105,7 @@ def _as_failure(error: BaseException, file: Path) -> BaseException:
     else:
         stack = "".join(traceback.format_list(frames[own[0] if own else 0 :]))
         message = f"{place}: the test itself raised {type(error).__name__}: {error}\n{stack}"
-    return AssertionError(message.rstrip()).with_traceback(error.__traceback__)
+    failure = AssertionError(message.rstrip())
+    if record := record_of(error):
+        attach_record(failure, record)
+    return failure.with_traceback(error.__traceback__)

@@ -13,6 +13,7 @@ from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
 from autograder.failure import Failure
+from autograder.sanitize import MAX_SENTENCE, line
 from autograder.verdict import Verdict
 
 
@@ -53,6 +54,22 @@ class Scene:
     states: States | None = None
     fields: Sequence[str] = ()
     failure: Failure | None = None
+
+    @property
+    def at_fault(self) -> str:
+        """The ID of the node or client that is known to be at fault, or ""."""
+        return self.failure.at_fault if self.failure else ""
+
+
+def cause_fields(failure: Failure | None) -> dict[str, str]:
+    """Return the program at fault and the injected faults by label. Either text may be empty."""
+    if failure is None or failure.stub:
+        return {}
+    node, files = failure.at_fault, ", ".join(failure.files)
+    return {
+        "at fault": line(f"{node} ({files})" if node and files else node or files, MAX_SENTENCE),
+        "faults": "\n".join(line(fault, MAX_SENTENCE) for fault in failure.faults),
+    }
 
 
 @dataclass

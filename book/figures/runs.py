@@ -47,6 +47,8 @@ class Run:
         seen = outcome.seen
         if self.caption:  # it explains the violation, so the checker's list of operations is folded
             seen = seen.replace("not linearizable: ", "not linearizable\n", 1)
+        # A chapter describes the faults itself, and a timeout may be due to its scenario's design.
+        failure = outcome.failure if outcome.failure and outcome.failure.expected else None
         diagram = draw(
             Scene(
                 title=self.title,
@@ -60,6 +62,7 @@ class Run:
                 names={**readable_names(outcome.trace.names), **self.names},
                 states=outcome.states,
                 fields=self.fields,
+                failure=failure and msgspec.structs.replace(failure, faults=(), files=()),
             ),
             MAX_EMBEDDED_EVENTS,
         )

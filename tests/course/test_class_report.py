@@ -19,6 +19,7 @@ from autograder.course.class_report.statistics import summarize
 from autograder.course.grades.graded_class import open_graded_class
 from autograder.course.runner.result_store import Record, ResultStore, StoredStudent
 from autograder.course.settings.course_toml import CourseSettings, parse_settings
+from autograder.failure import INVARIANTS, Failure, Kind, Rule
 from autograder.grading.tests import list_tests
 from autograder.verdict import Verdict
 from tests.course.classes import LOCK, autograder, make_grade, result
@@ -110,13 +111,33 @@ TWO_HOLDERS = "c1 acquired the lock 'a' at 2 s, although c2 has held it since 1 
         ("kv", "pace", "c1: get('x') returned 'a'; expected 'b'", None),
     ],
 )
-def test_the_message_decides_the_rule(lab: str, tests: str, message: str, rule: int | None) -> None:
+def test_an_older_verdicts_message_decides_the_rule(
+    lab: str, tests: str, message: str, rule: int | None
+) -> None:
     base = make_grade(Verdict.FAIL).labs[0].tests[0]
     failed = [
         msgspec.structs.replace(base, name=f"test_{n}", evidence=message) for n in tests.split()
     ]
     citations = {test.name: citations_of(test.function) for test in list_tests(LABS[lab])}
     assert [each and each.rules[0] for each in attribute(lab, failed, citations)] == [rule]
+
+
+@pytest.mark.parametrize(
+    ("failure", "rule"),
+    [
+        (Failure(Kind.COST, Rule("lock", "Pace", 6)), "rule 6"),
+        (Failure(Kind.SAFETY, Rule("lock", "Unique IDs", section=INVARIANTS)), '"Unique IDs"'),
+        (Failure(Kind.SAFETY, Rule("kv", "Retries", 3)), None),
+        (Failure(Kind.PROGRESS), None),
+        (Failure(Kind.UNCLASSIFIED), "rule 2"),
+        (Failure(Kind.UNCLASSIFIED, exception="KeyError"), None),
+    ],
+)
+def test_the_record_decides_the_rule(failure: Failure, rule: str | None) -> None:
+    base = make_grade(Verdict.FAIL).labs[0].tests[0]
+    test = msgspec.structs.replace(base, evidence=TWO_HOLDERS, failure=failure)
+    [found] = attribute("lock", [test], {test.name: [Citation("Rules", (2,))]})
+    assert (found and str(found)) == rule
 
 
 def test_hidden_tests_are_not_counted(tmp_path: Path) -> None:
@@ -160,3 +181,6 @@ def test_every_cited_rule_is_quoted(name: str) -> None:
         for rule in rules:
             title, text = describe_rule(Citation(section, (rule,)), handout)
             assert text or ":" in title, title
+    for each in LABS[name].rules:
+        if each.section == INVARIANTS != each.title:
+            assert describe_rule(Citation(each.title, ()), handout)[1], each.title

@@ -10,6 +10,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from io import FileIO
 from itertools import permutations
 from pathlib import Path
@@ -20,6 +21,7 @@ import pytest
 from autograder.catalog import REPOSITORY
 from autograder.cluster.runner.pool import RunnerPool
 from autograder.cluster.runner.runs import Outcome, Settings, seeds_for
+from autograder.failure import Failure, Kind, Rule
 from autograder.grading.sweep.summary import MAX_GROUPS, SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
 from autograder.testing import Cluster
@@ -109,6 +111,15 @@ def test_failures_are_grouped_without_names_and_numbers() -> None:
         failure(4, "n3: raft.py:10: KeyError: 75"),
     )
     assert [[run.seed for run in group] for group in tally.groups()] == [[0, 4], [1, 2], [3]]
+
+
+def test_failures_are_grouped_by_rule_with_safety_first() -> None:
+    slow = Failure(Kind.PROGRESS, Rule("kv", "Retries", 3))
+    wrong = Failure(Kind.SAFETY, Rule("kv", "Versions", 1))
+    runs = enumerate([("late", slow), ("lost", slow), ("lost", wrong)])
+    tally = tally_of(*(replace(failure(n, seen), failure=record) for n, (seen, record) in runs))
+    assert [[run.seed for run in group] for group in tally.groups()] == [[2], [0, 1]]
+    assert "broke rule 1 (Versions)" in [*summary_lines([SweptTest("test_x", tally, str)], 3)][1]
 
 
 def test_summary_is_sanitized_and_bounded() -> None:

@@ -10,6 +10,7 @@ import msgspec
 
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Event, Message
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import Scene
 
 MS = 1_000
@@ -116,6 +117,7 @@ def stale_read() -> Scene:
         promise="Once a value was read, no later get returns an older one.",
         seen="client c3 read version 1 of x 8 ms after client c1's get had returned version 2",
         command="autograder grade solutions --lab kv --seed 7 -k test_reads_are_never_stale",
+        failure=Failure(Kind.SAFETY, at_fault="n1", files=("kv/server.py",)),
     )
 
 
@@ -230,5 +232,10 @@ def hostile(text: str) -> Scene:
     drop = story.events[-1]
     story.events[-1] = Event(8 * MS, "drop", "p1", drop.message, text)
     return story.scene(
-        text, [asked], promise=text, seen=f"{text}\nthe nodes printed:\n{text}", command=text
+        text,
+        [asked],
+        promise=text,
+        seen=f"{text}\nthe nodes printed:\n{text}",
+        command=text,
+        failure=Failure(Kind.SAFETY, at_fault=text, files=(text,), faults=(text,)),
     )

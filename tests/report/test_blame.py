@@ -2,10 +2,19 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
-from autograder.report.events.blame import nodes_at_fault
+from autograder.cluster.runner.violation import Requirement
+from autograder.failure import Failure, Kind
+from autograder.grading.node_states import summarize_state
+from autograder.report.diagram import draw
+from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.timeline import build_events
+from autograder.report.logs.text import build_log
+from autograder.testing import run_test
+from tests.helpers import write_root
 from tests.report.scenes import RunBuilder, started
 
 
@@ -34,24 +43,62 @@ def mixed_run() -> RunBuilder:
         ("T1 is still open at A; expected the coordinator to resend", ["TC2", "TC1"]),
     ],
 )
-def test_the_node_at_fault_comes_first(seen: str, first: list[str]) -> None:
+def test_a_message_orders_the_nodes_but_blames_none(seen: str, first: list[str]) -> None:
     story = mixed_run()
-    nodes = nodes_at_fault(seen, story.events, story.operations)
+    nodes = relevant_nodes(seen, story.events, story.operations)
     assert nodes[: len(first)] == first
     assert not {"n3", "c2"} & {*nodes}
     assert build_events(story.scene("test", seen=seen))[-1].src == first[0]
+    assert draw(story.scene("test", seen=seen)).drawing.rows[-1].src == -1
+
+
+@pytest.mark.parametrize("at_fault", ["", "n2"])
+def test_only_the_record_marks_a_node(at_fault: str) -> None:
+    failure = Failure(
+        Kind.SAFETY, involved=("n1",), at_fault=at_fault, files=("kv/mine.py",), faults=("a flood",)
+    )
+    diagram = draw(mixed_run().scene("test", seen="n1 is wrong", failure=failure))
+    for text in (diagram.svg(), diagram.figure()):
+        marked = re.findall(r'class="box at-fault">.*?(\w+)</text></g>', text)
+        assert marked == at_fault.split()
+        assert "kv/mine.py" in text
+        assert "a flood" in text
+
+
+@pytest.mark.parametrize(
+    ("facts", "shown"),
+    [
+        ({}, ["n2", "n4", "n3"]),
+        ({"files": ["kv/clerk.py"]}, ["n3", "n2"]),
+        ({"files": ["kv/server.py"], "involved": ["n3", "n4", "n1"]}, ["n1", "n3"]),
+        ({"at_fault": "n4"}, ["n4", "n2"]),
+    ],
+)
+def test_the_state_of_every_suspected_program_is_shown(tmp_path, facts, shown) -> None:
+    files = ["kv/server.py", "kv/server.py", "kv/clerk.py", "lock/lock.py"]
+    source = "from labs.node import Node\nclass Program(Node): pass"
+
+    async def test(cluster):
+        for file in files:
+            await cluster.start(f"{file}:Program")
+        raise Requirement(None, Kind.COST, "It is fast.").broken("n2 and n1 are slow", **facts)
+
+    root = write_root(tmp_path, dict.fromkeys(files, source))
+    outcome = run_test(test, root, host="inline", states=True)
+    assert re.findall(r"(?m)^n\d", summarize_state(outcome)) == shown
+    assert build_log("", "", outcome).involved[0] == shown[0]
 
 
 @pytest.mark.parametrize("seen", ["", "too many messages", "too slow\nn1 printed: hello"])
 def test_no_node_is_guessed_among_several(seen: str) -> None:
     story = mixed_run()
-    assert nodes_at_fault(seen, story.events, story.operations) == []
+    assert relevant_nodes(seen, story.events, story.operations) == []
 
 
-def test_the_only_real_node_is_at_fault_if_the_run_failed() -> None:
+def test_the_only_real_node_is_relevant_if_the_run_failed() -> None:
     events = started("n1").events
-    assert nodes_at_fault("the log is too large", events, []) == ["n1"]
-    assert nodes_at_fault("", events, []) == []
+    assert relevant_nodes("the log is too large", events, []) == ["n1"]
+    assert relevant_nodes("", events, []) == []
 
 
 @pytest.mark.parametrize(("operation", "first"), [("put", "n1"), ("acquire", "c1")])
@@ -60,4 +107,4 @@ def test_clients_that_only_forward_requests_are_witnesses(operation: str, first:
     for client in ("c1", "c2"):
         story.asks(client, "p1", operation, "x", at=1, until=3)
     story.sends(1, "p1", "n1", {"type": "put", "msg_id": 1}, 1.5)
-    assert nodes_at_fault("c1 and c2 both succeeded", story.events, story.operations)[0] == first
+    assert relevant_nodes("c1 and c2 both succeeded", story.events, story.operations)[0] == first

@@ -25,6 +25,7 @@ _EXCEPTION = re.compile(r"(?:^|: )([A-Z]\w{0,80})(?=: |$)")
 STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours to write)")
 # Exceptions that no message or file from another program can cause.
 _LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
+_MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
 
 
@@ -38,6 +39,7 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
     return replace(
         failure,
         involved=tuple(dict.fromkeys(filter(None, involved))),
+        suspects=() if failure.at_fault else _suspects(cluster, failure.files, {*involved}),
         faults=() if failure.stub else recent_faults(cluster.trace, cluster.engine.now, evidence),
     )
 
@@ -91,6 +93,19 @@ def _with_program(cluster: Cluster, failure: Failure) -> Failure:
         return failure
     [(files, ids)] = programs.items()
     return replace(failure, files=failure.files or files, at_fault=ids[0] if len(ids) == 1 else "")
+
+
+def _suspects(
+    cluster: Cluster, blamed: tuple[str, ...], involved: set[str]
+) -> tuple[tuple[str, ...], ...]:
+    """Group the nodes that run the blamed files by program. If none does, include every program."""
+    programs = _programs(cluster)
+    running = [ids for files, ids in programs.items() if files and files[0] in blamed]
+    importing = [ids for files, ids in programs.items() if {*files} & {*blamed}]
+    return tuple(
+        tuple(sorted(ids, key=lambda id: id not in involved)[:_MAX_SUSPECTS])
+        for ids in running or importing or programs.values()
+    )
 
 
 def _programs(cluster: Cluster) -> dict[tuple[str, ...], list[str]]:

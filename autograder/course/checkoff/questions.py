@@ -11,6 +11,7 @@ from autograder.cluster.runner.runs import Outcome
 from autograder.course.checkoff.mutations import Kind, Mutation, Source
 from autograder.course.checkoff.sheet import Evidence, Excerpt, Question
 from autograder.course.checkoff.topics import Target
+from autograder.failure import Failure
 from autograder.grading.tests import ListedTest
 from autograder.report.diagram import Scene, draw
 from autograder.report.events.lanes import readable_names
@@ -33,10 +34,17 @@ def build_question(
 ) -> Question:
     """Build the question about a mutation, given the run in which it failed a test."""
     observed = line(outcome.seen.partition("\n")[0], MAX_SENTENCE)
-    guarantee, diagram = target.guarantee or test.promise, _diagram(test.name, observed, outcome)
+    guarantee = _broken_guarantee(target, test, outcome.failure)
+    diagram = _diagram(test.name, observed, outcome)
     evidence = Evidence(test.name, outcome.seed, guarantee, observed, diagram)
     text = f"Suppose {_describe(mutation)}. Which guarantee breaks, and in what scenario?"
     return Question(topic, text, target.why, _excerpt(mutation, source), evidence)
+
+
+def _broken_guarantee(target: Target, test: ListedTest, failure: Failure | None) -> str:
+    """Describe the requirement of the check that failed, which may differ from the test's subject."""
+    text = target.guarantee or (failure and failure.expected) or test.promise
+    return f"{text} See {failure.rule.citation}." if failure and failure.rule else text
 
 
 def _describe(mutation: Mutation) -> str:
@@ -98,6 +106,7 @@ def _diagram(title: str, observed: str, outcome: Outcome) -> str:
         operations=list(outcome.history),
         evidence=outcome.evidence,
         names=readable_names(outcome.trace.names),
+        failure=outcome.failure,
     )
     drawing = draw(scene).drawing
     drawing = msgspec.structs.replace(drawing, board=None, folds=list(_folds(drawing)))

@@ -36,7 +36,7 @@ class Target(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         why: The consequence of breaking its guarantee.
         shows: A regular expression that must occur in the failure message. A test can also fail
             while it sets up its scenario, and `why` would not explain such a failure.
-        guarantee: The guarantee that this failure breaks, if it is not the test's docstring.
+        guarantee: The guarantee that this failure breaks, to replace the failed check's own wording.
     """
 
     name: str

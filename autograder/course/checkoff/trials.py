@@ -12,7 +12,6 @@ from autograder.catalog import GIVEN, Lab
 from autograder.cluster.errors import HarnessFault
 from autograder.cluster.hosts.watchdog import CPU_LIMIT
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, seeds_for
-from autograder.cluster.runner.task_report import FAILED_HEADING
 from autograder.course.checkoff.candidates import candidates
 from autograder.course.checkoff.mutations import Mutation, Source
 from autograder.course.checkoff.probes import triggered, with_counter, with_probes
@@ -82,7 +81,10 @@ class Trials:
         if test in self.costs:
             return False
         outcome = self._decide({}, test)
-        return outcome.verdict is Verdict.FAIL and f"{_MAX_EVENTS} events" not in outcome.seen
+        is_cut_short = outcome.events > _MAX_EVENTS and not (
+            outcome.check_failed or _raised(outcome)
+        )
+        return outcome.verdict is Verdict.FAIL and not is_cut_short
 
     def affects(self, mutation: Mutation, test: str) -> bool:
         """Return whether the submission passed a test in which the mutation would take effect."""
@@ -139,4 +141,8 @@ class Trials:
 
 def breaks_guarantee(outcome: Outcome) -> bool:
     """Return whether a test's own check failed, and not because of an exception in a node."""
-    return outcome.check_failed and FAILED_HEADING not in outcome.seen
+    return outcome.check_failed and not _raised(outcome)
+
+
+def _raised(outcome: Outcome) -> bool:
+    return bool(outcome.failure and outcome.failure.exception)

@@ -115,7 +115,10 @@ def _rule(rule: BrokenRule, total: int, handout: str) -> str:
 def describe_rule(citation: Citation, handout: str) -> tuple[str, str]:
     """Return a rule's title and its first paragraph in the handout, both as HTML."""
     if not citation.rules:
-        return escaped(citation.section), ""
+        item = rf"^- \*\*{re.escape(citation.section)}(?:\.\*\* |(\*\*))(.*(?:\n +\S.*)*)"
+        found = re.search(item, handout, re.MULTILINE)
+        text = citation.section * bool(found[1]) + found[2] if found else ""
+        return _inline(citation.section), _inline(text)
     number = citation.rules[0]
     title = f"Rule {number}" if citation.section == RULES else f"{citation.section}, rule {number}"
     heading = rf"^#+ (?:\d+\. )?{re.escape(citation.section)}\n"

@@ -105,7 +105,7 @@ def summarize(
                 figure = graded.store.pictures(owner) / f"{record.result.lab}.{test.name}.html"
                 observed = line(test.evidence.partition("\n")[0], MAX_SENTENCE)
                 failures[rule].append(
-                    _Failure(test.name, test.promise, observed, figure, row.points)
+                    _Failure(test.name, test.expected, observed, figure, row.points)
                 )
     ranked = sorted(counts, key=lambda rule: (-counts[rule], rule))
     result.rules = [BrokenRule(rule, counts[rule]) for rule in ranked]

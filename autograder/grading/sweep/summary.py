@@ -43,6 +43,8 @@ def _group_lines(test: SweptTest) -> Iterator[str]:
     for group in groups[:MAX_GROUPS]:
         shortest = shortest_failure(group)
         message = sanitize.line(headline(shortest), _HEADLINE_LENGTH)
+        if shortest.failure and (rule := shortest.failure.rule):
+            message = f"broke {sanitize.line(rule.citation, _HEADLINE_LENGTH)}\n{message}"
         yield wrap(message, label=f"  {counted(len(group), 'run'):<9} ")
         yield f"{'':12}{test.command(shortest.seed)}"
     if rest := groups[MAX_GROUPS:]:

@@ -78,11 +78,14 @@ class Tally:
         return [outcome for outcome in self.outcomes() if outcome.verdict is not Verdict.PASS]
 
     def groups(self) -> list[list[Outcome]]:
-        """Return the failures grouped by kind, with the most frequent kind first."""
+        """Return the failures grouped by rule or else by message: safety first, then by frequency."""
         groups: dict[object, list[Outcome]] = {}
         for outcome in self.failures():
-            groups.setdefault(_kind(outcome), []).append(outcome)
-        return sorted(groups.values(), key=len, reverse=True)
+            rule = outcome.failure.rule if outcome.failure else None
+            groups.setdefault(rule or _kind(outcome), []).append(outcome)
+        return sorted(
+            groups.values(), key=lambda runs: (not shortest_failure(runs).is_unsafe, -len(runs))
+        )
 
     def describe(self) -> str:
         """Return a phrase such as "3 of 500 runs failed"."""

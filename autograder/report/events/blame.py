@@ -1,6 +1,6 @@
-"""The student's nodes and clients that a failure concerns, according to its message.
+"""The student's nodes and clients that are relevant to a failure.
 
-A failure message must therefore name the node at fault before any other node of the student.
+Their order decides which events and states appear first. It blames nobody: only `Failure.at_fault` does.
 """
 
 from __future__ import annotations
@@ -11,6 +11,7 @@ from itertools import pairwise
 
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Event
+from autograder.failure import Failure
 from autograder.report.events.model import WORD
 from autograder.sanitize import MAX_SENTENCE
 
@@ -30,25 +31,30 @@ def unquoted_words(seen: str) -> list[str]:
     return WORD.findall(_QUOTED.sub("", split_failure(seen)[1]))
 
 
-def nodes_at_fault(
-    seen: str, events: Sequence[Event], operations: Sequence[Operation]
+def relevant_nodes(
+    seen: str,
+    events: Sequence[Event],
+    operations: Sequence[Operation],
+    failure: Failure | None = None,
 ) -> list[str]:
-    """Return the student's nodes and clients that a failure involves, the one at fault first.
+    """Return the student's nodes and clients that a failure concerns, the most relevant first.
 
-    They are, in this order: those that the message names by ID; those that it names by role, such
-    as "the coordinator"; and the last peer of each client or fake node that it names. If there are
-    none and only one node runs the student's code, that node is at fault. A server comes first if
-    the message names several clients that only forward their operations to it.
+    They are, in this order: the one at fault; those that the record or the message names by ID; those
+    that the message names by role, such as "the coordinator"; and the last peer of each named client
+    or fake node. A server precedes several named clients that only forward their operations to it.
 
     Args:
         seen: The failure message, or "" if the run passed.
         events: The trace.
         operations: The history.
+        failure: The record. For a plain `assert`, only the message names nodes.
 
     Returns:
         Their IDs. A node or client that the test fakes is never among them.
     """
     words = unquoted_words(seen)
+    if failure is not None:
+        words = [*failure.involved, *words] if failure.expected else [*words, *failure.involved]
     programs = {event.node: event.detail for event in events if event.kind == "start"}
     sent = [event.message for event in reversed(events) if event.kind == "send" and event.message]
     senders = dict.fromkeys(message.src for message in sent)  # the most recent first
@@ -75,6 +81,8 @@ def nodes_at_fault(
     names = {op.name for op in operations if op.client in clients}
     if len(clients) > 1 and len(servers) == 1 and names <= {message.type for message in sent}:
         found.sort(key=lambda id: id not in servers)
+    if failure and failure.at_fault:
+        found.insert(0, failure.at_fault)
     if not found and seen and len(programs) == 1:
         return [*programs]
     return [*dict.fromkeys(found)]

@@ -48,7 +48,7 @@ def direct_causes(scene: Scene, events: Events) -> set[int]:
 
     These are the latest event of each kind that the message mentions, such as a snapshot. Unless a
     checker has supplied evidence, they include the requests that the message describes or, failing
-    that, the last step of the node at fault.
+    that, the last step of the most relevant node.
     """
     if not events or not events[-1].has("found"):
         return set()
@@ -125,7 +125,7 @@ def _content(event: DiagramEvent) -> tuple[str, str]:
 
 
 def _last_step(scene: Scene, events: Events) -> Iterator[int]:
-    """Yield the last input of the node at fault, and its last output with the cause of that."""
+    """Yield the last input of the most relevant node, and its last output with the cause of that."""
     node = events[-1].src
     inputs = [i for i, e in enumerate(events) if node and e.dest == node and not is_undelivered(e)]
     yield from inputs[-1:]

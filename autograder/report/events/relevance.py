@@ -19,6 +19,7 @@ from typing import Any
 
 from autograder.checkers.history import Operation, short
 from autograder.checkers.labels import format_duration, format_value
+from autograder.failure import Kind
 from autograder.report.diagram_input import Scene
 from autograder.report.events.blame import split_failure
 from autograder.report.events.causes import direct_causes, earlier_cases, quoted_keys
@@ -93,7 +94,7 @@ class Scorer:
         self.word_scores = self._word_scores(scene)
         self.message_counts = Counter(event.name for event in events if event.has("message"))
         has_faults = any(event.has(fault) for event in events for fault in _NODE_FAULTS)
-        may_flood = not (indexes or has_faults) and (not scene.seen or _TRAFFIC.search(scene.seen))
+        may_flood = not (indexes or has_faults) and _may_concern_traffic(scene)
         self.floods = set(self._flooding_messages() if may_flood else ())
         self.triggers = set(
             self._replies_acted_on() if indexes else self._messages_before_crashes()
@@ -291,7 +292,7 @@ class Scorer:
         return min(abs(index - i) for i in self.evidence_indexes[max(after - 1, 0) : after + 1])
 
     def _informs_blamed_node(self, event: DiagramEvent) -> bool:
-        """Return whether an event is a successful reply to the node that the failure names."""
+        """Return whether an event is a successful reply to the most relevant node."""
         succeeded = event.has("reply") and event.name not in ("error", event.verb)
         return succeeded and event.dest == self.events[-1].src and not event.operation
 
@@ -305,6 +306,13 @@ class Scorer:
 def decay(points: float, count: int) -> float:
     """Return `points` for a count of 1, half of them for 2, a third for 4, and so on."""
     return points / (1 + math.log2(count))
+
+
+def _may_concern_traffic(scene: Scene) -> bool:
+    """Return whether the number of messages may be the point of a run."""
+    if scene.failure and scene.failure.kind is Kind.SAFETY:
+        return False
+    return not scene.seen or _TRAFFIC.search(scene.seen) is not None
 
 
 def _is_write(event: DiagramEvent) -> bool:

@@ -7,7 +7,7 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 
 from autograder.report.diagram_input import Scene, end_time, find_transmissions
-from autograder.report.events.blame import nodes_at_fault, split_failure
+from autograder.report.events.blame import relevant_nodes, split_failure
 from autograder.report.events.folding import select_events
 from autograder.report.events.messages import MessageIndex, message_events
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
@@ -87,8 +87,9 @@ def _shorten_failure(message: str) -> str:
 
 
 def _failure_event(scene: Scene, messages: MessageIndex) -> Iterator[DiagramEvent]:
-    """Yield the failure, if any, in the lane of the node at fault, or across all if that is unknown."""
+    """Yield the failure, if any. Its `src` is the most relevant node, which may be correct."""
     text = _shorten_failure(line(split_failure(scene.seen)[1], MAX_SENTENCE))
     if text:
-        node = next(iter(nodes_at_fault(scene.seen, scene.events, scene.operations)), "")
-        yield DiagramEvent(end_time(scene), 9, ["found"], messages.lane(node), "", text, text)
+        nodes = relevant_nodes(scene.seen, scene.events, scene.operations, scene.failure)
+        lane = messages.lane(nodes[0]) if nodes else ""
+        yield DiagramEvent(end_time(scene), 9, ["found"], lane, "", text, text)

@@ -8,9 +8,10 @@ from dataclasses import dataclass
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.states import States
-from autograder.report.events.blame import nodes_at_fault
+from autograder.report.events.blame import relevant_nodes
 from autograder.report.logs.rows import Row, all_rows, printed_rows
 from autograder.report.states.page_data import Position
+from autograder.report.states.suspects import suspects_first
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import Verdict
 
@@ -51,7 +52,10 @@ def build_log(title: str, command: str, outcome: Outcome) -> Log:
     verdict = f"{outcome.verdict.value} {failure}".split("\n")[0].strip()
     last = Position(len(states.steps) - 1 if states else -1)
     rows.append(Row(end, "", "verdict", verdict, position=last))
-    involved = nodes_at_fault(outcome.seen, outcome.trace.events, list(outcome.history))
+    relevant = relevant_nodes(
+        outcome.seen, outcome.trace.events, [*outcome.history], outcome.failure
+    )
+    involved = suspects_first(states or States(), outcome.failure, relevant)
     title, command = line(title, MAX_SENTENCE), line(command, MAX_EVIDENCE)
     return Log(title, command, outcome.verdict, failure, rows, states, involved)
 

@@ -286,7 +286,7 @@ class Diagram {
     this.boxedLanes = `${lanes} ${layout.apart}`;
     boxes.replaceChildren(...lanes.map((lane) => {
       const { name, id } = data.lanes[lane], atFault = lane === data.rows[this.failure]?.src;
-      const title = laneName({ name, id }) + (atFault ? ", where the failure occurred" : "");
+      const title = laneName({ name, id }) + (atFault ? ", at fault" : "");
       return htmlElement("div", { class: atFault ? "run-box at-fault" : "run-box", "data-lane": lane },
         htmlElement("div", { class: "run-name", title }, ...[name, id].filter(Boolean).flatMap((part) => [htmlElement("span", {}, part), " "])), div("run-fields"));
     }));

@@ -76,17 +76,21 @@ def build_drawing(scene: Scene, limit: int = MAX_EVENTS) -> Drawing:
     """Build the drawing of a scene with at most `limit` rows."""
     timeline = timeline_for(scene)
     events, selected = timeline.events, timeline.select()
-    lanes = assign_lanes(timeline.scene, _participants(events, selected))
+    focus = [event.src for event in events[-1:] if event.has("found") and event.src]
+    lanes = assign_lanes(timeline.scene, [*focus, *_participants(events, selected)])
     lane_indexes = {id: index for index, id in enumerate(lanes)}
     indexes = _included_indexes(len(events), selected, limit)
     included = [events[index] for index in indexes]
     first_view = [bisect_left(indexes, index) for index in selected]
     size = PAGE_BYTES if limit >= MAX_EVENTS else EMBEDDED_BYTES
     states, changes = diagram_states(scene, included, list(lanes), size)
+    rows = _build_rows(included, lane_indexes, changes)
+    if focus and not scene.at_fault:  # a failure in a lane marks that lane's node as at fault
+        rows = [msgspec.structs.replace(row, src=-1) if row.has("found") else row for row in rows]
     return Drawing(
         title=line(scene.title, 120),
         lanes=list(lanes.values()),
-        rows=_build_rows(included, lane_indexes, changes),
+        rows=rows,
         spans=list(timeline.spans(included, lane_indexes)),
         open=first_view,
         folds=list(_fold_labels(events, selected)),

@@ -8,7 +8,8 @@ import re
 from importlib.resources import files
 
 from autograder.cluster.runner.task_report import without_tasks
-from autograder.report.diagram_input import Scene
+from autograder.failure import Failure
+from autograder.report.diagram_input import Scene, cause_fields
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Cell
 from autograder.report.failure_text import state_with_hint
@@ -83,7 +84,13 @@ def render_prose(text: str) -> str:
 
 
 def render_failure(
-    promise: str, seen: str, command: str, minimized: str = "", rule: str = "", state: str = ""
+    promise: str,
+    seen: str,
+    command: str,
+    minimized: str = "",
+    rule: str = "",
+    state: str = "",
+    failure: Failure | None = None,
 ) -> str:
     """Render the fields of a failure, omitting empty ones. `TestVerdict` describes the arguments."""
     first, _, rest = block(seen, MAX_EVIDENCE).partition("\n")
@@ -92,6 +99,7 @@ def render_failure(
     parts = [
         ("expected", render_prose(block(promise, MAX_SENTENCE)), ""),
         ("observed", escaped(first) + (more if rest.strip() else ""), "reason"),
+        *((term, escaped(text), "") for term, text in cause_fields(failure).items()),
         ("handout", render_prose(line(rule, MAX_SENTENCE)), ""),
         ("state", state and f"<pre>{escaped(state_with_hint(state, command))}</pre>", ""),
         ("repeat", f"<code>{escaped(line(command, MAX_SENTENCE))}</code>" if command else "", ""),
@@ -115,7 +123,7 @@ def render_figure(scene: Scene, drawing: Drawing) -> str:
     return (
         f"<figure{attributes(class_='run-picture', id=name, role='group', aria_label=label)}>"
         f"{render_heading(scene.verdict, drawing.title)}"
-        f"{render_failure(*finding)}"
+        f"{render_failure(*finding, scene.failure)}"
         f"{cycle_figure(scene.cycle, 'dependency cycle')}"
         f'<div class="run-live"></div><div class="run-static">{render_svg(drawing)}</div>{_legend(drawing)}'
         f'<script type="application/json" class="run-data">{data}</script></figure>'

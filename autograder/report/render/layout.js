@@ -86,8 +86,8 @@ class Layout {
     const x0 = this.lanes.get(row.src) ?? middle, x1 = this.lanes.get(row.dest) ?? x0, isSymbol = this.lanes.has(row.src) && x0 === x1;
     const beside = isSymbol && this.beside(row.text, x0, top + 5);
     const label = beside || this.centered(row.text, (x0 + x1) / 2, top + 3, Math.max(Math.abs(x1 - x0), LABEL_WIDTH)), labels = [label];
-    const y = beside ? (label.y + label.bottom) / 2 : label.bottom + (isSymbol ? 10 : 5);
-    let bottom = beside ? label.bottom + 5 : y + (isSymbol ? 11 : 8);
+    const y = beside ? (label.y + label.bottom) / 2 : label.bottom + (isSymbol || row.has("found") ? 10 : 5);
+    let bottom = beside ? label.bottom + 5 : y + (isSymbol || row.has("found") ? 11 : 8);
     for (const [lane, change] of row.changes) {
       labels.push(this.centered(change, this.lanes.get(lane) ?? x1, bottom + 1, LABEL_WIDTH));
       bottom = labels.at(-1).bottom + 4;

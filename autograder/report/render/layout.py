@@ -141,8 +141,9 @@ def _place_row(
         label, y, bottom = beside, (beside.y + beside.bottom) / 2, beside.bottom + 5
     else:
         label = _centered(text, (x0 + x1) / 2, top + 3, max(abs(x1 - x0), _LABEL_WIDTH), layout)
-        y = label.bottom + (10 if is_symbol else 5)
-        bottom = y + (11 if is_symbol else 8)
+        has_symbol = is_symbol or row.has("found")
+        y = label.bottom + (10 if has_symbol else 5)
+        bottom = y + (11 if has_symbol else 8)
     labels = [label]
     for lane, change in row.changes:
         labels.append(

@@ -60,7 +60,11 @@ const SHAPES = {
   },
 
   shape(row, item, layout) {
-    if (item.fold || !layout.lanes.has(row.src)) return [path(`M${layout.text} ${fixed(item.y)}H${layout.width}`, item.fold ? "folded" : "through")];
+    if (item.fold || !layout.lanes.has(row.src)) {
+      const across = path(`M${layout.text} ${fixed(item.y)}H${layout.width}`, item.fold ? "folded" : "through");
+      if (item.fold || !row.has("found")) return [across];
+      return [across, path(`M${fixed(layout.text + 10)} ${fixed(item.y)}${SYMBOLS.found}`, "symbol")];
+    }
     const x0 = layout.lanes.get(row.src), x1 = layout.lanes.get(row.dest) ?? x0;
     if (x0 !== x1) return SHAPES.arrow(row, x0 + SHAPES.tailWidth(row, item, layout), x1, item.y, layout.apart);
     const kind = [...row.look.split(" ").reverse(), "mark"].find((word) => Object.hasOwn(SYMBOLS, word));

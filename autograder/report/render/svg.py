@@ -6,7 +6,7 @@ import math
 import textwrap
 from collections.abc import Iterator
 
-from autograder.report.diagram_input import Scene
+from autograder.report.diagram_input import Scene, cause_fields
 from autograder.report.events.spans import Span
 from autograder.report.events.state_table import Board, Cell
 from autograder.report.render.diagram_data import Drawing, Row
@@ -74,22 +74,24 @@ def render_svg(drawing: Drawing, words: Scene | None = None, style: str = "") ->
 def _heading_lines(scene: Scene, drawing: Drawing) -> Iterator[tuple[str, str]]:
     """Yield the text and CSS class of each line above the diagram."""
     yield f"{scene.verdict.value}  {drawing.title}", "heading"
-    promise = block(scene.promise, MAX_SENTENCE)
+    promise = block(scene.promise, MAX_SENTENCE).replace("\n", " ")
     seen = block(scene.seen, MAX_SENTENCE).partition("\n")[0]
     fields = [
         ("expected", promise, "said"),
         ("observed", seen, "heading"),
+        *((f"{term:<8}", text, "said") for term, text in cause_fields(scene.failure).items()),
         ("handout ", line(scene.rule, MAX_SENTENCE), "said"),
         ("repeat  ", line(scene.command, MAX_SENTENCE), "said"),
     ]
     for term, sentence, look in fields:
         room = int((WIDTH - 2 * MARGIN) / CHAR_WIDTH) - 10
-        for n, part in enumerate(textwrap.wrap(sentence, room)):
+        parts = (part for each in sentence.split("\n") for part in textwrap.wrap(each, room))
+        for n, part in enumerate(parts):
             yield f"{term if n == 0 else ' ' * len(term)}  {part}", look
 
 
 def _boxes(drawing: Drawing, layout: Layout) -> Iterator[str]:
-    """Render the box above each lane, and mark the lane of the failure."""
+    """Render the box above each lane, and mark the node at fault."""
     at_fault = {row.src for row in drawing.rows if row.has("found")}
     width = layout.apart - BOX_GAP
     for (name, top), (lane, x) in zip(layout.names, layout.lanes.items(), strict=True):
@@ -224,6 +226,8 @@ def render_shape(row: Row, item: Item, places: Layout) -> Iterator[str]:
     x0, x1 = places.lanes.get(row.src), places.lanes.get(row.dest)
     if x0 is None:
         yield _path(f"M{places.text:g} {item.y:.1f}H{places.width:g}", "through")
+        if row.has("found"):
+            yield _path(f"M{places.text + 10:.1f} {item.y:.1f}{_SYMBOLS['found']}", "symbol")
     elif x1 is None or x0 == x1:
         kind = next(kind for kind in (*row.look.split()[::-1], "mark") if kind in _SYMBOLS)
         yield _path(f"M{x0:.1f} {item.y:.1f}{_SYMBOLS[kind]}", "symbol")

@@ -8,9 +8,10 @@ from typing import Any
 from autograder.cluster.states import Field, States
 from autograder.cluster.trace import Event, Message
 from autograder.report.diagram_input import Scene
-from autograder.report.events.blame import nodes_at_fault
+from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
 from autograder.report.states.page_data import Position, page_data, position
+from autograder.report.states.suspects import suspects_first
 from autograder.sanitize import line
 
 Changes = Sequence[tuple[int, str]]  # the index of a lane, and the text to show on it
@@ -28,8 +29,8 @@ def diagram_states(
     if not states.steps:
         return None, [()] * len(events)
     rows = _positions(states, events)
-    involved = nodes_at_fault(scene.seen, scene.events, scene.operations)
-    data = page_data(states, rows, involved, size, fields)
+    relevant = relevant_nodes(scene.seen, scene.events, scene.operations, scene.failure)
+    data = page_data(states, rows, suspects_first(states, scene.failure, relevant), size, fields)
     return {**data, "lanes": list(lanes)}, list(_change_labels(fields, lanes, rows))
 
 

@@ -5,7 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 
 from autograder.cluster.states import DISK, SECTIONS, Field, States
+from autograder.failure import Failure
 from autograder.report.states.ranking import essential_fields, telling_fields
+from autograder.report.states.suspects import suspects_first
 from autograder.sanitize import line
 from labs.node.hosts.control import TIMERS
 from labs.node.hosts.state_values import CUT
@@ -14,18 +16,26 @@ MAX_NODES, MAX_FIELDS, MAX_TIMERS = 2, 8, 3  # in a summary
 MAX_CHANGES = 30  # that are listed for one step
 
 
-def summary(states: States, involved: Sequence[str]) -> str:
-    """Describe the final state of the first nodes in `involved`, or else of the one that ran last."""
+def summary(states: States, involved: Sequence[str], failure: Failure | None = None) -> str:
+    """Describe the final state of each program that may be at fault, and of the first `involved` nodes.
+
+    If there is none of either, describe the node that ran last.
+    """
     if not states.steps:
         return states.notice
     last = len(states.steps) - 1
-    owners = [id for id in involved if id in states.owners] or [states.steps[last].node]
-    lines = [text for id in owners[:MAX_NODES] for text in _summary_lines(states, id, last)]
+    ids = suspects_first(states, failure, involved)
+    required = len(failure.suspects) + bool(failure.at_fault) if failure else 0
+    owners = [*ids[:required], *(id for id in ids[required:] if id in states.owners)]
+    owners = owners[: max(required, MAX_NODES)] or [states.steps[last].node]
+    lines = [text for id in owners for text in _summary_lines(states, id, last)]
     return "\n".join([*lines, states.notice]).strip()
 
 
 def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
-    owner = states.owners[id]
+    if (owner := states.owners.get(id)) is None:
+        yield f"{id} has no recorded state"
+        return
     exited = _describe_exit(states, id, last)
     if _is_down(states, id, last) and not exited:
         yield f"{id} is down"
