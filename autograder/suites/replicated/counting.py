@@ -6,11 +6,20 @@ import asyncio
 from pathlib import Path
 from typing import Any
 
+from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, ServiceGroup
+from autograder.suites.support import rsm_requirements as rsm
 from autograder.suites.support.fake_raft import Server, apply_after
-from autograder.suites.support.requests import MISMATCH, OK, Outcome, Request
+from autograder.suites.support.requests import (
+    MISMATCH,
+    OK,
+    Outcome,
+    Request,
+    RequestFailed,
+    is_result,
+)
 from autograder.suites.support.scripted_group import restart
-from autograder.testing import Cluster, cases, pairwise
+from autograder.testing import Cluster, Violation, cases, pairwise
 
 _COUNTER = f"{Path(__file__).parent / 'apps' / 'counter.py'}:CounterServer"
 
@@ -36,6 +45,15 @@ class CounterGroup(ServiceGroup):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster, _COUNTER, MAX_LOG)
         self._count = 0
+        self._has_restored = False  # whether the current increment is the first after a restore
+        cluster.trace.diagnoses.append(self._diagnose)
+
+    def _diagnose(self, error: Exception) -> Violation | None:
+        if not isinstance(error, RequestFailed):
+            return None
+        wrong = req.RESTORES_STATE if self._has_restored else rsm.OWN_RESULT
+        requirement = wrong if is_result(error.outcome) else rsm.REPLIES
+        return requirement.broken(str(error), at_fault=self.leader.id)
 
     def request(self, server: Server, *args: Any) -> Request:
         """Have a server submit an increment to its `Rsm`."""
@@ -51,6 +69,7 @@ class CounterGroup(ServiceGroup):
         self, command: tuple[str, int], load: tuple[int, int] = (1, 1), after: str = ""
     ) -> None:
         """Execute increments with one of the `_LOADS`, and check their results."""
+        self._has_restored = bool(after)
         (number, at_once), first = load, self._count + 1
         requests = [await self.send(*command) for _ in range(number)]
         for _ in range(0, number - at_once, at_once):

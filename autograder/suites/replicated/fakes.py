@@ -28,6 +28,7 @@ class FakeGroup(FakeStore):
 
     Attributes:
         leader: The name of the leader, or None if there is none.
+        is_far: Whether the test delays every message.
         silent: The servers that never reply.
         outcomes: Outcomes to force on the next attempts, whichever server receives them.
         attempts: The arrival time and the server of each attempt so far.
@@ -35,8 +36,10 @@ class FakeGroup(FakeStore):
 
     def __init__(self, cluster: Cluster, number: int = 3) -> None:
         super().__init__(cluster)
+        self.cluster = cluster
         self.servers = [f"n{n + 1}" for n in range(number)]
         self.leader: str | None = self.servers[0]
+        self.is_far = False
         self.silent: set[str] = set()
         self.outcomes: list[Attempt] = []
         self.attempts: list[tuple[float, str]] = []
@@ -50,6 +53,10 @@ class FakeGroup(FakeStore):
 
     def _on_request(self, message: Message) -> None:
         self.attempts.append((self._cluster.now, message.dest))
+        if self.outcomes:
+            self._cluster.injected(f"an attempt {self.outcomes[0].value}")
+        elif message.dest in self.silent:
+            self._cluster.injected(f"{message.dest} does not reply")
         outcome = self.outcomes.pop(0) if self.outcomes else self._outcome_at(message.dest)
         if outcome is Attempt.SUCCESS:
             self._receive(message)

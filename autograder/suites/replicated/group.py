@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+from autograder.suites.replicated.diagnosis import diagnose_group, diagnose_history
 from autograder.suites.replicated.harness import SERVER, start
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_group import start_own_group
@@ -23,6 +24,10 @@ async def start_group(
     if uses_own_layers(cluster):
         return await start_monitored(cluster, number, max_log, program)
     harness = await start(cluster, number, number, program, max_log=max_log)
+    cluster.trace.diagnoses += [
+        partial(diagnose_group, cluster),
+        partial(diagnose_history, cluster),
+    ]
     return SimulatedGroup(cluster, harness.servers)
 
 
@@ -39,6 +44,7 @@ async def start_monitored(
 ) -> Group:
     """Start a group like `start_own`, but check Raft's invariants, and wait for the first leader."""
     names = [f"n{n + 1}" for n in range(number)]
+    cluster.trace.diagnoses.append(partial(diagnose_group, cluster))
     group = await start_own_group(cluster, program, names, max_log=max_log)
     await group.wait_for_leader()
     return group

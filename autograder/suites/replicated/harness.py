@@ -49,7 +49,9 @@ def clerk_request(cluster: Cluster, client: str, server: Server, *args: Any) -> 
     """Send a request of the versioned store from a new client, and record it in the history."""
     clerk = FakeClerk(cluster, client, server.member)
     name = f"{operation_name(client, *args)} at {server.id}"
-    return Request(name, clerk.invoke(*args), lambda: [clerk.last])
+    return Request(name, clerk.invoke(*args), lambda: [clerk.last]).between(
+        cluster, client, server.id
+    )
 
 
 async def start(

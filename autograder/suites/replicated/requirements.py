@@ -1,18 +1,215 @@
-"""The rules of the `replicated` handout, and the requirements that the suite's checks cite."""
+"""The rules of the `replicated` handout, and the requirements that the suite's checks cite.
 
-from autograder.failure import INVARIANTS, Rule
+`support/rsm_requirements.py` has those that later labs also check. The fake Raft stores the log, so
+a program can break the invariant Durability only through its snapshots, which rule 6 covers.
+"""
 
-EVERY_REQUEST_GOES_THROUGH_THE_LOG = Rule("replicated", "Every request goes through the log", 1)
-AN_INDEX_AND_A_TERM_TOGETHER_IDENTIFY_A_COMMAND = Rule(
-    "replicated", "An index and a term together identify a command", 2
-)
-A_SERVER_THAT_IS_NOT_THE_LEADER = Rule("replicated", "A server that is not the leader", 3)
-A_SERVER_THAT_LOSES_LEADERSHIP = Rule("replicated", "A server that loses leadership", 4)
-REJECTIONS_ARE_RESULTS = Rule("replicated", "Rejections are results", 5)
-SNAPSHOTS = Rule("replicated", "Snapshots", 6)
-THE_CLERK = Rule("replicated", "The clerk", 7)
+from autograder.failure import INVARIANTS
+from autograder.suites.support import rsm_requirements as rsm
+from autograder.testing import Kind, Requirement, Rule
+
+LOG = rsm.LOG
+PLACE = Rule("replicated", "An index and a term together identify a command", 2)
+FOLLOWER = rsm.FOLLOWER
+LOST_LEADERSHIP = Rule("replicated", "A server that loses leadership", 4)
+REJECTIONS = rsm.REJECTIONS
+SNAPSHOTS = rsm.SNAPSHOTS
+CLERK = Rule("replicated", "The clerk", 7)
 MAYBE = Rule("replicated", "Maybe", 8)
 THROUGHPUT = Rule("replicated", "Throughput", 9)
 LINEARIZABILITY = Rule("replicated", "Linearizability", section=INVARIANTS)
-DURABILITY = Rule("replicated", "Durability", section=INVARIANTS)
-EXACTLY_ONCE_EXECUTION = Rule("replicated", "Exactly-once execution", section=INVARIANTS)
+EXACTLY_ONCE = Rule("replicated", "Exactly-once execution", section=INVARIANTS)
+
+# Servers
+WAITS_FOR_ENTRY = Requirement(
+    LOG,
+    Kind.SAFETY,
+    "A server replies with a result only after it has applied the request's own log entry, even for a "
+    "get.",
+    "linearizability",
+)
+LEADER_SERVES = Requirement(
+    LOG,
+    Kind.PROGRESS,
+    "While a server is the leader, it submits each request, waits for the entry, and replies with its "
+    "result.",
+)
+READS_AT_ENTRY = Requirement(
+    LOG,
+    Kind.DEVIATION,
+    "A get returns the state at its own log entry, not an earlier or a later state.",
+)
+MATCHES_TERM = Requirement(
+    PLACE,
+    Kind.SAFETY,
+    "If an entry of another term is applied at a request's index, the request gets Deposed or "
+    "Unavailable.",
+    "linearizability",
+)
+FOLLOWER_ERROR = Requirement(
+    FOLLOWER,
+    Kind.DEVIATION,
+    "A server that is not the leader replies with Unavailable, and with no other error.",
+)
+DEPOSED_REPLIES = Requirement(
+    LOST_LEADERSHIP,
+    Kind.PROGRESS,
+    "A server that steps down or enters a later term replies to every waiting client with Deposed "
+    "within 1 s.",
+)
+DEPOSED_IS_UNSURE = Requirement(
+    LOST_LEADERSHIP,
+    Kind.SAFETY,
+    "A put whose entry may commit gets Deposed, because Unavailable guarantees that it is never executed.",
+    "the guarantee of Unavailable",
+)
+RIGHT_REJECTION = Requirement(
+    REJECTIONS,
+    Kind.DEVIATION,
+    "A rejected request gets the store's error: KeyDoesNotExist for a missing key, and "
+    "PreconditionFailed for a wrong version.",
+)
+STORE_RESULT = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "Each request gets the result or the error that the store of lab `kv` would give after executing "
+    "all earlier log entries once.",
+    "linearizability",
+)
+
+# Snapshots
+RESTORES_STATE = Requirement(
+    SNAPSHOTS,
+    Kind.SAFETY,
+    "After `restore`, a server has exactly the state that the log had produced at the snapshot's index.",
+    "durability",
+)
+READS_RESTORED_STATE = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "A get returns the key's latest value and version, also after `snapshot`, `compact` and `restore` "
+    "have carried the state over.",
+    "linearizability",
+)
+SHORT_LOG = Requirement(
+    SNAPSHOTS, Kind.COST, "Every server takes a snapshot when its log exceeds `max_log` bytes."
+)
+FEW_SNAPSHOTS = Requirement(
+    SNAPSHOTS,
+    Kind.COST,
+    "A server takes a snapshot only when its log exceeds `max_log` bytes, and never if that is 0.",
+)
+SMALL_SNAPSHOT = Requirement(
+    SNAPSHOTS, Kind.COST, "A snapshot holds the state, and not its history."
+)
+RETRIES_SNAPSHOT = Requirement(
+    SNAPSHOTS,
+    Kind.PROGRESS,
+    "If a full disk rejects a snapshot, the server takes one within 5 s after the disk has space again.",
+)
+SURVIVES_FULL_DISK = Requirement(
+    SNAPSHOTS,
+    Kind.PROGRESS,
+    "If `compact` raises Unavailable, the waiting client still gets its result.",
+)
+FULL_DISK_IS_FINAL = Requirement(
+    SNAPSHOTS,
+    Kind.SAFETY,
+    "A put that got an error because the disk was full is never executed.",
+    "the guarantee of Unavailable",
+)
+
+# Clerks
+FINDS_LEADER = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk returns the leader's reply within 1 s, or within 3 s if some servers are silent, or "
+    "within 5 s after an election.",
+)
+WAITS_FOR_SLOW_REPLY = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk waits long enough for a reply when a message takes 0.5 s in each direction.",
+)
+KEEPS_TRYING = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "After Unavailable, Deposed or a timeout, a clerk keeps trying until a leader replies.",
+)
+REMEMBERS_LEADER = Requirement(
+    CLERK,
+    Kind.COST,
+    "After any reply from the leader, a clerk sends its next operation to that server alone.",
+)
+REQUEST_RATE = Requirement(
+    CLERK, Kind.COST, "A clerk sends at most 100 requests per second for one operation."
+)
+RAISES_MAYBE = Requirement(
+    MAYBE,
+    Kind.SAFETY,
+    "A rejected put raises Maybe if an earlier attempt got Deposed or no reply.",
+    "the guarantee of a put's outcome",
+)
+NO_NEEDLESS_MAYBE = Requirement(
+    MAYBE,
+    Kind.DEVIATION,
+    "A clerk raises Maybe only if a put is rejected after an attempt at the same put got Deposed or "
+    "no reply.",
+)
+RETURNS_REPLY = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "A clerk returns the leader's result or raises the leader's rejection, and never makes one up.",
+    "linearizability",
+)
+
+# Whole groups
+LINEARIZABLE = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "To its clients, the group behaves like a single server that never crashes.",
+    "linearizability",
+)
+FAST = Requirement(
+    THROUGHPUT,
+    Kind.COST,
+    "A clerk completes 100 puts per second, so neither it nor the leader sleeps during a put.",
+)
+COMPLETES = Requirement(
+    None, Kind.PROGRESS, "Every operation gets its result once the group has a leader."
+)
+
+# Step 3
+SAME_REPLY = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "Every server recognizes a duplicate by its client and number, and gives it no result other than "
+    "the original's.",
+    "exactly-once execution",
+)
+EXECUTED_ONCE = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "A server executes each new request as in lab `exactly_once`, and a duplicate changes nothing.",
+    "exactly-once execution",
+)
+RESTORES_TABLE = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "A server that has restored a snapshot has the same values, request numbers and stored replies as "
+    "the server that took it.",
+    "exactly-once execution",
+)
+OPERATION_ONCE = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "Each operation has its own client name and number, which its retries share, and the servers "
+    "execute it once.",
+    "exactly-once execution",
+)
+ACCEPTS_LATEST = Requirement(
+    EXACTLY_ONCE,
+    Kind.PROGRESS,
+    "A clerk has a unique name and rising numbers, and only a request that is older than its latest "
+    "one gets OldRequest.",
+)

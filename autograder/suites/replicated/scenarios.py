@@ -180,6 +180,7 @@ async def deposed_after_an_outage(group: KVGroup) -> None:
     """Check that an entry that has waited for half an hour is not reported as unexecuted."""
     server, body = group.leader.id, {"type": "put", "key": "late", "value": "a", "version": 0}
     put = Request(f"put('late', 'a', 0) at {server}", call(group.cluster.client, server, body))
+    put.between(group.cluster, group.cluster.client.id, server)
     await put.expect_pending(_UNCOMMITTED)
     await pause(group)
     await asyncio.wait([put.task], timeout=REPLY_LIMIT)

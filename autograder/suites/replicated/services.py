@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from abc import abstractmethod
+from functools import partial
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
+from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.diagnosis import diagnose_server
 from autograder.suites.replicated.harness import SERVER, clerk_request
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.fake_raft import FAKE_RAFT, Server
@@ -26,6 +29,7 @@ class ServiceGroup(ScriptedGroup):
     def __init__(self, cluster: Cluster, program: str, max_log: int, size: int = 3) -> None:
         names = tuple(f"n{n + 1}" for n in range(size))
         super().__init__(cluster, program, names, raft=FAKE_RAFT, max_log=max_log)
+        cluster.trace.diagnoses.append(partial(diagnose_server, cluster))
 
     @abstractmethod
     async def pad(self) -> None:
@@ -38,9 +42,11 @@ class ServiceGroup(ScriptedGroup):
         while self.leader.saved.last <= last:
             await self.pad()
             self.check_log_size(self.leader)
-            assert self.last < last + 50, (
+            req.SHORT_LOG.check(
+                self.last < last + 50,
                 f"{self.leader.id} took no snapshot during 50 puts of {len(PADDING)} bytes; expected "
-                f"one whenever the log exceeds max_log = {MAX_LOG}"
+                f"one whenever the log exceeds max_log = {MAX_LOG}",
+                at_fault=self.leader.id,
             )
 
     def check_log_size(self, server: Server) -> None:
@@ -49,9 +55,11 @@ class ServiceGroup(ScriptedGroup):
         sizes = [entry.size for entry in self.log if first < entry.index <= last]
         total = sum(sizes) - max((size for size in sizes if size > MAX_LOG), default=0)
         start = f"its snapshot at index {first}" if first else "the start of its log"
-        assert total <= 2 * MAX_LOG, (
+        req.SHORT_LOG.check(
+            total <= 2 * MAX_LOG,
             f"{server.id} has applied {len(sizes)} entries of {sum(sizes):,} bytes since {start}; "
-            f"expected at most {2 * MAX_LOG:,} bytes, twice max_log"
+            f"expected at most {2 * MAX_LOG:,} bytes, twice max_log",
+            at_fault=server.id,
         )
 
 
@@ -111,7 +119,9 @@ class OnceGroup(ServiceGroup):
         if operation in self._sent:
             name = f"the duplicate of {name}"
         self._sent.add(operation)
-        return Request(name, call(self._clients[id], server.id, body))
+        return Request(name, call(self._clients[id], server.id, body)).between(
+            self.cluster, id, server.id
+        )
 
     async def pad(self) -> None:
         """Fill the log with one large put of the key "padding"."""

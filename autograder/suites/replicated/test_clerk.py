@@ -4,9 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
+from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.diagnosis import diagnose_clerk
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, Outcome, Request, invoke
 from autograder.suites.support.scripted_group import skip_time
@@ -50,6 +53,7 @@ _KINDS = {
 async def _start_clerk(cluster: Cluster, size: int) -> tuple[FakeGroup, Session]:
     """Start a clerk and scripted servers, whose store has "a" at version 1 under "x"."""
     group = FakeGroup(cluster, size)
+    cluster.trace.diagnoses.append(partial(diagnose_clerk, group))
     [clerk] = await cluster.clients(1, CLERK, servers=group.servers)
     await invoke(clerk, "put", "x", "a", 0).expect(OK, within=_FIND_LIMIT)
     return group, clerk
@@ -67,7 +71,7 @@ async def run(group: FakeGroup, clerk: Session, kind: Kind, seconds: float) -> N
     Use it only where a failed attempt cannot have been executed, so that `Maybe` is never correct.
     """
     operation = await begin(group, clerk, kind)
-    await operation.expect(kind.outcome, because="that was the leader's reply", within=seconds)
+    await operation.expect(kind.outcome, because="that is the leader's reply", within=seconds)
 
 
 @points(4)
@@ -81,11 +85,12 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
             await run(group, clerk, kind, _FIND_LIMIT)
             for following in (GET, _STALE_PUT):
                 operation, earlier = await begin(group, clerk, following), len(group.attempts)
-                await operation.expect(following.outcome, because="that was the leader's reply")
+                await operation.expect(following.outcome, because="that is the leader's reply")
                 if (sent := len(group.attempts) - earlier) != 1:
                     raise operation.failure(
                         f"took {sent} requests; expected one, because {leader} had replied to the "
-                        "previous operation and is still the leader"
+                        "previous operation and is still the leader",
+                        req.REMEMBERS_LEADER,
                     )
 
 
@@ -165,7 +170,7 @@ async def test_nobody_leads_for_long(cluster: Cluster) -> None:
         await operation.expect_pending("there is no leader")
         group.elect(group.servers)
         await operation.expect(
-            kind.outcome, because="that was the leader's reply", within=_DEFAULT_LIMIT
+            kind.outcome, because="that is the leader's reply", within=_DEFAULT_LIMIT
         )
     [clerk] = await cluster.clients(1, CLERK, servers=group.servers[:3])
     await _run_during_outage(group, clerk, _PUT, group.servers[:3], 3 * _ROUNDS)
@@ -181,19 +186,26 @@ async def _run_during_outage(
     await asyncio.sleep(_IN_FLIGHT)
     group.leader = None
     operation, first = await begin(group, clerk, kind), len(group.attempts)
+    group.cluster.injected("the group loses its leader")
+    began = group.cluster.now
     for second in range(2 * _MAX_OUTAGE):
         earlier = len(group.attempts)
         await asyncio.sleep(1.0)
         if (sent := len(group.attempts) - earlier) > _MAX_RATE:
             raise operation.failure(
-                f"sent {sent} requests in a second; expected at most {_MAX_RATE}"
+                f"sent {sent} requests in a second; expected at most {_MAX_RATE}",
+                req.REQUEST_RATE,
+                at_fault=clerk.id,
             )
         await operation.expect_pending("there is no leader")
         if sent and (len(group.attempts) - first >= requests or second >= _MAX_OUTAGE):
             break
+    group.cluster.injected(
+        f"a leader is elected after {group.cluster.now - began:.0f} s without one"
+    )
     group.elect(servers)
     await operation.expect(
-        kind.outcome, because="that was the leader's reply", within=_RECOVERY_LIMIT
+        kind.outcome, because="that is the leader's reply", within=_RECOVERY_LIMIT
     )
 
 
@@ -202,6 +214,7 @@ async def _run_during_outage(
 async def test_far_servers(cluster: Cluster) -> None:
     """A clerk completes its operations when each message takes half a second."""
     group, clerk = await _start_clerk(cluster, 3)
+    group.is_far = True
     with cluster.network.rule(rules.delay(0.4, 0.5)):
         for leader in cluster.random.sample(group.servers, 3):
             group.leader = leader

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.checkers import VersionedStore
+from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
 from autograder.suites.replicated.services import MAX_LOG
 from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
@@ -60,14 +61,19 @@ async def all_faults(shop: Workload) -> None:
     await cut_power(shop)
 
 
+def _check_history(workload: Workload) -> None:
+    with req.LINEARIZABLE.checking():
+        assert_linearizable(workload.group.cluster.history, VersionedStore)
+    workload.must_overlap_faults()
+
+
 @points(3)
 @enforces(section=INVARIANTS)
 async def test_leaders_are_killed(cluster: Cluster) -> None:
     """The store stays linearizable while one leader after another crashes."""
     workload = await start_workload(await start_group(cluster, 3), 5)
     await workload.run_during(crash_leaders(workload))
-    assert_linearizable(cluster.history, VersionedStore)
-    workload.must_overlap_faults()
+    _check_history(workload)
 
 
 @points(4)
@@ -76,8 +82,7 @@ async def test_leaders_of_minorities(cluster: Cluster) -> None:
     """The store stays linearizable while leaders are partitioned into a minority."""
     workload = await start_workload(await start_group(cluster, 5), 5, readers=3)
     await workload.run_during(split(workload))
-    assert_linearizable(cluster.history, VersionedStore)
-    workload.must_overlap_faults()
+    _check_history(workload)
 
 
 @points(4)
@@ -86,8 +91,7 @@ async def test_all_are_killed(cluster: Cluster) -> None:
     """No result that a client has received is lost when all servers lose power at once."""
     workload = await start_workload(await start_group(cluster, 5, MAX_LOG), 5)
     await workload.run_during(cut_power(workload))
-    assert_linearizable(cluster.history, VersionedStore)
-    workload.must_overlap_faults()
+    _check_history(workload)
 
 
 @points(4)
@@ -99,8 +103,7 @@ async def test_everything_at_once(cluster: Cluster) -> None:
     workload = await start_workload(group, 12)
     end_after_stall(cluster, cluster.network.unreliable().remove, LOSSY_OPERATION_LIMIT)
     await workload.run_during(all_faults(workload))
-    assert_linearizable(cluster.history, VersionedStore)
-    workload.must_overlap_faults()
+    _check_history(workload)
 
 
 async def _run_on_fake_raft(cluster: Cluster) -> None:
@@ -129,8 +132,7 @@ async def _check_under_crashes(group: Group) -> None:
     workload = await start_workload(group, 3)
     await workload.run_during(crash_leaders(workload))
     await workload.run_during(cut_power(workload))
-    assert_linearizable(group.cluster.history, VersionedStore)
-    workload.must_overlap_faults()
+    _check_history(workload)
 
 
 @points(1)
@@ -146,8 +148,10 @@ async def test_pace(cluster: Cluster) -> None:
     for n in range(_MIN_THROUGHPUT):
         await clerk.must_put("x", f"v{n}", n + 1)
     took = cluster.now - begin
-    assert took <= 1.0, (
-        f"{clerk.id} took {took:.2f} s for {_MIN_THROUGHPUT} puts; expected at most 1 s"
+    req.FAST.check(
+        took <= 1.0,
+        f"{clerk.id} took {took:.2f} s for {_MIN_THROUGHPUT} puts; expected at most 1 s",
+        involved=[clerk.id],
     )
 
 

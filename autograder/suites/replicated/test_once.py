@@ -8,6 +8,7 @@ from itertools import count
 from pathlib import Path
 
 from autograder.checkers import KeyValue
+from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.group import start_group
 from autograder.suites.replicated.services import (
     MAX_LOG,
@@ -27,6 +28,7 @@ from autograder.suites.support.requests import (
     UNAVAILABLE,
     Outcome,
     Request,
+    RequestFailed,
     describe,
     invoke,
 )
@@ -251,7 +253,11 @@ async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
             await _expect(other, ("put", key, "a"), OK)
             with cluster.network.hold(partial(_has_type, f"{type}_ok"), limit=1) as hold:
                 write = invoke(writer, type, key, "b")
-                [reply] = await hold.wait(_OPERATION_LIMIT, f"a server replies to {write.name}")
+                with req.COMPLETES.checking():
+                    [reply] = await hold.wait(_OPERATION_LIMIT, f"a server replies to {write.name}")
+            cluster.injected(
+                f"the reply to {write.name} is {'replaced by Deposed' if deposed else 'lost'}"
+            )
             before = "ab" if type == "append" else "b"
             await _expect(other, ("append", key, "c"), before)
             if deposed:
@@ -323,8 +329,11 @@ async def test_each_append_is_done_once(cluster: Cluster) -> None:
     workload = Workload(group, [partial(_append, clerk, count()) for clerk in clerks])
     end_after_stall(cluster, cluster.network.unreliable().remove, _LIMIT_UNDER_FAULTS)
     await workload.run_during(all_faults(workload))
-    check_appends(cluster.history, "x", await _value_of(clerks[0], "get", "x"))
-    assert_linearizable(cluster.history, KeyValue)
+    value = await _value_of(clerks[0], "get", "x")
+    with req.OPERATION_ONCE.checking():
+        check_appends(cluster.history, "x", value)
+    with req.LINEARIZABLE.checking():
+        assert_linearizable(cluster.history, KeyValue)
     workload.must_overlap_faults()
 
 
@@ -341,7 +350,7 @@ async def _value_of(clerk: Session, name: str, *args: str) -> str:
     operation = invoke(clerk, name, *args, type=str)
     outcome = await operation.outcome(_LIMIT_UNDER_FAULTS)
     if not isinstance(outcome, str):
-        raise operation.failure(f"ended with {describe(outcome)}; expected a value")
+        raise RequestFailed(operation, f"ended with {describe(outcome)}; expected a value", outcome)
     return outcome
 
 

@@ -6,6 +6,7 @@ import asyncio
 import math
 from collections.abc import Awaitable, Callable, Sequence
 
+from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.counting import check_counter
 from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
 from autograder.suites.replicated.scenarios import SCENARIOS, create_key
@@ -66,9 +67,11 @@ async def _fill_log(group: KVGroup, requests: Sequence[tuple[object, ...]]) -> N
     allowed = math.ceil(2.5 * size / MAX_LOG) + 1
     for server, before in zip(group.servers, earlier, strict=True):
         taken = len(server.snapshots) - before
-        assert taken <= allowed, (
+        req.FEW_SNAPSHOTS.check(
+            taken <= allowed,
             f"{server.id} took {taken} snapshots for {len(requests)} commands of {size:,} bytes in "
-            f"all; expected about one for every {MAX_LOG:,} bytes"
+            f"all; expected about one for every {MAX_LOG:,} bytes",
+            at_fault=server.id,
         )
 
 
@@ -80,7 +83,9 @@ async def test_no_snapshots_are_wanted(cluster: Cluster) -> None:
     for n in range(60):
         await group.expect(("put", "x", 1_000 * "v", n), OK, because=f"the key has version {n}")
     taken = len(group.leader.snapshots)
-    assert not taken, f"n1 took {taken} snapshots; expected none, because max_log is 0"
+    req.FEW_SNAPSHOTS.check(
+        not taken, f"n1 took {taken} snapshots; expected none, because max_log is 0"
+    )
 
 
 @optional
@@ -96,9 +101,10 @@ async def test_snapshot_stays_small(cluster: Cluster) -> None:
         await group.do("get", "x")
     await group.take_snapshot()
     after = len(group.leader.saved.data)
-    assert after - before <= _MAX_GROWTH, (
+    req.SMALL_SNAPSHOT.check(
+        after - before <= _MAX_GROWTH,
         f"n1's snapshot grew from {before:,} to {after:,} characters during {_OPERATIONS} gets and "
-        f"puts of one key; expected it to grow by at most {_MAX_GROWTH}"
+        f"puts of one key; expected it to grow by at most {_MAX_GROWTH}",
     )
 
 
@@ -240,9 +246,11 @@ async def _disk_full_for_snapshots(group: KVGroup, outage: float = 0.0) -> None:
     while len(server.snapshots) == earlier and cluster.now < end:
         await group.do("get", "x")  # so small that these alone need no snapshot
         await asyncio.sleep(0.5)
-    assert len(server.snapshots) > earlier, (
+    req.RETRIES_SNAPSHOT.check(
+        len(server.snapshots) > earlier,
         f"{server.id} took no snapshot in the {RETRY_LIMIT:g} s after its disk had space again; expected "
-        f"one, because its log exceeds max_log"
+        f"one, because its log exceeds max_log",
+        at_fault=server.id,
     )
     await _check_snapshot(group, key, puts)
 
@@ -260,7 +268,8 @@ async def _disk_full_for_commands(group: KVGroup) -> None:
     await asyncio.sleep(REPLY_LIMIT)
     await group.finish(put, get)
     if rejected:
-        await group.expect(("get", key), ("a", 1), because="the later put ended with an error")
+        with req.FULL_DISK_IS_FINAL.checking(at_fault=server.id):
+            await group.expect(("get", key), ("a", 1), because="the later put ended with an error")
         await group.expect(("put", key, "b", 1), OK, because="the disk has space again")
     else:
         await put.expect_error(OK, because="the disk has space again")

@@ -9,7 +9,9 @@ from pathlib import Path
 from typing import Any
 
 from autograder.checkers import VersionedStore
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
+from autograder.suites.shards.diagnosis import diagnose_store
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.harness import SERVER, start_group
 from autograder.suites.support.fake_log import FAKE_LOG, PATIENT_ASK
@@ -36,6 +38,7 @@ class Deployment:
         self.cluster = cluster
         self.config_store = board
         self.groups = groups
+        cluster.trace.diagnoses.append(partial(diagnose_store, cluster))
         self._apps = apps
 
     async def start_controller(self) -> Member:
@@ -53,7 +56,8 @@ class Deployment:
         what = (
             f"{mover.id}'s {name}({group!r}) returns" if group else f"{mover.id}'s {name}() returns"
         )
-        await within(CHANGE_LIMIT, self.cluster.ask(mover, name, *args, type=None), what)
+        with req.COMPLETES.checking(involved=[mover.id]):
+            await within(CHANGE_LIMIT, self.cluster.ask(mover, name, *args, type=None), what)
 
     async def clients(self, number: int) -> list[Clerk]:
         """Start `number` of the student's clerks."""
@@ -87,18 +91,24 @@ class Deployment:
     def unmoved_shard(self, group: str) -> int:
         """Return a shard that a group keeps during the reconfiguration in progress."""
         config = self.config_store.config
-        assert config is not None and config.before is not None, (  # noqa: PT018
-            "1 s after a reconfiguration began with a group down, the stored configuration has no "
-            "`before`; expected the reconfiguration to be in progress"
-        )
+        with req.STORES_CONFIG.checking(files=req.CONTROLLER_FILES):
+            assert config is not None and config.before is not None, (  # noqa: PT018
+                "1 s after a reconfiguration began with a group down, the stored configuration has no "
+                "`before`; expected the reconfiguration to be in progress"
+            )
         both = zip(config.before.owners, config.owners, strict=False)
         kept = [shard for shard, owners in enumerate(both) if owners == (group, group)]
-        assert kept, f"all shards of group {group} move; expected it to keep its share"
+        req.FEW_MOVES.check(
+            kept,
+            f"all shards of group {group} move; expected it to keep its share",
+            files=req.CONTROLLER_FILES,
+        )
         return kept[0]
 
     def check(self) -> None:
         """Check that the clients' history is linearizable."""
-        assert_linearizable(self.cluster.history, VersionedStore)
+        with req.LINEARIZABLE.checking():
+            assert_linearizable(self.cluster.history, VersionedStore)
 
 
 async def _update_random_key(cluster: Cluster, clerk: Clerk, keys: Sequence[str]) -> None:

@@ -8,15 +8,13 @@ from collections.abc import Iterator, Sequence
 
 from autograder.checkers.labels import describe_error, key_of
 from autograder.report.diagram_input import Scene
-from autograder.report.events.blame import split_failure
 from autograder.report.events.folding import select_events
-from autograder.report.events.model import WORD, DiagramEvent
+from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span, find_spans
 from autograder.report.events.timeline import LaneIndexes, Timeline
 from autograder.suites.shards.configs import KEY, shard_of
 from autograder.testing import Event
 
-_SHARD = re.compile(r"\bshard \d+")
 _CLIENT_REQUESTS = "get", "put"
 # a group's replies on gaining and losing a shard
 _INSTALLED, _FROZEN = ("install_ok", "freeze_ok")
@@ -76,17 +74,14 @@ class ShardsTimeline(Timeline):
 
     def _shard(self) -> str:
         """Return the shard that the failure concerns, or else that of the last key requested, or ""."""
-        message = split_failure(self.scene.seen)[1]
-        if named := _SHARD.search(message):
-            return named[0]
+        if (failure := self.scene.failure) and "shard" in failure.details:
+            return f"shard {failure.details['shard']}"
         requested = [
             event.key
             for event in self.events
             if event.name in _CLIENT_REQUESTS and event.key not in ("", KEY)
         ]
-        words = set(WORD.findall(message))
-        keys = [key_of(operation) for operation in self.scene.evidence]
-        keys += [key for key in requested if key in words] + requested[-1:]
+        keys = [key_of(operation) for operation in self.scene.evidence] + requested[-1:]
         return f"shard {shard_of(keys[0])}" if keys else ""
 
     def select(self) -> list[int]:

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from functools import partial
 from itertools import count
 from typing import Any
 
 import msgspec
 
 from autograder.checkers.history import format_call, short
+from autograder.suites.shards import requirements as req
+from autograder.suites.shards.config_history import diagnose_controllers
 from autograder.suites.shards.configs import KEY, SHARDS, Config, shard_of
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.fake_store import (
@@ -20,7 +23,7 @@ from autograder.suites.support.fake_store import (
     no_faults,
 )
 from autograder.suites.support.requests import WRONG_GROUP
-from autograder.testing import Cluster, Message
+from autograder.testing import Cluster, Message, Violation
 from labs.node.messages import decode_envelope
 
 decode = msgspec.json.Decoder(dict[str, Any]).decode
@@ -31,7 +34,9 @@ class ConfigStore:
 
     def __init__(self, cluster: Cluster, policy: Policy = no_faults) -> None:
         self.store = FakeStore(cluster, policy)
+        self.is_contended = False  # whether controllers have run concurrently since the last check
         self._cluster = cluster
+        cluster.trace.diagnoses.append(partial(diagnose_controllers, cluster, self.store))
 
     @property
     def config(self) -> Config | None:
@@ -44,22 +49,29 @@ class ConfigStore:
                 f"the configuration store has {short(text)} under {KEY!r} ({error}); expected the "
                 "result of `Config.text()`"
             )
-            self._cluster.engine.fail(AssertionError(problem))
+            self._cluster.engine.fail(req.STORES_CONFIG.broken(problem, files=req.CONTROLLER_FILES))
             return None
 
     def check_groups(self, groups: str) -> Config:
         """Require a configuration with exactly these groups and no move in progress, and return it."""
         config = self.config
-        assert config is not None, (
-            "the configuration store is empty after the controller returned; expected a configuration"
-        )
-        assert config.before is None, (
+        with req.MAKES_CHANGE.checking(files=req.CONTROLLER_FILES):
+            assert config is not None, (
+                "the configuration store is empty after the controller returned; expected a configuration"
+            )
+        req.AWAITS_SHARDS.check(
+            config.before is None,
             f"configuration {config.number} still has `before` after the controller returned; "
-            "expected the reconfiguration to be complete"
+            "expected the reconfiguration to be complete",
+            files=req.CONTROLLER_FILES,
         )
-        assert {*config.groups} == {*groups}, (
+        requirement = req.CHANGES_ONCE if self.is_contended else req.MAKES_CHANGE
+        self.is_contended = False
+        requirement.check(
+            {*config.groups} == {*groups},
             f"the configuration has the groups {', '.join(sorted(config.groups))}; expected "
-            f"{', '.join(sorted(groups))}"
+            f"{', '.join(sorted(groups))}",
+            files=req.CONTROLLER_FILES,
         )
         return config
 
@@ -96,16 +108,20 @@ class FakeGroupsBase(ABC):
 
         def receive(message: Message) -> None:
             self.requests += 1
-            if group not in self.silent and id in self.servers[group]:
+            if group in self.silent:
+                self._cluster.injected(f"group {group} is down")
+            elif id not in self.servers[group]:
+                self._cluster.injected(f"{id} is down, because group {group} now has other servers")
+            else:
                 self._receive(group, message)
 
         self.servers[group] = (id,)
         self._cluster.attach(id, receive)
         self._cluster.trace.names[id] = f"scripted group {group}"
 
-    def fail(self, message: str) -> None:
+    def fail(self, violation: Violation) -> None:
         """End the test with a failure."""
-        self._cluster.engine.fail(AssertionError(message))
+        self._cluster.engine.fail(violation)
 
     @abstractmethod
     def _receive(self, group: str, message: Message) -> None:
@@ -152,14 +168,18 @@ class FakeGroups(FakeGroupsBase):
             highest = max(used for name, used in self._puts if name == client)
             if number < highest:
                 self.fail(
-                    f"the clerk {short(client)} sent a new put with the number {number} after one with "
-                    f"{highest}; expected a higher number"
+                    req.NEW_NUMBER.broken(
+                        f"the clerk {short(client)} sent a new put with the number {number} after one with "
+                        f"{highest}; expected a higher number"
+                    )
                 )
         first, reply = self._puts[client, number]
         if first != put:
             self.fail(
-                f"{_text(put)} and the earlier {_text(first)} both have the client {short(client)} and "
-                f"the number {number}; expected a different client name or a higher number"
+                req.NEW_NUMBER.broken(
+                    f"{_text(put)} and the earlier {_text(first)} both have the client {short(client)} and "
+                    f"the number {number}; expected a different client name or a higher number"
+                )
             )
         return reply
 

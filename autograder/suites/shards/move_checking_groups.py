@@ -7,6 +7,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS
 from autograder.suites.shards.fakes import ConfigStore, FakeGroupsBase
 from autograder.suites.support.endpoints import send_reply
@@ -68,8 +69,11 @@ class MoveCheckingGroups(FakeGroupsBase):
             and self.leftover()
         ):
             self.fail(
-                f"{request.client} wrote configuration {current.number} without `before` while "
-                f"{self.leftover()}; expected that write only after the last delete"
+                (req.DELETES if all(self._owners) else req.STEP_ORDER).broken(
+                    f"{request.client} wrote configuration {current.number} without `before` while "
+                    f"{self.leftover()}; expected that write only after the last delete",
+                    at_fault=request.client,
+                )
             )
         return self.policy(request)
 
@@ -84,13 +88,17 @@ class MoveCheckingGroups(FakeGroupsBase):
         """Handle a freeze, install or delete, and return the reply. A wrong new one fails the test."""
         move, sent = Move(shard, config), f"{self._sender} sent group {group}"
         if not 0 <= shard < SHARDS:
-            self.fail(f"{sent} a {type} of {move}; expected a shard below {SHARDS}")
+            problem = f"{sent} a {type} of {move}; expected a shard below {SHARDS}"
+            self.fail(req.BALANCED.broken(problem, at_fault=self._sender))
             return {"type": f"{type}_ok", "state": ""}
         has_effect = type != "delete" or self._frozen.get(move) == group
         if has_effect and (type, group, move) not in self._steps:
             self._steps.add((type, group, move))
             if problem := self._problem(group, type, move, state):
-                self.fail(f"{sent} the first {type} of {move} {problem}")
+                message = f"{sent} the first {type} of {move} {problem}"
+                self.fail(
+                    req.STEP_ORDER.broken(message, at_fault=self._sender, details={"shard": shard})
+                )
             self._record(group, type, move)
         if type != "freeze":
             return {"type": f"{type}_ok"}

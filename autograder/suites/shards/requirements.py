@@ -1,17 +1,267 @@
 """The rules of the `shards` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Rule
+from autograder.failure import INVARIANTS
+from autograder.testing import Kind, Requirement, Rule
 
+MOVE = Rule("shards", "How a shard moves", section="How a shard moves")
 BALANCE = Rule("shards", "Balance", 1)
 OWNERSHIP = Rule("shards", "Ownership", 2)
-A_SHARD_MOVES_WITH_ITS_VALUES_ITS_VERSIONS_AND_ITS_DEDUPLICATION_TABLE = Rule(
+CONTENTS = Rule(
     "shards", "A shard moves with its values, its versions and its deduplication table", 3
 )
-CONFIGURATION_NUMBERS = Rule("shards", "Configuration numbers", 4)
-DELETED_KEYS_AND_VALUES = Rule("shards", "Deleted keys and values", 5)
-THE_CLERK = Rule("shards", "The clerk", 6)
-THE_CONTROLLER = Rule("shards", "The controller", 7)
-CONTROLLER_CRASHES = Rule("shards", "Controller crashes", 8)
-CONCURRENT_CONTROLLERS = Rule("shards", "Concurrent controllers", 9)
+NUMBERS = Rule("shards", "Configuration numbers", 4)
+DELETION = Rule("shards", "Deleted keys and values", 5)
+CLERK = Rule("shards", "The clerk", 6)
+CONTROLLER = Rule("shards", "The controller", 7)
+CRASHES = Rule("shards", "Controller crashes", 8)
+CONCURRENCY = Rule("shards", "Concurrent controllers", 9)
 LINEARIZABILITY = Rule("shards", "Linearizability", section=INVARIANTS)
-AT_MOST_ONE_OWNER_AND_NO_LOSS = Rule("shards", "At most one owner, and no loss", section=INVARIANTS)
+NO_LOSS = Rule("shards", "At most one owner, and no loss", section=INVARIANTS)
+
+CONTROLLER_FILES = "shards/mover.py", "shards/spread.py"
+
+# Assignment
+BALANCED = Requirement(
+    BALANCE,
+    Kind.DEVIATION,
+    "Each of the twelve shards belongs to a current group, and the groups' counts differ by at most one.",
+)
+FEW_MOVES = Requirement(
+    BALANCE, Kind.COST, "A shard moves only if its group has left or has more than its share."
+)
+
+# Servers
+SERVES = Requirement(
+    OWNERSHIP,
+    Kind.PROGRESS,
+    "A group executes gets and puts for every shard that it has installed and not frozen since, even "
+    "if an earlier attempt got WrongGroup.",
+)
+REFUSES = Requirement(
+    OWNERSHIP,
+    Kind.SAFETY,
+    "A get or put gets WrongGroup unless the group has the shard at that request's position in the log.",
+    "exclusive ownership of shards",
+)
+REPLIES = Requirement(
+    OWNERSHIP,
+    Kind.PROGRESS,
+    "The leader replies to a get or put with its result, or with WrongGroup if the group lacks the shard.",
+)
+RESULT_FROM_LOG = Requirement(
+    OWNERSHIP,
+    Kind.SAFETY,
+    "A server replies with a result only after the request's log entry has been applied.",
+    "linearizability",
+)
+ERROR_FROM_LOG = Requirement(
+    OWNERSHIP,
+    Kind.DEVIATION,
+    "Only the log decides on WrongGroup, so a follower or a deposed leader passes on the log's error.",
+)
+ACKNOWLEDGES = Requirement(
+    MOVE,
+    Kind.PROGRESS,
+    "A group replies to a `Freeze` with the shard's state, and acknowledges an `Install` or a `Delete`.",
+)
+ACKNOWLEDGES_OLD = Requirement(
+    NUMBERS,
+    Kind.PROGRESS,
+    "A group replies normally to a duplicate or late `Freeze`, `Install` or `Delete`.",
+)
+KEEPS_SERVING = Requirement(
+    NUMBERS,
+    Kind.PROGRESS,
+    "A duplicate or late `Freeze` or `Delete` does not stop a group from serving a shard.",
+)
+IGNORES_OLD_STEP = Requirement(
+    NUMBERS,
+    Kind.SAFETY,
+    "A duplicate or late `Freeze`, `Install` or `Delete` changes nothing, even after the shard is "
+    "deleted.",
+    "linearizability",
+)
+MOVES_DATA = Requirement(
+    CONTENTS,
+    Kind.SAFETY,
+    "After an install, a shard has exactly the values, versions and deduplication table that it had "
+    "at the freeze.",
+    "linearizability",
+)
+PUT_ONCE = Requirement(
+    CONTENTS,
+    Kind.SAFETY,
+    "A put is executed or rejected once, at any group, and a duplicate of a client's last put gets "
+    "the same reply. WrongGroup does not count.",
+    "exactly-once execution",
+)
+KEEPS_FROZEN_DATA = Requirement(
+    NO_LOSS,
+    Kind.SAFETY,
+    "A shard reaches its new group with all its data, even if steps of a move are repeated or arrive "
+    "late.",
+    "the durability of shards",
+)
+STORE_RESULT = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "Gets and puts have the same results as in lab `kv`.",
+    "linearizability",
+)
+RIGHT_REJECTION = Requirement(
+    LINEARIZABILITY,
+    Kind.DEVIATION,
+    "A rejected put gets KeyDoesNotExist for a missing key, and PreconditionFailed for a wrong version.",
+)
+ANY_STRING = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "Any string, even the empty one, works as a key or a value, and survives moves and snapshots.",
+    "linearizability",
+)
+FREES_SPACE = Requirement(
+    DELETION,
+    Kind.COST,
+    "After a `Delete`, the shard's keys and values take no space in memory or in snapshots.",
+)
+
+# Clerks
+FINDS_SHARD = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk rereads the configuration and tries a shard's old and new group. It finds the shard "
+    "within 1 s, or within 3 s if one group is down.",
+)
+KEEPS_TRYING = Requirement(
+    CLERK,
+    Kind.PROGRESS,
+    "A clerk waits until a group serves the shard, and raises only that group's KeyDoesNotExist or "
+    "PreconditionFailed.",
+)
+ONE_REQUEST = Requirement(
+    CLERK,
+    Kind.COST,
+    "Once a clerk has found a shard, an operation takes one request to that group and none to the "
+    "configuration store.",
+)
+CLERK_RATE = Requirement(
+    CLERK, Kind.COST, "A clerk sends at most 100 requests per second for one operation."
+)
+NEW_NUMBER = Requirement(
+    CLERK,
+    Kind.SAFETY,
+    "Each clerk has a unique name, even after a restart, and gives each new put a higher number.",
+    "exactly-once execution",
+)
+SAME_NUMBER = Requirement(
+    CONTENTS,
+    Kind.SAFETY,
+    "Every attempt at a put has the same client name and number, so that the put is executed only once.",
+    "exactly-once execution",
+)
+RETURNS_REPLY = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "A clerk sends each operation as a new request, and returns the reply of the group that has the "
+    "shard.",
+    "linearizability",
+)
+
+# Controllers
+STEP_ORDER = Requirement(
+    MOVE,
+    Kind.SAFETY,
+    "A controller stores the new configuration, freezes the shard at the old group, installs that "
+    "state at the new group, and only then deletes it.",
+    "the durability of shards",
+)
+STEPS_HAPPEN = Requirement(
+    MOVE,
+    Kind.PROGRESS,
+    "A controller stores the new configuration, sends `Freeze`, `Install` and `Delete`, and stores it "
+    "again without `before`.",
+)
+DELETES = Requirement(
+    MOVE,
+    Kind.COST,
+    "A controller removes `before` only after the old groups have acknowledged every `Delete`.",
+)
+STORES_CONFIG = Requirement(
+    MOVE,
+    Kind.DEVIATION,
+    "A controller stores each new configuration as `Config.text()`, with a higher number and with the "
+    "old one in `before`.",
+)
+RETURNS = Requirement(
+    CONTROLLER,
+    Kind.PROGRESS,
+    "`join` and `leave` retry after timeouts, Maybe and conflicts, and return within 5 s once all "
+    "groups reply.",
+)
+AWAITS_SHARDS = Requirement(
+    CONTROLLER,
+    Kind.PROGRESS,
+    "A controller returns only when every shard is at its new owner and the configuration has no "
+    "`before`.",
+)
+MAKES_CHANGE = Requirement(
+    CONTROLLER,
+    Kind.PROGRESS,
+    "When it returns, `join` has added the group with the given servers unless it was a member, and "
+    "`leave` has removed it.",
+)
+CONTROLLER_RATE = Requirement(
+    CONTROLLER,
+    Kind.COST,
+    "A controller sends at most 100 requests per second while a group is down.",
+)
+FINISHES = Requirement(
+    CRASHES,
+    Kind.PROGRESS,
+    "`finish` completes any reconfiguration and returns, even after a timeout or Maybe, or if another "
+    "controller completes it first.",
+)
+FINISHES_FIRST = Requirement(
+    CRASHES,
+    Kind.SAFETY,
+    "A controller completes a stored reconfiguration, under its number, before it makes a change of "
+    "its own.",
+    "the durability of shards",
+)
+NO_OVERWRITE = Requirement(
+    CONCURRENCY,
+    Kind.SAFETY,
+    "A controller's put uses the version of the configuration that it builds on, so it never "
+    "overwrites a later one.",
+    "agreement on the configuration",
+)
+CHANGES_ONCE = Requirement(
+    CONCURRENCY,
+    Kind.DEVIATION,
+    "Each controller makes its change exactly once: it starts over if another one's put wins, and "
+    "never redoes a change that was undone.",
+)
+LATE_RETURNS = Requirement(
+    CONCURRENCY,
+    Kind.PROGRESS,
+    "A late controller notices that the stored configuration has changed, and does not wait for a "
+    "group that has left.",
+)
+
+# The whole store
+LINEARIZABLE = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "To its clients, the store behaves like a single server.",
+    "linearizability",
+)
+COMPLETES = Requirement(
+    None,
+    Kind.PROGRESS,
+    "Every operation and every reconfiguration completes once the groups that it needs are up.",
+)
+UNAFFECTED = Requirement(
+    CONTROLLER,
+    Kind.PROGRESS,
+    "A reconfiguration does not delay operations on shards that do not move.",
+)

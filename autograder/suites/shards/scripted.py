@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import asdict, dataclass
+from functools import partial
 from itertools import count
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
+from autograder.suites.shards.diagnosis import diagnose_server
 from autograder.suites.shards.harness import SERVER
 from autograder.suites.support import scripted_group
 from autograder.suites.support.endpoints import attach_client
@@ -20,6 +22,7 @@ from autograder.suites.support.requests import (
     UNAVAILABLE,
     Outcome,
     Request,
+    RequestFailed,
     call,
     describe,
 )
@@ -101,7 +104,9 @@ class Clients:
         if operation in self._sent and not isinstance(operation, Get):
             name = f"the duplicate of {name}"
         self._sent.add(operation)
-        return Request(name, call(self._client(sender), server.id, body))
+        return Request(name, call(self._client(sender), server.id, body)).between(
+            self._cluster, sender, server.id
+        )
 
     def _client(self, id: str) -> Client:
         if id not in self._clients:
@@ -182,12 +187,13 @@ async def state_of(freeze: Request) -> str:
     """Wait for the reply to a freeze, and return the serialized shard that it contains."""
     state = await freeze.outcome()
     if not isinstance(state, str):
-        raise freeze.failure(f"ended with {describe(state)}; expected FreezeOk")
+        raise RequestFailed(freeze, f"ended with {describe(state)}; expected FreezeOk", state)
     return state
 
 
 async def start_groups(cluster: Cluster, *names: str) -> list[ShardGroup]:
     """Start groups without shards, each with one server as its leader."""
+    cluster.trace.diagnoses.append(partial(diagnose_server, cluster))
     clients = Clients(cluster)
     groups = [ShardGroup(cluster, name, clients) for name in names]
     for group in groups:

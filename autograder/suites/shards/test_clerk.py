@@ -4,11 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterator
+from functools import partial
 from itertools import count
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config, key_in
+from autograder.suites.shards.diagnosis import diagnose_clerk
 from autograder.suites.shards.fakes import ConfigStore, FakeGroups
 from autograder.suites.support.rates import BURST_FACTOR
 from autograder.suites.support.requests import (
@@ -90,7 +93,9 @@ class ClerkHarness:
         if (requests, config_reads) != (1, 0):
             raise operation.failure(
                 f"sent {requests} group and {config_reads} configuration store requests; expected 1 "
-                "and 0, because the clerk had found the shard and the shard has not moved since"
+                "and 0, because the clerk had found the shard and the shard has not moved since",
+                req.ONE_REQUEST,
+                at_fault=self.clerk.id,
             )
 
     async def wait(self, operation: Request, seconds: float, because: str) -> None:
@@ -99,7 +104,9 @@ class ClerkHarness:
         await asyncio.sleep(seconds)
         if (sent := self.groups.requests - earlier) > _MAX_RATE * max(seconds, BURST_FACTOR):
             raise operation.failure(
-                f"sent {sent} requests in {seconds:g} s; expected at most {_MAX_RATE} per second"
+                f"sent {sent} requests in {seconds:g} s; expected at most {_MAX_RATE} per second",
+                req.CLERK_RATE,
+                at_fault=self.clerk.id,
             )
         await operation.expect_pending(because)
 
@@ -119,6 +126,9 @@ class ClerkHarness:
             owners[shard] = self.cluster.random.choice(
                 [name for name in "ABC" if name != owner[shard]]
             )
+            self.cluster.injected(
+                f"shard {shard} is reassigned from group {owner[shard]} to {owners[shard]}"
+            )
         await self.config_store.write(
             Config(before.number + 1, tuple(owners), {**self.groups.servers}, before)
         )
@@ -134,6 +144,7 @@ class ClerkHarness:
 
 async def start(cluster: Cluster, *, configured: bool = True) -> ClerkHarness:
     """Start clerks, and give each of three groups four shards."""
+    cluster.trace.diagnoses.append(partial(diagnose_clerk, cluster))
     config_store = ConfigStore(cluster)
     clerks = await cluster.clients(_CLERKS, _CLIENT, processes=1, store=config_store.store.id)
     harness = ClerkHarness(cluster, config_store, clerks)
@@ -323,7 +334,11 @@ async def test_put_across_a_move(cluster: Cluster) -> None:
             lambda item: item.src in servers and rejected not in bytes(item.line), limit=1
         ) as hold:
             operation = harness.begin(kind, shard)
-            await hold.wait(_FIND_LIMIT, f"{operation.name} reaches the group that has its shard")
+            with req.FINDS_SHARD.checking(at_fault=harness.clerk.id):
+                await hold.wait(
+                    _FIND_LIMIT, f"{operation.name} reaches the group that has its shard"
+                )
+        cluster.injected(f"the reply to {operation.name} is lost")
         await move(harness, shard)
         await harness.end(operation, kind, FAILOVER_LIMIT)
         await harness.settle()

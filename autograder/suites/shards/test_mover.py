@@ -11,6 +11,7 @@ from string import ascii_uppercase
 from typing import Any
 
 from autograder.checkers import MAYBE
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
@@ -25,13 +26,14 @@ from autograder.suites.support.fake_store import (
     unreliable,
 )
 from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import OK, Request
+from autograder.suites.support.requests import OK, Request, RequestFailed
 from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import (
     Cluster,
     Event,
     Member,
     Message,
+    Violation,
     cases,
     enforces,
     pairwise,
@@ -58,6 +60,20 @@ class ControllerHarness:
         self.cluster = cluster
         self.config_store = ConfigStore(cluster)
         self.groups = MoveCheckingGroups(cluster, self.config_store, names)
+        self._calls: dict[Request, tuple[str, str]] = {}  # the controller and the method of each
+        cluster.trace.diagnoses.append(self._diagnose)
+
+    def _diagnose(self, error: Exception) -> Violation | None:
+        if not isinstance(error, RequestFailed):
+            return None
+        controller, method = self._calls.get(error.request, ("", "join"))
+        if error.outcome is None and self.config_store.is_contended and self.groups.silent:
+            requirement = req.LATE_RETURNS
+        elif method == "finish":
+            requirement = req.FINISHES
+        else:
+            requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
+        return requirement.broken(str(error), at_fault=controller)
 
     async def start_controller(self, joined: str = "") -> Member:
         """Start a controller on a new node, and have it add the groups in `joined`."""
@@ -75,7 +91,9 @@ class ControllerHarness:
         text = operation_name(mover.id, name, *args)
         if name == "join":
             args.append(self.groups.servers[group])
-        return Request(text, self.cluster.ask(mover, name, *args, type=None))
+        request = Request(text, self.cluster.ask(mover, name, *args, type=None))
+        self._calls[request] = mover.id, name
+        return request
 
     async def change(self, mover: Member, name: str, group: str = "") -> None:
         """Have a controller run a `join`, a `leave` or a `finish`, which must return in time."""
@@ -91,31 +109,39 @@ class ControllerHarness:
             before: The previous configuration, if exactly one change has been made since.
         """
         current, members = self.config_store.check_groups(groups), self.groups.members(groups)
-        assert current.groups == members, (
-            f"the configuration has the servers {current.groups}; expected {members}"
+        req.MAKES_CHANGE.check(
+            current.groups == members,
+            f"the configuration has the servers {current.groups}; expected {members}",
         )
         for shard, (stored, serving) in enumerate(
             zip(current.owners, self.groups.owners(), strict=False)
         ):
             where = f"group {serving}" if serving else "no group"
-            assert stored == serving, (
+            req.AWAITS_SHARDS.check(
+                stored == serving,
                 f"{where} serves shard {shard} after the controller returned; expected group {stored}, as "
-                "in the configuration"
+                "in the configuration",
+                details={"shard": shard},
             )
         counts = Counter({group: current.owners.count(group) for group in groups})
-        assert counts.total() == SHARDS and max(counts.values()) - min(counts.values()) <= 1, (  # noqa: PT018
-            f"the groups have {dict(counts)} shards; expected {SHARDS} in all, differing by at most one"
+        req.BALANCED.check(
+            counts.total() == SHARDS and max(counts.values()) - min(counts.values()) <= 1,
+            f"the groups have {dict(counts)} shards; expected {SHARDS} in all, differing by at most one",
         )
         if before is not None:
-            assert current.number > before.number, (
-                f"the new configuration has the number {current.number}; expected more than {before.number}"
+            req.STORES_CONFIG.check(
+                current.number > before.number,
+                f"the new configuration has the number {current.number}; expected more than {before.number}",
             )
             moved = sum(a != b for a, b in zip(before.owners, current.owners, strict=True))
             least = fewest_moves(before.owners, groups)
-            assert moved <= least, f"{moved} shards moved; expected {least}, the fewest possible"
+            req.FEW_MOVES.check(
+                moved <= least, f"{moved} shards moved; expected {least}, the fewest possible"
+            )
         leftover = self.groups.leftover()
-        assert not leftover, (
-            f"{leftover} after the controller returned; expected it to send Delete first"
+        req.DELETES.check(
+            not leftover,
+            f"{leftover} after the controller returned; expected it to send Delete first",
         )
         return current
 
@@ -168,7 +194,8 @@ async def test_dead_group_is_awaited(cluster: Cluster) -> None:
         await changing.expect_pending(f"group {down} is down")
         if (sent := (harness.groups.requests - earlier) / _LONG_OUTAGE) > _MAX_RATE:
             raise changing.failure(
-                f"sent {sent:.0f} requests per second; expected at most {_MAX_RATE}"
+                f"sent {sent:.0f} requests per second; expected at most {_MAX_RATE}",
+                req.CONTROLLER_RATE,
             )
         await skip_time(cluster, _PAUSE_TIME, controller)
         await asyncio.sleep(CHANGE_LIMIT)
@@ -246,6 +273,9 @@ def _intercept_first_puts(harness: ControllerHarness, *, arrive: bool) -> None:
         if not isinstance(request, Put):
             store(message)
         elif request.version not in first:
+            cluster.injected(
+                f"a put of {message.src} raises Maybe, and is {'delayed' if arrive else 'lost'}"
+            )
             first[request.version] = message
             send_reply(cluster, message, error_body(MAYBE, "the put may have been done"))
         else:
@@ -343,6 +373,7 @@ async def test_work_is_finished(cluster: Cluster) -> None:
         groups = f"AB{joining}"
         owners = tuple(groups[shard % 3] for shard in cluster.random.sample(range(SHARDS), SHARDS))
         begun = Config(current.number + 1, owners, harness.groups.members(groups), current)
+        cluster.injected(f"a controller crashes after it has stored configuration {begun.number}")
         await harness.config_store.write(begun)
         for shard, (old, new) in enumerate(zip(current.owners, owners, strict=True)):
             if old != new:

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
 
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config
 from autograder.suites.shards.deployment import deploy
 from autograder.suites.shards.test_mover import (
@@ -51,6 +52,7 @@ async def test_several_move_at_once(cluster: Cluster) -> None:
                     await asyncio.gather(
                         *(deployment.change(who, name, group) for who, group in changes)
                     )
+                deployment.config_store.is_contended = True
                 deployment.config_store.check_groups(groups)
 
     await workload.run_during(change_all())
@@ -108,10 +110,12 @@ async def paused(
 
     with cluster.network.hold(fits, limit=1) as hold:
         changing = scene.begin(mover, name, group)
-        await hold.wait(CHANGE_LIMIT, f"{changing.name} leads to a {type} message")
+        with req.STEPS_HAPPEN.checking(at_fault=mover.id):
+            await hold.wait(CHANGE_LIMIT, f"{changing.name} leads to a {type} message")
     await cluster.pause(mover)
     await asyncio.sleep(_IN_FLIGHT)
     yield
+    scene.config_store.is_contended = True
     await cluster.resume(mover)
     hold.release()
     await changing.expect(OK, within=CHANGE_LIMIT)
@@ -139,6 +143,7 @@ async def test_who_writes_first(cluster: Cluster) -> None:
             await harness.change(other, name, "C")
         harness.check(groups)
     for name, groups in (("join", "ABCD"), ("leave", "AD"), ("join", "ABCD")):
+        harness.config_store.is_contended = True
         await asyncio.gather(harness.change(late, name, "B"), harness.change(other, name, "C"))
         harness.check(groups)
 

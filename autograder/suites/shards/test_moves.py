@@ -9,6 +9,7 @@ from pathlib import Path
 from random import Random
 
 from autograder.cluster.network_profile import NetworkProfile
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.support.fake_store import unreliable
@@ -82,13 +83,17 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
             begin = cluster.now
             await clerk.must_put(key, f"v{version}", version)
             took = cluster.now - begin
-            assert took <= _OPERATION_LIMIT, (
+            req.UNAFFECTED.check(
+                took <= _OPERATION_LIMIT,
                 f"a put of {key!r} took {took:.1f} s while group B was down; expected at most "
-                f"{_OPERATION_LIMIT:g} s, because its shard stays at group A"
+                f"{_OPERATION_LIMIT:g} s, because its shard stays at group A",
+                involved=[clerk.id],
             )
             await asyncio.sleep(0.05)
-        assert not changing.done(), (
-            f"{name}('C') returned; expected it to wait for group B, which is down"
+        req.AWAITS_SHARDS.check(
+            not changing.done(),
+            f"{name}('C') returned; expected it to wait for group B, which is down",
+            involved=[controller.id],
         )
         await deployment.groups["B"].restart(server)
         await changing

@@ -5,6 +5,7 @@ Most tests run under every condition of `scripted.CONDITIONS`, such as a restart
 
 from __future__ import annotations
 
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
 from autograder.suites.shards.moving_shard import MovingShard
 from autograder.suites.shards.scripted import (
@@ -238,12 +239,15 @@ async def test_any_text_travels(cluster: Cluster) -> None:
         await new.install(shard, 10, await old.freeze(shard, 10))
     await scripted_group.restart_from_snapshot(new)
     for key, value in values.items():
-        await new.check(
-            Get(key), (value, 1), because="the key had that value before the move and the restart"
-        )
-        await new.check(
-            new.clients.put("ann", key, "b", 0), MISMATCH, because="the key has version 1"
-        )
+        with req.ANY_STRING.checking():
+            await new.check(
+                Get(key),
+                (value, 1),
+                because="the key had that value before the move and the restart",
+            )
+            await new.check(
+                new.clients.put("ann", key, "b", 0), MISMATCH, because="the key has version 1"
+            )
         await old.check(Get(key), WRONG_GROUP, because="its shard is frozen")
 
 
@@ -408,9 +412,11 @@ async def test_deleted_is_gone(cluster: Cluster) -> None:
 async def _check_snapshot_size(group: ShardGroup) -> None:
     await group.take_snapshot()
     size = len(group.leader.snapshots[-1].data)
-    assert size <= _MAX_SNAPSHOT, (
+    req.FREES_SPACE.check(
+        size <= _MAX_SNAPSHOT,
         f"{group.leader.id}'s snapshot has {size:,} characters; expected at most "
-        f"{_MAX_SNAPSHOT:,}, because its group has deleted every long key and value"
+        f"{_MAX_SNAPSHOT:,}, because its group has deleted every long key and value",
+        at_fault=group.leader.id,
     )
 
 
@@ -432,9 +438,10 @@ async def test_memory_is_freed(cluster: Cluster) -> None:
         await group.delete(shard, gone)
         sizes.append(cluster.memory(group.leader.member))
     kept, deleted = sizes[-1] - sizes[0], (SHARDS - 1) * _LARGE_VALUE
-    assert kept <= deleted / 2, (
+    req.FREES_SPACE.check(
+        kept <= deleted / 2,
         f"A1's memory grew by {kept:,} bytes while it stored and deleted values of {deleted:,} bytes; "
-        f"expected at most {deleted // 2:,}"
+        f"expected at most {deleted // 2:,}",
     )
 
 

@@ -6,6 +6,7 @@ from collections import Counter
 from pathlib import Path
 from typing import NamedTuple
 
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, fewest_moves
 from autograder.testing import Cluster, enforces, points
 
@@ -31,7 +32,9 @@ async def _random_changes(cluster: Cluster) -> list[Change]:
     for n in range(_CHANGES):
         assigned = await spreader.invoke("spread", owners, groups, type=list[str])
         calls.append(Change(owners, groups, assigned))
-        assert len(assigned) == SHARDS, f"spread returned {len(assigned)} owners; expected {SHARDS}"
+        req.BALANCED.check(
+            len(assigned) == SHARDS, f"spread returned {len(assigned)} owners; expected {SHARDS}"
+        )
         owners = assigned
         if n % 10 == 2:  # the same groups in another order
             groups = random.sample(groups, len(groups))
@@ -52,11 +55,12 @@ async def test_shards_are_spread_evenly(cluster: Cluster) -> None:
     for owners, groups, assigned in await _random_changes(cluster):
         counts = {group: assigned.count(group) for group in groups}
         unknown = set(assigned) - set(groups)
-        assert not unknown, f"spread gave a shard to {min(unknown)!r}; expected one of {groups}"
-        assert max(counts.values()) - min(counts.values()) <= 1, (
-            f"spread turned {dict(Counter(owners))} into {counts}; expected shard counts that "
-            "differ by at most one"
-        )
+        with req.BALANCED.checking():
+            assert not unknown, f"spread gave a shard to {min(unknown)!r}; expected one of {groups}"
+            assert max(counts.values()) - min(counts.values()) <= 1, (
+                f"spread turned {dict(Counter(owners))} into {counts}; expected shard counts that "
+                "differ by at most one"
+            )
 
 
 @points(4)
@@ -66,7 +70,8 @@ async def test_few_shards_move(cluster: Cluster) -> None:
     for owners, groups, assigned in await _random_changes(cluster):
         moved = sum(before != after for before, after in zip(owners, assigned, strict=True))
         least = fewest_moves(owners, groups)
-        assert moved <= least, (
+        req.FEW_MOVES.check(
+            moved <= least,
             f"spread moved {moved} shards to turn {dict(Counter(owners))} into {dict(Counter(assigned))}; "
-            f"expected {least}, the fewest possible"
+            f"expected {least}, the fewest possible",
         )

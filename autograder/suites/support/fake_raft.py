@@ -15,7 +15,8 @@ import msgspec
 
 from autograder.catalog import SUITES
 from autograder.checkers.history import error_name, short
-from autograder.testing import Cluster, Event, Member
+from autograder.suites.support.rsm_requirements import APPLY_RETURNS, SNAPSHOT_INDEX
+from autograder.testing import Cluster, Event, Kind, Member, Requirement
 from labs.node import RPCError
 from labs.node.disk import DiskOperation
 
@@ -24,6 +25,14 @@ _ORDER = "order_of_the_test"  # this name and the next two are shared with `apps
 _SNAPSHOT_FILE = "raft.snapshot"
 _ENTRY_OVERHEAD = 20
 _REPORT_DECODER = msgspec.json.Decoder(list[Any])
+_SNAPSHOT_TYPE = Requirement(
+    None,
+    Kind.ERROR,
+    "`snapshot` returns a string, which `compact` receives after an integer index.",
+)
+_RESTORE_RETURNS = Requirement(
+    None, Kind.ERROR, "`restore` loads any snapshot and returns normally."
+)
 Step = tuple[Any, ...]  # an order to the fake: a name and its arguments
 
 
@@ -120,7 +129,9 @@ class Server:
         elif index > self.saved.last:
             self.saved = snapshot
         if problem:
-            self._cluster.engine.fail(AssertionError(problem))
+            has_types = isinstance(data, str) and isinstance(index, int)
+            requirement = SNAPSHOT_INDEX if has_types else _SNAPSHOT_TYPE
+            self._cluster.engine.fail(requirement.broken(problem, at_fault=self.id))
         self.snapshots.append(snapshot)
 
     def _write_snapshot(self) -> None:
@@ -139,13 +150,19 @@ class Server:
         for name, *arguments in steps:
             if name == "restore":
                 self._offered = Snapshot(*arguments)
+                self._cluster.injected(f"{self.id} falls behind and must install a snapshot")
+            elif name == "fill":
+                state = "is full" if arguments[0] else "has space again"
+                self._cluster.injected(f"the disk of {self.id} {state}")
         try:
             await self._cluster.ask(self.member, _ORDER, *map(list, steps), type=None)
         except RPCError as error:
             called = "restore" if steps[-1][0] == "restore" else "apply"
-            raise AssertionError(
+            requirement = APPLY_RETURNS if called == "apply" else _RESTORE_RETURNS
+            raise requirement.broken(
                 f"{self.id}'s `{called}` raised {error_name(error.code)} ({error}) when Raft "
-                "called it; expected it to return"
+                "called it; expected it to return",
+                at_fault=self.id,
             ) from None
 
     def catch_up_orders(self, log: Sequence[Entry]) -> list[Step]:

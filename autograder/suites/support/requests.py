@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Self
 
 from autograder.checkers import MAYBE
 from autograder.checkers.history import error_name, short
 from autograder.cluster.client import Client
+from autograder.suites.support.exchanges import Route
 from autograder.suites.support.pending import PendingOperation, operation_name, overdue
-from autograder.testing import Session, Violation
+from autograder.testing import Cluster, Session, Violation
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
 REPLY_LIMIT = 1.0  # seconds within which a server replies once it has no reason to wait
@@ -18,13 +19,13 @@ _NO_TIMEOUT = 3_600.0  # seconds; the test sets its own deadlines
 # An outcome is a value with its version, a string, or a status code.
 Outcome = tuple[str, int] | str | int
 OK, MISSING, MISMATCH = 0, KeyDoesNotExist.code, PreconditionFailed.code
-UNAVAILABLE, _OLD_REQUEST, DEPOSED, WRONG_GROUP = Unavailable.code, 1002, 1004, 1005
-_TIMEOUT = -1  # replaces the code of `CallTimeout`, which is 0 and would equal `OK`
+UNAVAILABLE, OLD_REQUEST, DEPOSED, WRONG_GROUP = Unavailable.code, 1002, 1004, 1005
+TIMEOUT = -1  # replaces the code of `CallTimeout`, which is 0 and would equal `OK`
 _NAMES = {
     OK: "ok",
-    _TIMEOUT: "CallTimeout",
+    TIMEOUT: "CallTimeout",
     MAYBE: "Maybe",
-    _OLD_REQUEST: "OldRequest",
+    OLD_REQUEST: "OldRequest",
     DEPOSED: "Deposed",
     WRONG_GROUP: "WrongGroup",
 }
@@ -39,22 +40,55 @@ def describe(outcome: Outcome) -> str:
     return short(outcome)
 
 
+def is_result(outcome: Outcome | None) -> bool:
+    """Return whether an outcome is a success, or a rejection by the store."""
+    return isinstance(outcome, str | tuple) or outcome in (OK, MISSING, MISMATCH)
+
+
+class RequestFailed(Violation):
+    """A request's wrong or missing outcome, from which a lab's diagnosis chooses the requirement.
+
+    Attributes:
+        request: The request.
+        outcome: Its outcome, or None if it was still waiting.
+        allowed: The outcomes that it could have had instead. There are none if it had to wait.
+    """
+
+    def __init__(
+        self,
+        request: Request,
+        predicate: str,
+        outcome: Outcome | None = None,
+        allowed: tuple[Outcome, ...] = (),
+    ) -> None:
+        failure = request.failure(predicate)
+        super().__init__(str(failure), failure.evidence)
+        self.request, self.outcome, self.allowed = request, outcome, allowed
+
+
 class Request(PendingOperation):
     """A request to a server, or an operation of a clerk, that has been started.
 
     Attributes:
         name: A description for failure messages, such as "c1's get('x')".
         index: The index of its entry, if the server has appended one.
+        route: Its sender and its recipient, if the test has sent it itself.
     """
 
     index: int | None = None
+    route: Route | None = None
+
+    def between(self, cluster: Cluster, client: str, server: str) -> Self:
+        """Record the route of a request that has just been started, and return the request."""
+        self.route = Route(client, server, len(cluster.trace.events))
+        return self
 
     async def end(
         self, seconds: float = REPLY_LIMIT, wanted: str = "it to complete by then"
     ) -> Any:
         """Return the result or the `RPCError`, which must come within `seconds`."""
         if not (self.task.done() or await self.ends_within(seconds)):
-            raise self.failure(overdue(seconds, wanted))
+            raise RequestFailed(self, overdue(seconds, wanted))
         try:
             return self.task.result()
         except RPCError as error:
@@ -69,7 +103,7 @@ class Request(PendingOperation):
         """
         match await self.end(seconds, wanted):
             case RPCError(code=code):
-                return code or _TIMEOUT
+                return code or TIMEOUT
             case [value, version]:
                 return value, version
             case None:
@@ -86,7 +120,7 @@ class Request(PendingOperation):
         expected = _with_reason(" or ".join(map(describe, allowed)), because)
         outcome = await self.outcome(within, expected)
         if outcome not in allowed:
-            raise self._unexpected(outcome, expected)
+            raise self._unexpected(outcome, expected, *allowed)
         return outcome
 
     async def expect_error(self, *others: Outcome, because: str, definite: bool = True) -> None:
@@ -103,15 +137,17 @@ class Request(PendingOperation):
         expected = _with_reason(" or ".join(names), because)
         outcome = await self.outcome(REPLY_LIMIT, expected)
         if outcome not in others and not _is_service_error(outcome, definite):
-            raise self._unexpected(outcome, expected)
+            errors = (DEPOSED, UNAVAILABLE) if definite else (DEPOSED,)
+            raise self._unexpected(outcome, expected, *others, *errors)
 
     async def expect_pending(self, because: str) -> None:
         """Require that the request is still waiting after one round trip."""
         if await self.ends_within(_ROUND_TRIP):
             raise self._unexpected(await self.outcome(), _with_reason("it to wait", because))
 
-    def _unexpected(self, outcome: Outcome, expected: str) -> Violation:
-        return self.failure(f"ended with {describe(outcome)}; expected {expected}")
+    def _unexpected(self, outcome: Outcome, expected: str, *allowed: Outcome) -> Violation:
+        predicate = f"ended with {describe(outcome)}; expected {expected}"
+        return RequestFailed(self, predicate, outcome, allowed)
 
 
 def _with_reason(expected: str, because: str) -> str:

@@ -14,7 +14,7 @@ from itertools import count
 from typing import Any
 
 from autograder.suites.support.fake_raft import Entry, Server, Step, start_server
-from autograder.suites.support.requests import REPLY_LIMIT, Outcome, Request
+from autograder.suites.support.requests import REPLY_LIMIT, Outcome, Request, RequestFailed
 from autograder.testing import Cluster, Member
 
 _APPEND_WAIT = 0.5  # seconds after which a request without an entry counts as queued in the server
@@ -45,6 +45,7 @@ class ScriptedGroup(ABC):
         self.log: list[Entry] = []
         self._program, self._names, self._options = program, names, options
         self._keys = count(1)
+        self._unlogged: set[Request] = set()  # those for which `send` saw no entry
 
     @abstractmethod
     def request(self, server: Server, *args: Any) -> Request:
@@ -90,6 +91,13 @@ class ScriptedGroup(ABC):
             elif announce:
                 await self.leader.follow(self.term + 1)
         self.term += 1
+        if self.term > 1:
+            change = (
+                "steps down and is reelected"
+                if server is self.leader
+                else f"replaces {self.leader.id} as the leader"
+            )
+            self.cluster.injected(f"{server.id} {change}")
         self.leader = server
         await server.order(*steps, ("lead", self.term, self.last))
 
@@ -99,6 +107,7 @@ class ScriptedGroup(ABC):
         The term increases unless `within_term` is true.
         """
         self.term += not within_term
+        self.cluster.injected(f"{self.leader.id} steps down{' within its term' * within_term}")
         await self.leader.order(("follow", self.term), *steps)
 
     async def restart(self) -> None:
@@ -140,6 +149,8 @@ class ScriptedGroup(ABC):
         )
         if len(leader.appended) > before:
             request.index = leader.appended[-1].index
+        else:
+            self._unlogged.add(request)
         return request
 
     async def finish(self, *requests: Request) -> None:
@@ -156,11 +167,14 @@ class ScriptedGroup(ABC):
         for request in requests:
             if not request.task.done():
                 entries = (
-                    "has applied its whole log" if request.index else "has appended no entry for it"
+                    "has appended no entry for it"
+                    if request in self._unlogged
+                    else "has applied its whole log"
                 )
-                raise request.failure(
+                raise RequestFailed(
+                    request,
                     f"got no reply from the leader {self.leader.id}, which {entries}; expected a reply "
-                    f"within {REPLY_LIMIT:g} s"
+                    f"within {REPLY_LIMIT:g} s",
                 )
 
     async def do(self, *args: Any) -> Request:

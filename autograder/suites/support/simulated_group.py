@@ -66,6 +66,8 @@ class SimulatedGroup(Group):
     @contextmanager
     def split_off(self, *servers: Server) -> Iterator[None]:
         """Treat these servers as partitioned from the rest while the block runs."""
+        names = ", ".join(server.id for server in servers)
+        self.cluster.injected(f"a partition separates {names} from the rest of the group")
         self._partitioned.update(servers)
         self._update()
         yield

@@ -1,0 +1,220 @@
+"""The choice of the requirement that a failed request has broken.
+
+One bug fails many scenarios, often in their setup. So the choice depends on the server's role and its
+log while the request waited, and not on the scenario.
+"""
+
+from __future__ import annotations
+
+from autograder.checkers import MAYBE, Operation, VersionedStore, check
+from autograder.cluster.runner.violation import record_of
+from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.fakes import FakeGroup
+from autograder.suites.support import rsm_requirements as rsm
+from autograder.suites.support.exchanges import (
+    Exchange,
+    describe_attempts,
+    find_exchange,
+    read_exchanges,
+)
+from autograder.suites.support.requests import (
+    DEPOSED,
+    MISMATCH,
+    MISSING,
+    OLD_REQUEST,
+    UNAVAILABLE,
+    RequestFailed,
+    is_result,
+)
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.testing import Cluster, Requirement, Violation
+from autograder.verdict import Verdict
+from labs.node import CallTimeout
+
+_NO_RESULT = Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.UNDOCUMENTED_ERROR, Symptom.NEEDLESS_MAYBE
+
+
+def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
+    """Cite a requirement for a request that the test has sent to a scripted group."""
+    if not isinstance(error, RequestFailed) or (route := error.request.route) is None:
+        return None
+    exchanges = read_exchanges(cluster)
+    exchange = find_exchange(exchanges, route)
+    if exchange is None:
+        requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
+    elif not is_result(error.outcome):
+        requirement = _missing_result(error, exchange)
+    else:
+        earlier = [e for e in exchanges if e.arrived < exchange.arrived and e.key == exchange.key]
+        if _skipped_log(exchange) and not _is_duplicate(exchange, earlier):
+            requirement = req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY
+        elif skipped := _find_unlogged_write(earlier):
+            return _unlogged(cluster, skipped, error)
+        elif record_of(error):
+            return None
+        elif "number" in exchange.request.body:
+            requirement = _wrong_once_result(exchange, earlier)
+        else:
+            requirement = _wrong_result(cluster, error, exchange, earlier)
+    return requirement.broken(
+        str(error), error.evidence, at_fault=route.server, involved=[route.client]
+    )
+
+
+def _missing_result(error: RequestFailed, exchange: Exchange) -> Requirement:
+    """Choose the requirement for a request that got no reply, or an error such as Unavailable."""
+    if error.outcome == OLD_REQUEST:
+        return req.ACCEPTS_LATEST
+    if not exchange.at_leader:
+        return rsm.FOLLOWER_REPLIES if error.outcome is None else req.FOLLOWER_ERROR
+    is_logged_write = exchange.request.type != "get" and exchange.places("submitted")
+    is_denied = error.outcome == UNAVAILABLE and is_logged_write
+    if exchange.was_deposed:
+        return req.DEPOSED_IS_UNSURE if is_denied else req.DEPOSED_REPLIES
+    if ["filled", True] in exchange.reports:
+        return req.SURVIVES_FULL_DISK
+    if is_denied and MISMATCH not in error.allowed and MISSING not in error.allowed:
+        return rsm.UNAVAILABLE_IS_FINAL
+    return rsm.REPLIES if _applied_new_entry(exchange) else req.LEADER_SERVES
+
+
+def _wrong_result(
+    cluster: Cluster, error: RequestFailed, exchange: Exchange, earlier: list[Exchange]
+) -> Requirement:
+    """Choose the requirement for a wrong result. `earlier` has the requests for the same key."""
+    if not any(map(is_result, error.allowed)):  # its own entry was not applied, but a later one was
+        return req.MATCHES_TERM if exchange.was_deposed else req.WAITS_FOR_ENTRY
+    if earlier and earlier[-1].arrived < exchange.restored:
+        # Until a get has worked, the bug may as well be in the get itself.
+        gets = [
+            each for each in cluster.history if each.name == "get" and each not in error.evidence
+        ]
+        is_proven = exchange.request.type == "put" or any(each.result for each in gets)
+        return req.RESTORES_STATE if is_proven else req.READS_RESTORED_STATE
+    if {error.outcome, *error.allowed} == {MISSING, MISMATCH}:
+        return req.RIGHT_REJECTION
+    history = [each for each in cluster.history if each.args[0] == exchange.key]
+    if check(history, VersionedStore).verdict is Verdict.FAIL:
+        return req.STORE_RESULT
+    return req.READS_AT_ENTRY if exchange.request.type == "get" else rsm.OWN_RESULT
+
+
+def _wrong_once_result(exchange: Exchange, earlier: list[Exchange]) -> Requirement:
+    if earlier and earlier[0].arrived < exchange.restored:
+        return req.RESTORES_TABLE
+    return req.SAME_REPLY if _is_duplicate(exchange, earlier) else req.EXECUTED_ONCE
+
+
+def _applied_new_entry(exchange: Exchange) -> bool:
+    committed = exchange.places("committed")
+    return any(place in committed for place in exchange.places("submitted"))
+
+
+def _skipped_log(exchange: Exchange) -> bool:
+    """Return whether a server sent a result before any entry that could hold the request was applied."""
+    return exchange.has_result and not _applied_new_entry(exchange)
+
+
+def _was_replaced(exchange: Exchange) -> bool:
+    indexes = [index for index, _ in exchange.places("committed")]
+    return any(index in indexes for index, _ in exchange.places("submitted"))
+
+
+def _is_duplicate(exchange: Exchange, others: list[Exchange]) -> bool:
+    """Return whether a request of step 3 had arrived before, so that rule 1 lets it skip the log."""
+    body = exchange.request.body
+    bodies = (each.request.body for each in others if each.arrived < exchange.arrived)
+    return "number" in body and any(
+        (each.get("client"), each.get("number")) == (body.get("client"), body["number"])
+        for each in bodies
+    )
+
+
+def _find_unlogged_write(exchanges: list[Exchange]) -> Exchange | None:
+    writes = (each for each in exchanges if each.request.type != "get" and _skipped_log(each))
+    return next((each for each in writes if not _is_duplicate(each, exchanges)), None)
+
+
+def _unlogged(cluster: Cluster, exchange: Exchange, error: Violation) -> Violation:
+    """Report a result that did not come from the log, followed by the failure that it explains."""
+    request, now = exchange.request, cluster.trace.events[exchange.replied].now / 1e6
+    is_replaced = _was_replaced(exchange)
+    applied = "an entry of another term at its index" if is_replaced else "no entry for it"
+    return (req.MATCHES_TERM if is_replaced else req.WAITS_FOR_ENTRY).broken(
+        f"{error}\nAt {now:.3f} s, {request.dest} replied to {request.src}'s {request.type} of "
+        f"{exchange.key!r} with a result, although it had applied {applied}.",
+        error.evidence,
+        at_fault=request.dest,
+    )
+
+
+def diagnose_history(cluster: Cluster, error: Exception) -> Violation | None:
+    """Blame a server on the fake Raft for a history that is not linearizable, if it skipped the log."""
+    record = record_of(error)
+    if not (isinstance(error, Violation) and record and record.rule == req.LINEARIZABILITY):
+        return None
+    for exchange in filter(_skipped_log, reversed(read_exchanges(cluster))):
+        request, now = exchange.request, cluster.trace.events[exchange.replied].now
+        if "number" not in request.body and any(
+            (each.node, each.name, each.args[0]) == (request.src, request.type, exchange.key)
+            and each.invoked <= now <= (each.returned or now)
+            for each in error.evidence
+        ):
+            return _unlogged(cluster, exchange, error)
+    return None
+
+
+def diagnose_clerk(group: FakeGroup, error: Exception) -> Violation | None:
+    """Cite a requirement for an operation of a clerk whose servers are fakes."""
+    if not isinstance(error, RequestFailed):
+        return None
+    message, [operation] = str(error), error.evidence
+    if error.outcome is None:
+        message += f"\n{describe_attempts(group.cluster, operation)} The leader is {group.leader}."
+        requirement = req.WAITS_FOR_SLOW_REPLY if group.is_far else req.FINDS_LEADER
+    elif error.outcome == MAYBE and error.allowed:
+        requirement = req.NO_NEEDLESS_MAYBE
+    elif not is_result(error.outcome):
+        requirement = req.KEEPS_TRYING
+    elif {error.outcome, *error.allowed} == {MISSING, MISMATCH}:
+        requirement = req.RIGHT_REJECTION
+    else:
+        requirement = req.RAISES_MAYBE if MAYBE in error.allowed else req.RETURNS_REPLY
+    return requirement.broken(message, error.evidence, at_fault=operation.client)
+
+
+def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
+    """Cite a requirement for an operation that involves both the student's clerk and their servers."""
+    if not isinstance(error, RequestFailed | OperationFailed) or not error.evidence:
+        return None
+    message, operation = str(error), error.evidence[0]
+    if operation.error in (UNAVAILABLE, DEPOSED, CallTimeout.code):
+        requirement = req.KEEPS_TRYING
+    elif refused := _find_old_request(cluster, operation):
+        body = refused.request.body
+        message += (
+            f"\n{refused.request.dest} replied with OldRequest to its request, which had the "
+        )
+        message += f"client {body.get('client')!r} and the number {body.get('number')}."
+        requirement = req.ACCEPTS_LATEST
+    elif isinstance(error, RequestFailed):
+        requirement = req.OPERATION_ONCE if is_result(error.outcome) else req.COMPLETES
+    elif error.symptom is Symptom.GAVE_UP:
+        requirement = req.KEEPS_TRYING
+    elif error.symptom is Symptom.TOO_MANY_REQUESTS:
+        requirement = req.REQUEST_RATE
+    elif error.symptom in _NO_RESULT:
+        requirement = req.COMPLETES
+    else:
+        requirement = req.OPERATION_ONCE if operation.name == "append" else req.LINEARIZABLE
+    at_fault = operation.client if requirement.rule == req.CLERK else ""
+    return requirement.broken(message, error.evidence, at_fault=at_fault)
+
+
+def _find_old_request(cluster: Cluster, operation: Operation) -> Exchange | None:
+    """Return an attempt that got OldRequest, if the operation has no result."""
+    if operation.returned is not None and operation.error is None:
+        return None
+    number = [*cluster.history].index(operation)
+    attempts = (each for each in read_exchanges(cluster) if each.request.operation == number)
+    return next((each for each in attempts if each.reply.get("code") == OLD_REQUEST), None)

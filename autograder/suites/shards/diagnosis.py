@@ -1,0 +1,226 @@
+"""The choice of the requirement that a failed request has broken, from the earlier requests."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+from autograder.checkers import MAYBE, Operation
+from autograder.cluster.runner.violation import record_of
+from autograder.suites.shards import requirements as req
+from autograder.suites.shards.configs import shard_of
+from autograder.suites.support.exchanges import Exchange, find_exchange, read_exchanges
+from autograder.suites.support.requests import (
+    DEPOSED,
+    MISMATCH,
+    MISSING,
+    UNAVAILABLE,
+    WRONG_GROUP,
+    RequestFailed,
+    is_result,
+)
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.testing import Cluster, Requirement, Violation
+
+_STEPS = "freeze", "install", "delete"
+_RESTORED = (
+    " A snapshot must preserve the state for this, and `restore` must replace all older state."
+)
+
+
+def _shard(exchange: Exchange) -> Any:
+    key = exchange.key
+    return shard_of(key) if isinstance(key, str) else exchange.request.body.get("shard")
+
+
+def _group(exchange: Exchange) -> str:
+    return exchange.request.dest[0]
+
+
+def _contents(exchange: Exchange) -> dict[str, Any]:
+    return {**exchange.request.body, "msg_id": None, "state": None}
+
+
+# ---- scripted groups -----------------------------------------------------------------------------
+
+
+def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
+    """Cite a requirement for a request that the test has sent to a scripted group."""
+    if not isinstance(error, RequestFailed) or (route := error.request.route) is None:
+        return None
+    exchanges = read_exchanges(cluster)
+    if (exchange := find_exchange(exchanges, route)) is None:
+        requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
+        return requirement.broken(str(error), at_fault=route.server)
+    shard = _shard(exchange)
+    earlier = [e for e in exchanges if e.arrived < exchange.arrived and _shard(e) == shard]
+    requirement = _server_requirement(error, exchange, earlier)
+    if earlier and earlier[0].arrived < exchange.restored:
+        requirement = replace(requirement, expected=requirement.expected + _RESTORED)
+    return requirement.broken(
+        str(error), at_fault=route.server, involved=[route.client], details={"shard": shard}
+    )
+
+
+def _server_requirement(
+    error: RequestFailed, exchange: Exchange, earlier: list[Exchange]
+) -> Requirement:
+    """Choose the requirement for a failed request. `earlier` has the requests for the same shard."""
+    has_result = is_result(error.outcome)
+    if not exchange.at_leader or exchange.was_deposed:
+        return req.RESULT_FROM_LOG if has_result else req.ERROR_FROM_LOG
+    if exchange.request.type in _STEPS:
+        return req.ACKNOWLEDGES_OLD if _is_old(exchange, earlier) else req.ACKNOWLEDGES
+    if has_result and exchange.request.type == "get" and not exchange.places("submitted"):
+        return req.RESULT_FROM_LOG
+    answered = [each for each in earlier if each.reply.get("code") not in (UNAVAILABLE, DEPOSED)]
+    recent = _since_last_get(exchange, answered)
+    own = [each for each in recent if _group(each) == _group(exchange)]
+    old = own[-1].request.type if own and _is_old(own[-1], answered) else ""
+    if error.outcome == WRONG_GROUP:
+        return req.KEEPS_SERVING if old in ("freeze", "delete") else req.SERVES
+    if not has_result:
+        return req.REPLIES
+    if error.allowed == (WRONG_GROUP,):
+        return req.IGNORES_OLD_STEP if old == "install" else req.REFUSES
+    return _wrong_data(error, exchange, answered, recent)
+
+
+def _wrong_data(
+    error: RequestFailed, exchange: Exchange, earlier: list[Exchange], recent: list[Exchange]
+) -> Requirement:
+    """Choose the requirement for a wrong result by the events since the key was last seen intact."""
+    if _is_retry(exchange, earlier):
+        return req.PUT_ONCE
+    if record_of(error):
+        return req.ANY_STRING
+    has_moved = any(e.request.body.get("state") and not _is_old(e, earlier) for e in recent)
+    has_retry = any(_is_retry(each, earlier) for each in recent)
+    if any(_is_old(each, earlier) for each in recent) and not has_retry:
+        return req.KEEPS_FROZEN_DATA if has_moved else req.IGNORES_OLD_STEP
+    if has_moved or has_retry:
+        return req.MOVES_DATA if has_moved else req.PUT_ONCE
+    is_other_error = {error.outcome, *error.allowed} == {MISSING, MISMATCH}
+    return req.RIGHT_REJECTION if is_other_error else req.STORE_RESULT
+
+
+def _since_last_get(exchange: Exchange, earlier: list[Exchange]) -> list[Exchange]:
+    """Return the changes since the last get that had already returned a result for the same key."""
+    gets = (each for each in earlier if each.request.type == "get" and each.key == exchange.key)
+    seen = max(
+        (e.arrived for e in gets if e.has_result and e.replied < exchange.arrived), default=0
+    )
+    return [each for each in earlier if each.arrived > seen and each.request.type != "get"]
+
+
+def _is_retry(put: Exchange, others: list[Exchange]) -> bool:
+    before = (_contents(each) for each in others if each.arrived < put.arrived)
+    return put.request.type == "put" and _contents(put) in before
+
+
+def _is_old(step: Exchange, others: list[Exchange]) -> bool:
+    """Return whether a request is a step that its group has seen before, or that arrived late."""
+    return step.request.type in _STEPS and any(
+        _contents(each) == _contents(step)
+        or each.request.body["config"] > step.request.body["config"]
+        for each in others
+        if each.request.type in _STEPS
+        and each.arrived < step.arrived
+        and _group(each) == _group(step)
+    )
+
+
+# ---- clerks --------------------------------------------------------------------------------------
+
+
+def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
+    """Cite a requirement for an operation of a clerk whose groups are fakes."""
+    if not isinstance(error, RequestFailed):
+        return None
+    [operation] = error.evidence
+    if error.outcome is None:
+        requirement = req.FINDS_SHARD
+    elif not (is_result(error.outcome) and error.allowed):
+        requirement = req.KEEPS_TRYING
+    else:
+        requirement = req.RETURNS_REPLY
+        if renumbered := _renumbered(cluster, operation, error):
+            return renumbered
+    return requirement.broken(str(error), error.evidence, at_fault=operation.client)
+
+
+def _renumbered(cluster: Cluster, operation: Operation, error: Violation) -> Violation | None:
+    """Blame the clerk if the attempts at a put had different client names or numbers."""
+    sent = (
+        e.message for e in cluster.trace.events if e.kind == "send" and e.now >= operation.invoked
+    )
+    puts = (each.body for each in sent if each and each.type == "put")
+    names = dict.fromkeys(
+        f"number {put.get('number')} of {put.get('client')!r}"
+        for put in puts
+        if (put.get("key"), put.get("value"), put.get("version")) == operation.args
+    )
+    if len(names) < 2:
+        return None
+    first, *_, last = names
+    message = f"{error}\n{operation.client} sent that put as {first}, and again as {last}."
+    return req.SAME_NUMBER.broken(message, error.evidence, at_fault=operation.client)
+
+
+# ---- the whole store -----------------------------------------------------------------------------
+
+
+def diagnose_store(cluster: Cluster, error: Exception) -> Violation | None:
+    """Cite a requirement for a client's operation, and blame a program if the trace proves its fault."""
+    if not isinstance(error, Violation) or not error.evidence:
+        return None
+    symptom = error.symptom if isinstance(error, OperationFailed) else None
+    operation = error.evidence[0]
+    is_retryable = operation.error in (MAYBE, WRONG_GROUP)
+    if symptom is Symptom.GAVE_UP or (symptom and is_retryable):
+        return req.KEEPS_TRYING.broken(str(error), error.evidence, at_fault=operation.client)
+    if symptom is Symptom.TOO_MANY_REQUESTS:
+        return req.CLERK_RATE.broken(str(error), error.evidence)
+    if symptom in (Symptom.OVERDUE, Symptom.UNDOCUMENTED_ERROR):
+        return _wrong_owner(cluster, error, req.SERVES) or req.COMPLETES.broken(
+            str(error), error.evidence
+        )
+    causes = (_renumbered(cluster, each, error) for each in error.evidence)
+    cause = next(filter(None, causes), None) or _wrong_owner(cluster, error, req.REFUSES)
+    return cause or req.LINEARIZABLE.broken(str(error), error.evidence)
+
+
+def _wrong_owner(cluster: Cluster, error: Violation, requirement: Requirement) -> Violation | None:
+    """Blame a server that has broken `SERVES` or `REFUSES` for the shard of the failed operation."""
+    shard = shard_of(error.evidence[0].args[0])
+    exchanges = [each for each in read_exchanges(cluster) if _shard(each) == shard]
+    steps = [
+        e
+        for e in exchanges
+        if e.request.type in _STEPS and isinstance(e.request.body.get("config"), int)
+    ]
+    must_serve = requirement is req.SERVES
+    for exchange in reversed(exchanges):
+        is_read = exchange.request.type == "get" and exchange.has_result
+        is_suspect = exchange.reply.get("code") == WRONG_GROUP if must_serve else is_read
+        step = _last_step(exchange, steps) if is_suspect and exchange.key is not None else None
+        if step and step.request.type == ("install" if must_serve else "freeze"):
+            server, now = exchange.request.dest, cluster.trace.events[exchange.replied].now / 1e6
+            return requirement.broken(
+                f"{error}\nAt {now:.3f} s, {server} {'replied WrongGroup for' if must_serve else 'served'} "
+                f"shard {shard}, although its group had acknowledged the {step.request.type} for "
+                f"configuration {step.request.body['config']} and knew of no later configuration.",
+                error.evidence,
+                at_fault=server,
+            )
+    return None
+
+
+def _last_step(exchange: Exchange, steps: list[Exchange]) -> Exchange | None:
+    """Return the acknowledged step that decided on a request's ownership, if there is no doubt."""
+    known = [e for e in steps if _group(e) == _group(exchange) and e.arrived < exchange.replied]
+    config = max([1, *(each.request.body["config"] for each in known)])
+    latest = [each for each in known if each.request.body["config"] == config]
+    if len({each.request.type == "install" for each in latest}) > 1:
+        return None
+    return next((e for e in latest if e.has_result and e.replied < exchange.arrived), None)

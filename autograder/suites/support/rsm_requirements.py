@@ -1,0 +1,46 @@
+"""The requirements of lab `replicated` that also apply when a later lab runs on the student's `Rsm`."""
+
+from autograder.testing import Kind, Requirement, Rule
+
+LOG = Rule("replicated", "Every request goes through the log", 1)
+FOLLOWER = Rule("replicated", "A server that is not the leader", 3)
+REJECTIONS = Rule("replicated", "Rejections are results", 5)
+SNAPSHOTS = Rule("replicated", "Snapshots", 6)
+
+OWN_RESULT = Requirement(
+    LOG,
+    Kind.SAFETY,
+    "A request gets the result that the state machine returned for its own log entry.",
+    "linearizability",
+)
+EXECUTES_ONCE = Requirement(
+    LOG,
+    Kind.SAFETY,
+    "Every server executes each committed command once, in log order.",
+    "linearizability",
+)
+REPLIES = Requirement(
+    LOG,
+    Kind.PROGRESS,
+    "Once the leader has applied a request's entry, it replies with that command's result or error.",
+)
+FOLLOWER_REPLIES = Requirement(
+    FOLLOWER, Kind.PROGRESS, "A server that is not the leader replies with Unavailable within 1 s."
+)
+UNAVAILABLE_IS_FINAL = Requirement(
+    FOLLOWER,
+    Kind.SAFETY,
+    "A server replies with Unavailable only if the request was not executed and never will be.",
+    "the guarantee of Unavailable",
+)
+APPLY_RETURNS = Requirement(
+    REJECTIONS,
+    Kind.ERROR,
+    "`apply` passes any RPCError of the state machine to the waiting client, and returns normally.",
+)
+SNAPSHOT_INDEX = Requirement(
+    SNAPSHOTS,
+    Kind.SAFETY,
+    "A server passes `compact` the index of the last entry that the snapshot includes.",
+    "durability",
+)
