@@ -44,7 +44,7 @@ from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.failure_text import format_failure
 from autograder.suites.seeds import runs_of
-from autograder.suites.support.own_layers import lab_at_fault
+from autograder.suites.support.own_layers import lower_lab
 from autograder.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,
@@ -176,7 +176,7 @@ def _build_verdict(
     evidence = "" if passed else reported.seen
     if is_optional(item.obj) and reported.failure and reported.failure.stub:
         evidence = f"{NOT_ATTEMPTED} {reported.failure.stub} is still a stub"
-    lower = lab_at_fault(evidence) if is_optional(item.obj) else ""
+    lower = lower_lab(reported.failure, lab_name(item.path)) if is_optional(item.obj) else ""
     return TestVerdict(
         name=item.name,
         points=max_points if passed else 0,

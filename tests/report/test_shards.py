@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import draw
 from autograder.suites.shards.configs import key_in, shard_of
 from tests.report.scenes import RunBuilder
@@ -63,3 +64,10 @@ def test_ownership_is_marked_as_inferred_and_ignores_repeated_steps(
     rows = draw(story.scene("test", promise="A key stays.", seen=seen)).drawing.rows
     assert [row.text for row in rows if "inferred" in row.text] == snapshot
     assert owners(story, seen) == [HAS]
+
+
+def test_the_shard_comes_from_the_record_and_not_from_the_message() -> None:
+    failure = Failure(Kind.SAFETY, details={"shard": 4})
+    scene = moved(4, 3).scene("test", seen="shard 3 is lost", failure=failure)
+    spans = draw(scene).drawing.spans
+    assert [span.title for span in spans if span.look == "holds"] == [HAS.replace("3", "4")]

@@ -12,7 +12,7 @@ from autograder.cluster.runner.runs import seeds_for
 from autograder.grading.tests import list_tests
 from autograder.report.diagram_input import Scene
 from autograder.suites.raft.diagram.timeline import raft_timeline
-from autograder.suites.support.own_layers import lab_at_fault
+from autograder.suites.support.own_layers import lower_lab
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
@@ -150,25 +150,26 @@ FAULTS = {
 @pytest.mark.parametrize("observed", FAULTS)
 def test_a_failure_names_the_layer_at_fault(observed, tmp_path):
     lab, mutant = FAULTS[observed]
-    seen = failure(mutant, "shards", "servers_die", tmp_path).seen
-    assert lab_at_fault(seen) == lab, seen
-    assert observed in seen.partition("\n")[0]
+    outcome = failure(mutant, "shards", "servers_die", tmp_path)
+    assert lower_lab(outcome.failure, "shards") == lab, outcome.seen
+    assert outcome.failure.rule is None or outcome.failure.rule.lab == lab
+    assert observed in outcome.seen.partition("\n")[0]
 
 
 def test_a_bug_in_the_top_layer_blames_no_lower_one(tmp_path):
     outcome = failure(
         stored("replicated/done_again"), "replicated", "each_append_is_done_once", tmp_path
     )
-    assert not lab_at_fault(outcome.seen)
+    assert not lower_lab(outcome.failure, "replicated")
     assert "The checks of your Raft found no fault" in outcome.seen
     assert raft_timeline(Scene("", seen=outcome.seen, events=outcome.trace.events)) is None
 
 
 def test_a_command_that_is_not_json_is_the_callers_fault(tmp_path):
     mutant = edited("replicated/server.py", '["get", request.key]', '["get", request.key, request]')
-    seen = failure(mutant, "replicated", "leaders_are_killed", tmp_path).seen
-    assert not lab_at_fault(seen)
-    assert "expected a JSON value" in seen.partition("\n")[0]
+    outcome = failure(mutant, "replicated", "leaders_are_killed", tmp_path)
+    assert not lower_lab(outcome.failure, "replicated")
+    assert "expected a JSON value" in outcome.seen.partition("\n")[0]
 
 
 INSTALL = "            self._log.install(index, request.last_included_term, data)\n"

@@ -16,23 +16,27 @@ from autograder.testing import Cluster, NodeFault, Violation
 
 
 def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
-    """Report the first put that overwrote another controller's configuration or its unfinished move."""
+    """Report the first put that overwrote a later configuration, or ended an unfinished move."""
     if isinstance(error, NodeFault):
         return None
     for (first, old), (put, new) in pairwise(_stored(store)):
         is_same = (new.number, new.owners) == (old.number, old.owners)
-        if is_same or put.client == first.client or put.client not in cluster.members:
+        is_takeover = not is_same and put.client != first.client
+        # The steps of a move that the test has begun itself are not all in the trace.
+        is_completion = is_same and new.before is None and first.client in cluster.members
+        if put.client not in cluster.members or not (is_takeover or is_completion):
             continue
-        base = new.before
-        if new.number < old.number or (base and base.number < old.number):
-            requirement, problem = req.NO_OVERWRITE, "which it had not built on"
-        elif old.before and not _is_installed(cluster, old, put.now):
-            requirement, problem = req.FINISHES_FIRST, "whose shards were still moving"
+        action = f"stored its configuration {new.number} over configuration {old.number}"
+        if is_takeover and (new.before or new).number < old.number:
+            requirement, problem = req.NO_OVERWRITE, f"{action}, which it had not built on"
+        elif step := _missing_step(cluster, old, put.now):
+            requirement = req.FINISHES_FIRST if is_takeover else req.STEP_ORDER
+            action = action if is_takeover else f"removed `before` from configuration {old.number}"
+            problem = f"{action}, although no group had acknowledged its {step}"
         else:
             continue
         return requirement.broken(
-            f"at {put.now:.3f} s, {put.client} stored its configuration {new.number} over configuration "
-            f"{old.number}, {problem}\nAfterward: {failure_message(error)}",
+            f"at {put.now:.3f} s, {put.client} {problem}\nThe test then failed: {failure_message(error)}",
             at_fault=put.client,
         )
     return None
@@ -45,10 +49,19 @@ def _stored(store: FakeStore) -> Iterator[tuple[HandledRequest, Config]]:
                 yield each, msgspec.json.decode(each.request.value, type=Config)
 
 
-def _is_installed(cluster: Cluster, config: Config, now: float) -> bool:
-    """Return whether an `Install` had been sent by `now` for each shard that a configuration moves."""
-    sent = (event.message for event in cluster.trace.events if event.now <= now * 1e6)
-    bodies = (message.body for message in sent if message and message.type == "install")
-    installed = [body.get("shard") for body in bodies if body.get("config") == config.number]
+def _missing_step(cluster: Cluster, config: Config, now: float) -> str:
+    """Describe a freeze or an install of a configuration that had no reply by `now`, or return ""."""
+    sent = [e.message for e in cluster.trace.events if e.message and e.now <= now * 1e6]
+    replies = {(m.dest, m.in_reply_to) for m in sent if m.type in ("freeze_ok", "install_ok")}
+    bodies = (m.body for m in sent if (m.src, m.msg_id) in replies)
+    done = [
+        (body["type"], body.get("shard")) for body in bodies if body.get("config") == config.number
+    ]
     owners = zip((config.before or config).owners, config.owners, strict=False)
-    return all(old == new or shard in installed for shard, (old, new) in enumerate(owners))
+    missing = (
+        f"{step} of shard {shard}"
+        for shard, (old, new) in enumerate(owners)
+        for step in (("freeze", "install") if old else ("install",))
+        if old != new and (step, shard) not in done
+    )
+    return next(missing, "")

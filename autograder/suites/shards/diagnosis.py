@@ -9,7 +9,12 @@ from autograder.checkers import MAYBE, Operation
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import shard_of
-from autograder.suites.support.exchanges import Exchange, find_exchange, read_exchanges
+from autograder.suites.support.exchanges import (
+    Exchange,
+    describe_attempts,
+    find_exchange,
+    read_exchanges,
+)
 from autograder.suites.support.requests import (
     DEPOSED,
     MISMATCH,
@@ -94,7 +99,8 @@ def _wrong_data(
         return req.PUT_ONCE
     if record_of(error):
         return req.ANY_STRING
-    has_moved = any(e.request.body.get("state") and not _is_old(e, earlier) for e in recent)
+    installs = (e for e in recent if e.request.type == "install" and not _is_old(e, earlier))
+    has_moved = any(installs) and any(each.request.type == "freeze" for each in earlier)
     has_retry = any(_is_retry(each, earlier) for each in recent)
     if any(_is_old(each, earlier) for each in recent) and not has_retry:
         return req.KEEPS_FROZEN_DATA if has_moved else req.IGNORES_OLD_STEP
@@ -137,8 +143,9 @@ def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
     """Cite a requirement for an operation of a clerk whose groups are fakes."""
     if not isinstance(error, RequestFailed):
         return None
-    [operation] = error.evidence
+    message, [operation] = str(error), error.evidence
     if error.outcome is None:
+        message += f"\n{describe_attempts(cluster, operation)}"
         requirement = req.FINDS_SHARD
     elif not (is_result(error.outcome) and error.allowed):
         requirement = req.KEEPS_TRYING
@@ -146,7 +153,7 @@ def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
         requirement = req.RETURNS_REPLY
         if renumbered := _renumbered(cluster, operation, error):
             return renumbered
-    return requirement.broken(str(error), error.evidence, at_fault=operation.client)
+    return requirement.broken(message, error.evidence, at_fault=operation.client)
 
 
 def _renumbered(cluster: Cluster, operation: Operation, error: Violation) -> Violation | None:
@@ -163,7 +170,7 @@ def _renumbered(cluster: Cluster, operation: Operation, error: Violation) -> Vio
     if len(names) < 2:
         return None
     first, *_, last = names
-    message = f"{error}\n{operation.client} sent that put as {first}, and again as {last}."
+    message = f"{error}\n{operation.client} sent {operation} as {first}, and again as {last}."
     return req.SAME_NUMBER.broken(message, error.evidence, at_fault=operation.client)
 
 
@@ -185,7 +192,10 @@ def diagnose_store(cluster: Cluster, error: Exception) -> Violation | None:
         return _wrong_owner(cluster, error, req.SERVES) or req.COMPLETES.broken(
             str(error), error.evidence
         )
-    causes = (_renumbered(cluster, each, error) for each in error.evidence)
+    rejected = (
+        e for e in cluster.history if e.error == MISMATCH and e.args[0] == operation.args[0]
+    )
+    causes = (_renumbered(cluster, each, error) for each in rejected)
     cause = next(filter(None, causes), None) or _wrong_owner(cluster, error, req.REFUSES)
     return cause or req.LINEARIZABLE.broken(str(error), error.evidence)
 

@@ -96,8 +96,12 @@ class MoveCheckingGroups(FakeGroupsBase):
             self._steps.add((type, group, move))
             if problem := self._problem(group, type, move, state):
                 message = f"{sent} the first {type} of {move} {problem}"
+                current = self._config_store.config
+                requirement = (
+                    req.BALANCED if current and len(current.owners) != SHARDS else req.STEP_ORDER
+                )
                 self.fail(
-                    req.STEP_ORDER.broken(message, at_fault=self._sender, details={"shard": shard})
+                    requirement.broken(message, at_fault=self._sender, details={"shard": shard})
                 )
             self._record(group, type, move)
         if type != "freeze":

@@ -244,8 +244,8 @@ CHANGES_ONCE = Requirement(
 LATE_RETURNS = Requirement(
     CONCURRENCY,
     Kind.PROGRESS,
-    "A late controller notices that the stored configuration has changed, and does not wait for a "
-    "group that has left.",
+    "Once others have completed its reconfiguration, a late controller returns. It neither waits for "
+    "a group that has left nor makes its change again.",
 )
 
 # The whole store

@@ -119,8 +119,8 @@ class ControllerHarness:
             where = f"group {serving}" if serving else "no group"
             req.AWAITS_SHARDS.check(
                 stored == serving,
-                f"{where} serves shard {shard} after the controller returned; expected group {stored}, as "
-                "in the configuration",
+                f"{where} serves shard {shard} after the controller returned; expected group "
+                f"{stored}, as in the configuration",
                 details={"shard": shard},
             )
         counts = Counter({group: current.owners.count(group) for group in groups})
@@ -131,7 +131,8 @@ class ControllerHarness:
         if before is not None:
             req.STORES_CONFIG.check(
                 current.number > before.number,
-                f"the new configuration has the number {current.number}; expected more than {before.number}",
+                f"the new configuration has the number {current.number}; "
+                f"expected more than {before.number}",
             )
             moved = sum(a != b for a, b in zip(before.owners, current.owners, strict=True))
             least = fewest_moves(before.owners, groups)

@@ -12,12 +12,15 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.suites.raft import requirements as raft
 from autograder.suites.raft.invariants import Figure3, Place
-from autograder.suites.raft.wire import Reply, Request
+from autograder.suites.support import rsm_requirements as rsm
 from autograder.suites.support.own_layers import BrokenContract
-from autograder.testing import Cluster, Event
+from autograder.testing import Cluster, Event, Violation
 
 _LATE = 0.2  # seconds; far more than a commit may take without faults
+# The requirements that `own_group.py` cites for a stalled group.
+ELECTS_LEADER, COMMITS, LATENCY = raft.ELECTS_LEADER, raft.COMMITS, raft.LATENCY
 _decode_report = msgspec.json.Decoder(list[Any]).decode
 
 
@@ -52,11 +55,7 @@ class RaftContract(Figure3):
 
     def _fail(self, violation: Exception) -> None:
         is_blamed = isinstance(violation, BrokenContract)
-        super()._fail(violation if is_blamed else BrokenContract("raft", str(violation)))
-
-    def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
-        super()._on_reply(server, request, reply)
-        self._cluster.trace.first_mistake = ""  # a safe mistake cannot explain a failure up here
+        super()._fail(violation if is_blamed else BrokenContract("raft", violation))
 
     def _on_report(self, server: str, report: list[Any]) -> None:
         machine = self.machines[server]
@@ -68,35 +67,47 @@ class RaftContract(Figure3):
                     if self._cluster.now - entry.time > _LATE:
                         self.late = entry, self._cluster.now
                 submitted = self._submitted.get((index, term), command)
-                assert submitted == command, (
-                    f"{server} applied {short(command)} as entry {index} of term {term}; expected "
-                    f"{short(submitted)}, for which `submit` returned that place (rule 5)"
-                )
+                if submitted != command:
+                    raise raft.TRUE_PLACE.broken(
+                        f"{server} applied {short(command)} as entry {index} of term {term}; expected "
+                        f"{short(submitted)}, for which `submit` returned that place",
+                        at_fault=server,
+                    )
             case ["submitted", int(index), int(term), command]:
-                applied = self.applied.get(index, (0, None))
-                other = applied[1] if applied[0] == term and applied[1] != command else None
-                assert (other := self._submitted.get((index, term), other)) is None, (
-                    f"{server}'s `submit` returned entry {index} of term {term} for {short(command)}; "
-                    f"expected a new place, because that is the place of {short(other)} (rule 5)"
-                )
-                self._submitted[index, term] = command
-                is_first = self.waiting is None or self.waiting.term < term
-                if is_first and index > machine.index:
-                    self.waiting = Accepted(self._cluster.now, server, index, term)
+                self._on_submit(server, index, term, command)
             case ["saved", int(index), str(checksum)]:
                 self._snapshots.add((index, checksum))
                 if index > machine.index:
                     raise BrokenContract(
                         "replicated",
-                        f"{server} called compact with the index {index}; expected an index that it "
-                        f"has applied, at most {machine.index}",
+                        rsm.SNAPSHOT_INDEX.broken(
+                            f"{server} called compact with the index {index}; expected an index that it "
+                            f"has applied, at most {machine.index}",
+                            at_fault=server,
+                        ),
                     )
             case ["restored", int(index), str(checksum)]:
                 machine.restore(server, index, "[]")
-                assert (index, checksum) in self._snapshots, (
-                    f"§7: {server} restored a snapshot up to entry {index} that no server had passed "
-                    "to `compact` with that index"
-                )
+                if (index, checksum) not in self._snapshots:
+                    raise raft.TRUE_SNAPSHOT.broken(
+                        f"§7: {server} restored a snapshot up to entry {index} that no server had passed "
+                        "to `compact` with that index",
+                        at_fault=server,
+                    )
+
+    def _on_submit(self, server: str, index: int, term: int, command: Any) -> None:
+        applied = self.applied.get(index, (0, None))
+        other = applied[1] if applied[0] == term and applied[1] != command else None
+        if (other := self._submitted.get((index, term), other)) is not None:
+            raise raft.TRUE_PLACE.broken(
+                f"{server}'s `submit` returned entry {index} of term {term} for {short(command)}; "
+                f"expected a new place, because that is the place of {short(other)}",
+                at_fault=server,
+            )
+        self._submitted[index, term] = command
+        is_first = self.waiting is None or self.waiting.term < term
+        if is_first and index > self.machines[server].index:
+            self.waiting = Accepted(self._cluster.now, server, index, term)
 
     def _check_committed(self, server: str, index: int, term: int) -> None:
         if len(self.machines) > 1:  # a lone server sends no messages
@@ -119,37 +130,44 @@ class RsmContract:
         if is_ours and (problem := self._problem(event.node, _decode_report(event.detail))):
             self._cluster.engine.fail(BrokenContract("replicated", problem))
 
-    def _problem(self, server: str, report: list[Any]) -> str:
+    def _problem(self, server: str, report: list[Any]) -> Violation | None:
         match report:
             case ["rsm", "executed", str(id), int(position)]:
                 first, witness = self._commands.setdefault(position, (id, server))
                 if (earlier := self._positions.setdefault(id, position)) != position or first != id:
-                    return _disorder(server, position, earlier, witness)
+                    problem = _disorder(server, position, earlier, witness)
+                    return rsm.EXECUTES_ONCE.broken(problem, involved=[server, witness])
             case ["rsm", "refused", str(id), _]:
                 self._refused[id] = server
             case ["rsm", "misreported", _, str(outcome)]:
-                return (
+                requirement = rsm.OWN_RESULT if outcome.startswith("returned") else rsm.REPLIES
+                return requirement.broken(
                     f"{server}'s `submit` {outcome}; expected the result or the error of executing "
-                    "that call's own command (rules 1 and 2 of lab `replicated`)"
+                    "that call's own command",
+                    at_fault=server,
                 )
             case ["rsm", "escaped", _, str(error)]:
-                return (
+                return rsm.APPLY_RETURNS.broken(
                     f"{server}'s `apply` raised {error} into Raft; expected it to pass the state "
-                    "machine's error to the waiting `submit` (rule 5 of lab `replicated`)"
+                    "machine's error to the waiting `submit`",
+                    at_fault=server,
                 )
             case ["rsm", "stuck", str(why), float(seconds)]:
-                return (
+                requirement = rsm.STOPS_WAITING if why == "was not the leader" else rsm.REPLIES
+                return requirement.broken(
                     f"{server}'s `submit` kept waiting for {seconds:g} s although the server {why}; "
-                    "expected it to end within 1 s (rules 1, 3 and 4 of lab `replicated`)"
+                    "expected it to end within 1 s (rules 1, 3 and 4 of lab `replicated`)",
+                    at_fault=server,
                 )
             case _:
-                return ""
+                return None
         if id in self._refused and id in self._positions:
-            return (
+            return rsm.UNAVAILABLE_IS_FINAL.broken(
                 f"{self._refused[id]}'s `submit` raised Unavailable, but its command was executed; "
-                "expected Deposed, because the outcome was unknown (rules 3 and 4 of lab `replicated`)"
+                "expected Deposed, because the outcome was unknown",
+                at_fault=self._refused[id],
             )
-        return ""
+        return None
 
 
 def _disorder(server: str, position: int, earlier: int, witness: str) -> str:

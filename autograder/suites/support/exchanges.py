@@ -125,12 +125,13 @@ def find_exchange(exchanges: list[Exchange], route: Route) -> Exchange | None:
 
 
 def describe_attempts(cluster: Cluster, operation: Operation) -> str:
-    """Describe the requests of an unfinished operation, which must be the only one in its process."""
+    """Describe the requests of an unfinished operation."""
+    number = [*cluster.history].index(operation)
     sent = [
         (event.now, event.message.dest)
         for event in cluster.trace.events
         if event.kind == "send" and event.node == operation.node and event.message
-        if event.now >= operation.invoked
+        if event.now >= operation.invoked and event.message.operation in (None, number)
     ]
     if not sent:
         return "The clerk has sent no request for it."

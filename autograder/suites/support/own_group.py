@@ -16,12 +16,18 @@ from autograder.suites.raft.timing import (
     LOSSY_ELECTION_LIMIT,
     MAX_HEARTBEAT_GAP,
 )
-from autograder.suites.support.contracts import RaftContract, RsmContract
+from autograder.suites.support.contracts import (
+    COMMITS,
+    ELECTS_LEADER,
+    LATENCY,
+    RaftContract,
+    RsmContract,
+)
 from autograder.suites.support.fake_raft import Server, start_server
 from autograder.suites.support.group import Group
 from autograder.suites.support.own_layers import BrokenContract, use_labs
 from autograder.suites.support.versioned_clerk import Clerk
-from autograder.testing import Cluster, Event, Session, SessionLost, within
+from autograder.testing import Cluster, Event, Session, SessionLost, Violation, within
 
 OWN_LOG = {"$class": f"{SUITES}/support/apps/watched_rsm.py:Log"}
 _WATCHED_RAFT = {"$class": f"{SUITES}/support/apps/watched_raft.py:Raft"}
@@ -120,33 +126,35 @@ class OwnGroup(Group):
             # Losses can make slow layers fall behind their clients' retries for good.
             if self._network_faults and self.cluster.now - self._network_was_whole > _LOSS_LIMIT:
                 self.cluster.network.heal()
-            if not self._network_faults and (stall := self._describe_stall(_CALM_STALL_LIMIT)):
+            if not self._network_faults and (stall := self._find_stall(_CALM_STALL_LIMIT)):
                 self.cluster.engine.fail(BrokenContract("raft", stall))
 
-    def _describe_stall(self, limit: float) -> str:
-        """Describe how Raft has stalled for `limit` seconds with a connected majority, or return ""."""
+    def _find_stall(self, limit: float) -> Violation | None:
+        """Describe how Raft has stalled for `limit` seconds with a connected majority, or return None."""
         up, now, raft = [server.id for server in self.reachable], self.cluster.now, self._raft
         if not up or now - self._last_fault <= limit:
-            return ""
+            return None
         is_alone, entry = len(self.servers) == 1, raft.waiting  # a lone leader sends no heartbeats
         leaderless = now - max(self._last_fault, *(raft.last_led.get(id, 0) / 1e6 for id in up))
         if leaderless > limit and not (is_alone and raft.last_led):
-            return (
+            return ELECTS_LEADER.broken(
                 f"{', '.join(up)} had no leader for {leaderless:.0f} s; expected one within "
-                f"{ELECTION_LIMIT:g} s, because a majority can communicate (rule 1)"
+                f"{ELECTION_LIMIT:g} s, because a majority can communicate",
+                involved=up,
             )
         if entry is None or now - entry.time <= limit:
-            return ""
+            return None
         if entry.server in up and (is_alone or raft.latest_leader == (entry.term, entry.server)):
-            return (
+            return COMMITS.broken(
                 f"{entry}, and no server has applied it in the {now - entry.time:.0f} s "
-                "since; expected a majority to commit it (rule 3)"
+                "since; expected a majority to commit it",
+                involved=[entry.server],
             )
-        return ""
+        return None
 
-    def _diagnose(self) -> str:
-        """Describe a stall or a slow commit that may explain a timeout, or return ""."""
-        stall, late = self._describe_stall(ELECTION_LIMIT), self._raft.late
+    def _diagnose(self) -> Violation | None:
+        """Describe a stall or a slow commit that may explain a timeout, or return None."""
+        stall, late = self._find_stall(ELECTION_LIMIT), self._raft.late
         if (
             stall
             or not late
@@ -155,9 +163,10 @@ class OwnGroup(Group):
         ):
             return stall
         entry, applied = late
-        return (
+        return LATENCY.broken(
             f"{entry}, and applied it only after {applied - entry.time:.1f} s; expected a commit "
-            f"within {1000 * COMMIT_LIMIT:g} ms, because the network had no faults (rule 3)"
+            f"within {1000 * COMMIT_LIMIT:g} ms, because the network had no faults",
+            involved=[entry.server],
         )
 
 

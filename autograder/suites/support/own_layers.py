@@ -9,13 +9,20 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import Any
 from weakref import WeakSet
 
+from msgspec.structs import replace
+
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of
+from autograder.cluster.runner.diagnosis import diagnose
+from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.task_report import is_timeout
+from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.failure import Failure, Kind
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, NodeFault, optional
+from autograder.testing import Cluster, NodeFault, Violation, optional
 from autograder.verdict import NOT_ATTEMPTED
 
 Test = Callable[[Cluster], Coroutine[Any, Any, None]]
@@ -25,9 +32,8 @@ LAYERS = {
     "raft": ("Raft", ("raft/raft.py",)),
     "replicated": ("Rsm", ("replicated/rsm.py",)),
 }
-# the class in replicated/clerk.py, which one test of `shards` uses
-_GROUP = "Your Group is at fault: "
-_SOURCE = re.compile(r"\b(\w+)/(\w+)\.py:\d")
+_GROUP_FILE = "replicated/clerk.py"  # one test of `shards` uses its class `Group`
+_SOURCE = re.compile(r"\b((\w+)/\w+\.py):\d")  # the location of a node's exception
 _clusters: WeakSet[Cluster] = WeakSet()
 
 
@@ -52,63 +58,81 @@ def uses_own_layers(cluster: Cluster) -> bool:
     return cluster in _clusters
 
 
-def blame(lab: str) -> str:
-    """Return the start of the message for a failure that a lower lab has caused."""
-    return f"Your {LAYERS[lab][0]} is at fault: "
+def lower_lab(failure: Failure | None, lab: str) -> str:
+    """Return the lab below `lab` that has all the files that a failure blames, or ""."""
+    labs = {file.partition("/")[0] for file in failure.files} if failure else set()
+    return labs.pop() if len(labs) == 1 and labs <= LAYERS.keys() - {lab} else ""
 
 
-def lab_at_fault(message: str) -> str:
-    """Return the lower lab that the first line of a failure blames, or ""."""
-    starts = {blame(lab): lab for lab in LAYERS} | {_GROUP: "replicated"}
-    return next((lab for start, lab in starts.items() if start in message.partition("\n")[0]), "")
+class BrokenContract(Violation):
+    """A failure of a lower layer, made from the error of the check that has found it."""
 
-
-class BrokenContract(AssertionError):
-    """A failure of a lower layer, which has broken a rule of its own lab."""
-
-    def __init__(self, lab: str, problem: str) -> None:
-        super().__init__(blame(lab) + problem)
+    def __init__(self, lab: str, error: Exception, file: str = "") -> None:
+        name, files = LAYERS[lab]
+        super().__init__(f"Your {'Group' if file == _GROUP_FILE else name} is at fault: {error}")
+        failure = record_of(error) or Failure(Kind.ERROR, at_fault=getattr(error, "node", ""))
+        attach_record(self, replace(failure, files=(file,) if file else files))
 
 
 class Attribution:
-    """The function that adds the responsible layer to the message of a failed run.
+    """The diagnosis that adds the responsible layer to a failure.
 
     Attributes:
         labs: The student's lower labs that the run uses.
         monitored: Those among them whose contracts are checked during the run.
-        diagnoses: Functions that describe a lack of progress in a Raft group, or return "". They
+        diagnoses: Functions that find a lack of progress in a Raft group, or return None. They
             only explain a timeout, so they cannot fail a program that is slow but correct.
     """
 
-    def __init__(self) -> None:
+    def __init__(self, cluster: Cluster) -> None:
         self.labs: list[str] = []
         self.monitored: list[str] = []
-        self.diagnoses: list[Callable[[], str]] = []
+        self.diagnoses: list[Callable[[], Violation | None]] = []
+        self._cluster = cluster
 
-    def __call__(self, error: Exception, message: str) -> str:
-        if isinstance(error, BrokenContract) or message.startswith(NOT_ATTEMPTED):
-            return message
-        source = _SOURCE.search(message.partition("\n")[0])
-        if source and source[1] in self.labs:
-            return (
-                _GROUP if source.groups() == ("replicated", "clerk") else blame(source[1])
-            ) + message
-        if isinstance(error, NodeFault):
-            return message
+    def __call__(self, error: Exception) -> None:
+        """Remember the run's own error, and attribute it once the lab's diagnoses have had their turn."""
+        self._cluster.trace.diagnoses.append(partial(self._attribute, error))
+
+    def _attribute(self, error: Exception, cause: Exception) -> Exception | None:
+        if isinstance(error, BrokenContract) or str(error).startswith(NOT_ATTEMPTED):
+            return error
+        source = _SOURCE.search(str(error).partition("\n")[0])
+        if source and source[2] in self.labs:
+            return BrokenContract(source[2], self._restate(error), source[1])
+        if (record := record_of(error)) and record.rule and record.rule.lab in self.labs:
+            return BrokenContract(record.rule.lab, error)
+        if isinstance(cause, NodeFault):
+            return None
         if not self.monitored:
             lab = self.labs[0]
-            return f"{message}\n(This ran on your {lab}/. If it passes on the fake, look first at {lab}/.)"
-        causes = (diagnose() for diagnose in self.diagnoses) if is_timeout(error) else ()
-        if cause := next(filter(None, causes), ""):
-            return f"{blame('raft')}{cause}\nAs a result: {message}"
+            return self._restate(
+                cause, f"(This ran on your {lab}/. If it passes on the fake, look first at {lab}/.)"
+            )
+        stalls = (find() for find in self.diagnoses) if is_timeout(error) else ()
+        if stall := next(filter(None, stalls), None):
+            return BrokenContract(
+                "raft", self._restate(stall, f"As a result: {failure_message(error)}")
+            )
         names = " and ".join(LAYERS[lab][0] for lab in self.monitored)
-        return f"{message}\n(The checks of your {names} found no fault, so look first at this lab.)"
+        return self._restate(
+            cause, f"(The checks of your {names} found no fault, so look first at this lab.)"
+        )
+
+    def _restate(self, error: Exception, note: str = "") -> Violation:
+        """Return a copy of an error with its complete record, and with a line added to its message."""
+        message = f"{failure_message(error)}\n{getattr(error, 'traceback', '')}{note}".rstrip()
+        restated = Violation(message, getattr(error, "evidence", ()), getattr(error, "cycle", ()))
+        attach_record(restated, diagnose(self._cluster, error))
+        return restated
 
 
 def use_labs(cluster: Cluster, *labs: str, monitored: bool = True) -> Attribution:
     """Declare the student's lower labs that a test is about to start, and fail if one is missing."""
-    if not isinstance(attribution := cluster.trace.attribute, Attribution):
-        attribution = cluster.trace.attribute = Attribution()
+    diagnoses = cluster.trace.diagnoses
+    attribution = next((each for each in diagnoses if isinstance(each, Attribution)), None)
+    if attribution is None:
+        diagnoses.insert(0, attribution := Attribution(cluster))
     for lab in (lab for lab in labs if lab not in attribution.labs):
         for file in LAYERS[lab][1]:
             if not (cluster.root / file).is_file():

@@ -44,3 +44,8 @@ SNAPSHOT_INDEX = Requirement(
     "A server passes `compact` the index of the last entry that the snapshot includes.",
     "durability",
 )
+STOPS_WAITING = Requirement(
+    None,
+    Kind.PROGRESS,
+    "`submit` raises Unavailable or Deposed within 1 s if the server is not the leader.",
+)
