@@ -263,22 +263,30 @@ def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
-@pytest.mark.parametrize(
-    "test", ["test_gaps_are_refused", "test_vote_survives", "test_full_disk", "test_three_leaders"]
-)
+@pytest.mark.parametrize("test", ["test_leader_hears_of_a_later_term", "test_terms_with_entries"])
 def test_a_reply_with_the_old_term_is_reported_as_such(test: str, tmp_path: Path) -> None:
     root = apply(read(HERE / "raft/replies_with_the_old_term.toml"), SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of("raft")[test], host="inline")
     assert "in the reply, because a server adopts a later term" in outcome.seen
 
 
-@pytest.mark.parametrize("test", ["test_log_survives", "test_no_way_back"])
+@pytest.mark.parametrize("test", ["test_log_survives", "test_no_way_back", "test_gaps_are_refused"])
 def test_a_reply_with_the_old_term_fails_no_test_that_it_does_not_affect(
     test: str, tmp_path: Path
 ) -> None:
     root = apply(read(HERE / "raft/replies_with_the_old_term.toml"), SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of("raft")[test], host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+def test_a_reply_with_the_old_term_hides_no_safety_failure(tmp_path: Path) -> None:
+    mutant = read(HERE / "raft/heartbeats_are_not_compared.toml")
+    old_term = Edit("raft/raft.py", "Appended(self.term, True)", "Appended(self.term - 1, True)")
+    mutant.recipe.edits.append(old_term)
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("raft")["test_gaps_are_refused"], host="inline")
+    assert outcome.is_unsafe
+    assert "§5.1" not in outcome.seen
 
 
 def test_a_mutant_must_edit_an_alternative_solution_of_its_lab(tmp_path: Path) -> None:

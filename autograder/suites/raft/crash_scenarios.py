@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from copy import deepcopy
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import accepted, agreed
@@ -73,14 +74,18 @@ async def crash_during(harness: Harness, build: RequestBuilder) -> None:
 
 async def _must_remember(harness: Harness, term: int, votes: dict[int, str], event: str) -> None:
     status = await harness.status()
-    assert status.term >= term, (
-        f"{event}; now it is in term {status.term}; expected at least {term}"
-    )
+    if status.term < term:
+        raise req.SAVES_TERM.broken(
+            f"{event}; now it is in term {status.term}; expected at least {term}"
+        )
     for voted_in, candidate in votes.items():
         vote = await harness.vote("n4", voted_in, (harness.log.last[0] + 9, voted_in))
-        assert not vote.vote_granted, (
-            f"{event}; then it voted for n4 in term {voted_in}, in which it had voted for {candidate}"
-        )
+        if vote.vote_granted:
+            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
+                f"{event}; then it voted for n4 in term {voted_in}, in which it had voted for {candidate}",
+                involved=["n4", candidate],
+                details={"voted_in": voted_in},
+            )
 
 
 async def _must_keep_entries(
@@ -105,8 +110,14 @@ async def _must_keep_entries(
             for index in range(max(kept, log.installed), len(log.entries) + 1)
         }
     last = await harness.last_entry()
-    assert last in allowed, (
-        f"{event}; its RequestVote shows that its log ends with {describe_entry(last)}; expected "
-        f"{' or '.join(map(describe_entry, sorted(allowed)))}"
-    )
+    if last not in allowed:
+        if isinstance(request, InstallSnapshot) and last[0] >= request.last[0]:
+            unmet = req.LOG_AFTER_SNAPSHOT
+        else:
+            unmet = req.SAVES_ENTRIES if last[0] < min(allowed)[0] else req.MERGES_ENTRIES
+        raise unmet.broken(
+            f"{event}; its RequestVote shows that its log ends with {describe_entry(last)}; expected "
+            f"{' or '.join(map(describe_entry, sorted(allowed)))}",
+            details={"index": last[0], "other_index": max(allowed)[0], "action": "request_vote"},
+        )
     harness.log = allowed[last].prefix(last[0])

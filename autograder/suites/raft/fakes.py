@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.wire import (
     Appended,
     Entry,
@@ -83,9 +84,10 @@ class Peer:
                 self._install(request)
             return Installed(self.term)
         previous = request.prev_log_index
-        assert previous >= 0, (
-            f"{request.leader_id} sent AppendEntries with prevLogIndex={previous}; expected 0 or more"
-        )
+        if previous < 0:
+            raise req.VALID_NEXT_INDEX.broken(
+                f"{request.leader_id} sent AppendEntries with prevLogIndex={previous}; expected 0 or more"
+            )
         if not current or not self.has(previous, request.prev_log_term):
             return Appended(self.term, False, self._hint(previous))
         for index, entry in enumerate(request.entries, previous + 1):
@@ -108,10 +110,12 @@ class Peer:
     def _install(self, request: InstallSnapshot) -> None:
         index, term = request.last
         if index > self.commit and not self.has(index, term):
-            assert index <= _MAX_LOG_ENTRIES, (
-                f"{request.leader_id} sent a snapshot up to entry {index}, but no log in this test "
-                "is that long"
-            )
+            if index > _MAX_LOG_ENTRIES:
+                raise req.TRUE_SNAPSHOT.broken(
+                    f"{request.leader_id} sent a snapshot up to entry {index}, but no log in this test "
+                    "is that long",
+                    details={"action": "snapshot"},
+                )
             commands = _read_snapshot(request)
             padding = [None] * (index - len(commands))
             self.entries = [Entry(term, command) for command in commands + padding]
@@ -134,8 +138,9 @@ def _read_snapshot(request: InstallSnapshot) -> list[Any]:
     try:
         return msgspec.json.decode(request.data, type=list[Any])
     except msgspec.DecodeError:
-        raise AssertionError(
+        raise req.TRUE_SNAPSHOT.broken(
             f"{request.leader_id} sent {short(request.data)} as its snapshot up to entry "
             f"{request.last_included_index}; expected the string that was passed to compact or "
-            "received in InstallSnapshot"
+            "received in InstallSnapshot",
+            details={"index": request.last_included_index, "action": "snapshot"},
         ) from None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
@@ -36,10 +37,12 @@ async def _must_reject(harness: Harness, term: int, after: tuple[int, int]) -> i
     hints = []
     for entries, commit in (((), 0), ((Entry(term, "z"),), index + 1), ((), index + 1)):
         reply = await harness.append("n3", term, *entries, after=after, commit=commit)
-        assert not reply.success, (
-            f"n1's log {actual}, but it accepted {'AppendEntries' if entries else 'a heartbeat'} "
-            f"with {describe_previous(after)}; expected a rejection"
-        )
+        if reply.success:
+            raise req.CONSISTENCY_CHECK.broken(
+                f"n1's log {actual}, but it accepted {'AppendEntries' if entries else 'a heartbeat'} "
+                f"with {describe_previous(after)}; expected a rejection",
+                details={"index": index, "other_index": entry[0]},
+            )
         hints.append(reply.next_index)
     return max(hints) - index
 
@@ -135,11 +138,14 @@ async def late_requests(harness: Harness, interlude: Step) -> None:
         else:
             await harness.must_accept("n2", term, *entries, after=after, commit=base)
         reply = await harness.append("n2", term, after=(base + 3, term))
-        assert reply.success, (
-            f"n1 acknowledged entry {base + 3}, received a delayed AppendEntries from the same "
-            f"leader, and then replied {reply} to a heartbeat with prevLogIndex={base + 3}; "
-            "expected success"
-        )
+        if not reply.success:
+            unmet = req.KEEPS_ENTRIES if reply.term == term else req.FOLLOWS
+            raise unmet.broken(
+                f"n1 acknowledged entry {base + 3}, received a delayed AppendEntries from the same "
+                f"leader, and then replied {reply} to a heartbeat with prevLogIndex={base + 3}; "
+                "expected success",
+                details={"index": base + 3},
+            )
     await harness.must_accept("n2", term, b, c, d, after=first)
     last = harness.log.last
     await harness.together(
@@ -204,10 +210,12 @@ async def snapshot_boundaries(harness: Harness, interlude: Step) -> None:
         since, term = len(harness.reports()), harness.next_term()
         await harness.install(term, (base + offset, term - 1 if conflicts else old))
         await harness.must_match()
-        assert offset > 1 or not harness.reports()[since:], (
-            f"n1 had applied entry {base + 1}, and restored a snapshot up to that entry; expected "
-            "it to ignore the snapshot"
-        )
+        if offset <= 1 and harness.reports()[since:]:
+            raise req.NO_NEEDLESS_RESTORE.broken(
+                f"n1 had applied entry {base + 1}, and restored a snapshot up to that entry; expected "
+                "it to ignore the snapshot",
+                details={"index": base + 1, "action": "restored"},
+            )
         await harness.must_have_last_entry()
     await interlude(harness)
     await harness.extend("d", commit=1)
@@ -246,3 +254,26 @@ async def snapshots(harness: Harness, interlude: Step) -> None:
     await harness.together(harness.ask("n2", snapshot), harness.ask("n2", entry))
     await harness.must_accept("n2", latest, *entry.entries, after=snapshot.last, commit=base + 14)
     await harness.must_match()
+
+
+async def send_from(harness: Harness, leader: Peer, previous: int) -> None:
+    """Send the leader's entries after `previous`, and follow the rejections until n1 accepts some.
+
+    A follower may reject a request whose previous entry it has compacted. The leader has no snapshot
+    to send instead, so the follower must then suggest a later index or accept an earlier one.
+    """
+    tried: list[int] = []
+    hint = 0
+    while previous not in tried and 0 <= previous < len(leader.entries):
+        tried.append(previous)
+        new, after = leader.entries[previous:], leader.at(previous)
+        reply = await harness.append("n2", 2, *new, after=after, commit=len(leader.entries))
+        if reply.success:
+            return
+        hint = reply.next_index
+        previous = (hint or previous) - 1
+    raise req.ACCEPTS_AFTER_SNAPSHOT.broken(
+        f"n1 has a snapshot up to entry 10, and rejected AppendEntries with prevLogIndex="
+        f"{', '.join(map(str, tried))}, the last with next_index={hint}, so the leader "
+        "can never send it new entries; expected success, or a next_index after the snapshot"
+    )

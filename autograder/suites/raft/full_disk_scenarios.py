@@ -10,6 +10,7 @@ from copy import deepcopy
 
 from msgspec.structs import replace
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
@@ -101,9 +102,11 @@ async def requests_on_a_full_disk(harness: Harness, requests: Requests) -> None:
             with harness.full_disk(room):
                 replies = [await _send(harness, request) for _ in range(2)]
             event = f"n1 received {type(request).__name__} of term {term} twice on a full disk"
-            assert await harness.status() != (term, True), (
-                f"{event}; now it reports that it is the leader of that term"
-            )
+            if await harness.status() == (term, True):
+                raise req.LEADS_BY_MAJORITY.broken(
+                    f"{event}; now it reports that it is the leader of that term",
+                    details={"led": term},
+                )
             if not any(replies):
                 event += ", and both calls failed"
                 await _must_keep_vote(harness, voted_in, event)
@@ -130,9 +133,12 @@ async def _use_up_vote(harness: Harness, before: int) -> int | None:
 async def _must_keep_vote(harness: Harness, term: int | None, event: str) -> None:
     if term is not None:
         vote = await harness.vote("n5", term, (harness.log.last[0] + 9, term))
-        assert not vote.vote_granted, (
-            f"{event}; then it voted for n5 in term {term}, in which it had already voted"
-        )
+        if vote.vote_granted:
+            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
+                f"{event}; then it voted for n5 in term {term}, in which it had already voted",
+                involved=["n5"],
+                details={"voted_in": term},
+            )
 
 
 def _sender(request: Request) -> str:
@@ -145,10 +151,11 @@ async def _send(harness: Harness, request: Request) -> Reply | None:
         reply: Reply = await harness.ask(_sender(request), request)
     except RPCError:
         return None
-    assert not isinstance(reply, Appended) or reply.success or reply.term > request.term, (
-        f"with a full disk, n1 replied {reply} to AppendEntries whose previous entry it has; "
-        "expected the error Unavailable"
-    )
+    if isinstance(reply, Appended) and not reply.success and reply.term <= request.term:
+        raise req.REPORTS_FULL_DISK.broken(
+            f"with a full disk, n1 replied {reply} to AppendEntries whose previous entry it has; "
+            "expected the error Unavailable"
+        )
     return reply
 
 
@@ -158,16 +165,21 @@ async def _must_have_old_log(
     """Check that the log lacks the request's last entry, and still ends as `before`, if that is given."""
     if before is not None:
         reply = await harness.append("n3", request.term, after=before.last)
-        assert reply.success, (
-            f"{event}; then it rejected a heartbeat after {describe_entry(before.last)}; expected "
-            "it to keep that entry, because the failed write must have no effect"
-        )
+        if not reply.success:
+            unmet = req.FAILED_WRITE if reply.term == request.term else req.RESUMES
+            raise unmet.broken(
+                f"{event}; then it rejected a heartbeat after {describe_entry(before.last)}; expected "
+                "it to keep that entry, because the failed write must have no effect",
+                details={"index": before.last[0]},
+            )
     # This comes last, because a follower may delete the entry that conflicts with a heartbeat.
     reply = await harness.append("n3", request.term, after=request.last)
-    assert not reply.success, (
-        f"{event}; then it accepted a heartbeat after {describe_entry(request.last)}; expected a "
-        "rejection, because the failed write must have no effect"
-    )
+    if reply.success:
+        raise req.CONSISTENCY_CHECK.broken(
+            f"{event}; then it accepted a heartbeat after {describe_entry(request.last)}; expected a "
+            "rejection, because the failed write must have no effect",
+            details={"index": request.last[0]},
+        )
 
 
 async def _must_resume(harness: Harness, request: Request, event: str) -> Reply:
@@ -177,13 +189,17 @@ async def _must_resume(harness: Harness, request: Request, event: str) -> Reply:
     try:
         reply: Reply = await harness.ask(_sender(request), request)
     except RPCError as error:
-        raise AssertionError(f"{sent}, and the call failed: {error}; expected a reply") from None
+        raise req.RESUMES.broken(
+            f"{sent}, and the call failed: {error}; expected a reply"
+        ) from None
     if isinstance(request, RequestVote) and not agreed(reply) and await _disregards_votes(harness):
         return reply
-    assert agreed(reply) or accepted(reply) or reply.term != request.term, (
-        f"{sent} and replied {reply}; expected it to accept, because the failed write must have no "
-        "effect"
-    )
+    if not agreed(reply) and not accepted(reply) and reply.term == request.term:
+        raise req.RESUMES.broken(
+            f"{sent} and replied {reply}; expected it to accept, because the failed write must have no "
+            "effect",
+            involved=[_sender(request)],
+        )
     return reply
 
 
@@ -204,12 +220,19 @@ async def _must_be_durable(
         return
     if isinstance(request, RequestVote):
         rival = await harness.ask("n5", replace(request, candidate_id="n5"))
-        assert not rival.vote_granted, f"{event} it voted for n5 in the same term"
+        if rival.vote_granted:
+            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
+                f"{event} it voted for n5 in the same term",
+                involved=["n5"],
+                details={"voted_in": request.term},
+            )
     else:
         heartbeat = await harness.append("n2", harness.next_term(), after=request.last)
-        assert heartbeat.success, (
-            f"{event} it rejected a heartbeat after {describe_entry(request.last)}; expected success"
-        )
+        if not heartbeat.success:
+            raise req.SAVES_ENTRIES.broken(
+                f"{event} it rejected a heartbeat after {describe_entry(request.last)}; expected success",
+                details={"index": request.last[0]},
+            )
 
 
 async def timeout_on_a_full_disk(harness: Harness) -> None:
@@ -224,20 +247,28 @@ async def timeout_on_a_full_disk(harness: Harness) -> None:
         await asyncio.sleep(2 * MAX_ELECTION_TIMEOUT)
     harness.responder = silence
     event = f"n1's election timer expired on a full disk in term {term}"
-    assert await harness.status() != (voted_in, True), (
-        f"{event}; now it reports that it is the leader of that term, in which it voted for n2"
-    )
+    if await harness.status() == (voted_in, True):
+        raise req.LEADS_BY_MAJORITY.broken(
+            f"{event}; now it reports that it is the leader of that term, in which it voted for n2",
+            involved=["n2"],
+            details={"led": term, "voted_in": term},
+        )
     await _must_keep_vote(harness, voted_in, event)
     latest = max((request.body.term for request in harness.requests(AppendEntries)), default=0)
     if latest > term:
         await harness.restart()
         vote = await harness.vote("n2", latest, (harness.log.last[0] + 9, latest))
-        assert not vote.vote_granted, (
-            f"with a full disk, n1 became the leader of term {latest}, and after a power loss it "
-            "voted for n2 in that term; expected it to save its own vote first"
-        )
+        if vote.vote_granted:
+            raise req.SAVES_VOTE.broken(
+                f"with a full disk, n1 became the leader of term {latest}, and after a power loss it "
+                "voted for n2 in that term; expected it to save its own vote first",
+                involved=["n2"],
+                details={"led": latest, "voted_in": latest},
+            )
     await harness.next(
-        RequestVote, what="n1's disk has space again, but it did not start an election"
+        RequestVote,
+        what="n1's disk has space again, but it did not start an election",
+        unmet=req.RESUMES,
     )
 
 
@@ -253,7 +284,11 @@ async def _submit(harness: Harness) -> None:
                 rejected.append(command)
     await must_converge(harness, follow, harness.command())
     wrong = [command for command in rejected if command in harness.commands]
-    assert not wrong, f"submit raised Unavailable for {wrong}, but n1 applied {harness.commands}"
+    if wrong:
+        raise req.FAILED_WRITE.broken(
+            f"submit raised Unavailable for {wrong}, but n1 applied {harness.commands}",
+            details={"action": "applied"},
+        )
 
 
 async def _win(harness: Harness) -> None:

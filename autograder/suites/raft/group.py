@@ -120,7 +120,11 @@ class Group:
                 server for server in self.reachable if command not in self.commands_of(server)
             ]
             names = ids(lagging or self.reachable)
-            return req.ALL_APPLY.broken(
+            since = self.cluster.now - APPLY_LIMIT
+            rejects = any(self.rejections(since, a, b) for a in lagging for b in self.reachable)
+            is_stable = not self.sent(since, "request_vote")
+            unmet = req.REPAIRS if rejects and is_stable else req.ALL_APPLY
+            return unmet.broken(
                 f"{', '.join(names)} did not apply {short(command)} within {timeout:g} s",
                 involved=names,
                 details={"command": short(command)},

@@ -13,6 +13,8 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.cluster.runner.violation import Requirement
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import MEMBER, RAFT, ServerStatus
@@ -47,14 +49,17 @@ class Harness(ScriptedPeers):
         log: The state of a correct server after the requests that this server has accepted.
         followers: The peers' logs since the last call of `follow`.
         compacted: The last index of the latest snapshot that the test made the server take or install.
+        restarted: Whether the server has crashed, and so runs on the state that it recovered.
         applied_at: The time at which the server last applied each index.
     """
 
-    def __init__(self, cluster: Cluster, number: int) -> None:
+    def __init__(self, cluster: Cluster, number: int, every: int = 0) -> None:
         super().__init__(cluster, number)
+        self._every = every
         self.log = Peer()
         self.followers: dict[str, Peer] = {}
         self.compacted = 0
+        self.restarted = False
         self.applied_at: dict[int, float] = {}
         self._leader: Leader | None = None  # the leader whose entries the server accepted last
         self._reports: list[list[Any]] = []
@@ -64,6 +69,8 @@ class Harness(ScriptedPeers):
     def _on_event(self, event: Event) -> None:
         if event.kind == "start":
             self._reports = []
+        elif event.kind == "crash":
+            self.restarted = True
         elif event.kind == "told":
             report = msgspec.json.decode(event.detail)
             self._reports.append(report)
@@ -75,7 +82,7 @@ class Harness(ScriptedPeers):
     async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, update `log` if the server accepts it, and return the reply."""
         reply = await super().ask(peer, request, timeout)
-        if reply.term == request.term and accepted(reply):
+        if reply.term <= request.term and accepted(reply):
             self.log.receive(request)
             self.compacted = max(self.compacted, self.log.installed)
         return reply
@@ -106,9 +113,26 @@ class Harness(ScriptedPeers):
         """Send `AppendEntries` whose previous entry the server has acknowledged, and require success."""
         reply = await self.append(peer, term, *entries, after=after, commit=commit)
         acknowledged = ", because it had acknowledged that entry" if after[0] else ""
-        assert reply.success, (
-            f"n1 replied {reply} to AppendEntries of term {term} with "
-            f"{wire.describe_previous(after)}; expected success{acknowledged}"
+        if not reply.success:
+            raise self._wrong_rejection(reply, term, after[0]).broken(
+                f"n1 replied {reply} to AppendEntries of term {term} with "
+                f"{wire.describe_previous(after)}; expected success{acknowledged}",
+                details={"index": after[0]},
+            )
+
+    def _wrong_rejection(self, reply: Appended, term: int, previous: int) -> Requirement:
+        """Classify a rejection, which shows a lost entry only if it asks for that entry again."""
+        if reply.term != term:
+            return req.FOLLOWS if reply.term > term else req.ADOPTS_TERM
+        if self._snapshot_end and previous <= self._snapshot_end:
+            return req.ACCEPTS_AFTER_SNAPSHOT
+        return self._lost_entries() if 0 < reply.next_index <= previous else req.ACCEPTS_ENTRIES
+
+    def _lost_entries(self) -> Requirement:
+        return (
+            req.KEEPS_ENTRIES_DESPITE_FAULTS
+            if self.restarted or self._snapshot_end
+            else req.KEEPS_ENTRIES
         )
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:
@@ -131,7 +155,7 @@ class Harness(ScriptedPeers):
     async def send_snapshot(self, request: InstallSnapshot) -> None:
         """Send a snapshot. Unless the server rejects its term, heartbeats continue from its end."""
         reply = await self.ask(request.leader_id, request)
-        if reply.term == request.term:
+        if reply.term <= request.term:
             self.compacted = max(self.compacted, request.last[0])
             self._leader = Leader(request.leader_id, request.term, request.last, request.last[0])
 
@@ -163,7 +187,7 @@ class Harness(ScriptedPeers):
             return [b.term for b in bodies if b.term >= term and not isinstance(b, RequestVote)]
 
         message = "every RequestVote was granted, but n1 sent no AppendEntries"
-        await self.until(lambda: bool(terms_led()), ELECTION_LIMIT, message)
+        await self.until(lambda: bool(terms_led()), ELECTION_LIMIT, message, req.WINS)
         return terms_led()[0]
 
     def follow(self, **logs: Peer) -> Responder:
@@ -208,9 +232,10 @@ class Harness(ScriptedPeers):
     async def must_submit(self, command: Any) -> tuple[int, int]:
         """Submit a command to a server that must be the leader, and return the entry's index and term."""
         place = await self.submit(command)
-        assert place is not None, (
-            f"n1 won an election, but submit({short(command)}) returned None; expected a Place"
-        )
+        if place is None:
+            raise req.ACCEPTS_COMMANDS.broken(
+                f"n1 won an election, but submit({short(command)}) returned None; expected a Place"
+            )
         return place
 
     # ---- the server's log and state machine ------------------------------------------------------
@@ -233,10 +258,17 @@ class Harness(ScriptedPeers):
             same = next((n for n, (a, b) in pairs if a != b), min(len(result), len(wanted)))
             skip = max(same - 3, 0)
             shared = f"{skip} correct commands and then " if skip else ""
-            raise AssertionError(
+            raise self.mismatch(result, wanted).broken(
                 f"after {APPLY_LIMIT:g} s, n1 had applied {shared}{short(result[skip:])}; "
-                f"expected {short(wanted[skip:])}"
+                f"expected {short(wanted[skip:])}",
+                details={"action": "applied"},
             ) from None
+
+    def mismatch(self, applied: list[Any], wanted: list[Any]) -> Requirement:
+        """Classify a state machine's unexpected commands, which are safe if it only lags behind."""
+        if applied != wanted[: len(applied)]:
+            return req.APPLIES_IN_ORDER if all(c in wanted for c in applied) else req.SAME_COMMANDS
+        return req.APPLIES if self._leader else req.COMMITS
 
     async def must_match(self) -> None:
         """Check that the server applies exactly the committed entries of `log`, at their indexes."""
@@ -246,12 +278,14 @@ class Harness(ScriptedPeers):
         await asyncio.sleep(REACTION_TIME)
         await self.must_hold(self.log.commands)
         for index, term, command in self.applied:
-            assert index <= self.log.installed or (
-                self.log.entries[index - 1 : index] == [Entry(term, command)]
-            ), (
-                f"n1 applied {short(command)} as entry {index} of term {term}; the leader's log "
-                f"has {short(self.log.entries[index - 1 : index])} at that index"
-            )
+            if index > self.log.installed and self.log.entries[index - 1 : index] != [
+                Entry(term, command)
+            ]:
+                raise req.SAME_COMMANDS.broken(
+                    f"n1 applied {short(command)} as entry {index} of term {term}; the leader's log "
+                    f"has {short(self.log.entries[index - 1 : index])} at that index",
+                    details={"index": index, "action": "applied"},
+                )
 
     async def last_entry(self) -> tuple[int, int]:
         """Return the index and term of the server's last entry, from its next `RequestVote`."""
@@ -262,10 +296,21 @@ class Harness(ScriptedPeers):
     async def must_have_last_entry(self) -> None:
         """Check that the server's log ends where `log` does."""
         last = await self.last_entry()
-        assert last == self.log.last, (
-            f"n1's RequestVote shows that its log ends with {describe_entry(last)}; expected "
-            f"{describe_entry(self.log.last)}, given the requests that it accepted"
-        )
+        if last != self.log.last:
+            raise self._wrong_last_entry(last).broken(
+                f"n1's RequestVote shows that its log ends with {describe_entry(last)}; expected "
+                f"{describe_entry(self.log.last)}, given the requests that it accepted",
+                details={
+                    "index": last[0],
+                    "other_index": self.log.last[0],
+                    "action": "request_vote",
+                },
+            )
+
+    def _wrong_last_entry(self, last: tuple[int, int]) -> Requirement:
+        if 0 < self._snapshot_end == self.log.last[0]:
+            return req.LOG_AFTER_SNAPSHOT
+        return self._lost_entries() if last[0] >= 0 and self.log.has(*last) else req.MERGES_ENTRIES
 
     async def compact(self) -> None:
         """Make the server take a snapshot of all committed commands, unless it has one."""
@@ -279,14 +324,16 @@ class Harness(ScriptedPeers):
         await self.cluster.lose_power(self.server)
         await self.cluster.restart(self.server)
         term = (await self.status()).term
-        assert term >= self._replied_in, (
-            f"n1 replied in term {self._replied_in}, and after a restart it is in term {term}; "
-            "expected it to save its term before it replies"
-        )
+        if term < self._replied_in:
+            raise req.SAVES_TERM.broken(
+                f"n1 replied in term {self._replied_in}, and after a restart it is in term {term}; "
+                "expected it to save its term before it replies"
+            )
 
     @contextmanager
     def full_disk(self, room: int = 0) -> Iterator[None]:
         """Leave only `room` free bytes on the server's disk while the block runs."""
+        self.cluster.injected(f"the disk of n1 is {'almost full' if room else 'full'}")
         disk = self.server.disk
         capacity, disk.capacity = disk.capacity, disk.size + room
         try:
@@ -322,14 +369,29 @@ class Harness(ScriptedPeers):
                 result.append(report[3])
         return result
 
+    @property
+    def _snapshot_end(self) -> int:
+        """The last index of the latest snapshot, including those that the state machine takes itself."""
+        if not self._every:
+            return self.compacted
+        covered = self._reports[::-1][len(self.machine) % self._every :]
+        return max(self.compacted, int(covered[0][1]) if covered else 0)
+
     def reports(self) -> list[list[Any]]:
         """Return the recorded `apply` and `restore` calls on the state machine since the server started."""
         return self._reports
 
 
+def unexpected_status(status: ServerStatus, term: int) -> Requirement:
+    """Classify a change of status in a server that should have kept its term and its role."""
+    if status.term < term:
+        return req.TERM_NEVER_DECREASES
+    return req.LEADS_BY_MAJORITY if status.leads else req.KEEPS_LEADING
+
+
 async def start(cluster: Cluster, number: int = 3, every: int = 0) -> Harness:
     """Start n1 in a group of `number`. It takes a snapshot every `every` commands, or never if 0."""
-    harness = Harness(cluster, number)
+    harness = Harness(cluster, number, every)
     ids = ("n1", *harness.peers)
     harness.server = await cluster.start(MEMBER, "n1", ids, raft=RAFT, every=every)
     return harness

@@ -14,7 +14,6 @@ import msgspec
 
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import Violation, record_of
-from autograder.failure import Kind
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.wire import (
@@ -32,6 +31,17 @@ from autograder.testing import Cluster, Event, Message, NodeFault
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)
 _STATE_MACHINE_SAFETY = "State Machine Safety (§5.4.3)"
+# The failures that a server can cause by staying in its old term. None of them is about safety.
+_OLD_TERM_EFFECTS = {
+    each.expected
+    for each in (
+        req.ADOPTS_TERM,
+        req.REJECTS_OLD_TERM,
+        req.FOLLOWS,
+        req.ELECTS_LEADER,
+        req.ALL_APPLY,
+    )
+}
 _REPORT_DECODER = msgspec.json.Decoder(list[Any])
 
 
@@ -83,10 +93,14 @@ class Figure3:
     def find_cause(self, symptom: Exception) -> Violation | None:
         """Explain a failure by an earlier reply with an old term, for `Trace.diagnoses`.
 
-        Such a reply is safe and fails no run by itself, so it explains no safety failure or crash.
+        Such a reply is safe and fails no run by itself, so it must not hide an unrelated failure.
         """
         record = record_of(symptom)
-        if self._old_term_reply is None or record is None or record.kind is Kind.SAFETY:
+        if (
+            self._old_term_reply is None
+            or record is None
+            or record.expected not in _OLD_TERM_EFFECTS
+        ):
             return None
         server, mistake = self._old_term_reply
         return req.ADOPTS_TERM.broken(
@@ -304,8 +318,7 @@ class Figure3:
                 f"{_STATE_MACHINE_SAFETY}: {skipper} applied entry {following[0]} without entry "
                 f"{index}, {short(own)} of term {place[1]}, although {applied} at that index; "
                 "expected every committed command to be applied",
-                at_fault=skipper,
-                involved=[self._first_applier[index]],
+                involved=[skipper, self._first_applier[index]],
                 details={"index": index, "other_index": following[0], "action": "applied"},
             )
         no_op = f" (its entry is a no-op of term {place[1]})" if place[0] == index else ""

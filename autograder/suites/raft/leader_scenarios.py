@@ -10,6 +10,8 @@ from collections import Counter
 from collections.abc import Iterable
 
 from autograder.checkers.history import short
+from autograder.cluster.runner.violation import Requirement, Violation
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import ReceivedRequest, Responder
@@ -57,10 +59,28 @@ async def _submit(
             lambda: not silent(),
             ELECTION_LIMIT,
             lambda: f"n1 was elected, but sent no AppendEntries to {silent()[0]}",
+            unmet=req.KEEPS_CONTACT,
         )
         if place := await harness.submit(command):
             return place
     return await harness.must_submit(command)
+
+
+def not_caught_up(
+    harness: Harness, name: str, event: str, place: tuple[int, int], within: str
+) -> Violation:
+    """Describe a follower that has not committed an entry, and cite the step that the leader omitted."""
+    peer = harness.followers[name]
+    if place[0] not in harness.applied_at and peer.has(*place):
+        unmet = req.COMMITS
+    else:
+        unmet = req.SENDS_COMMIT_INDEX if peer.has(*place) else req.REPAIRS
+    return unmet.broken(
+        f"{name} {event}, but its log ends with {describe_entry(peer.last)} and its commit "
+        f"index is {peer.commit}; expected it to commit {describe_entry(place)} {within}",
+        involved=[name],
+        details={"index": place[0], "other_index": peer.last[0]},
+    )
 
 
 async def must_converge(harness: Harness, follow: Responder, command: str) -> None:
@@ -70,39 +90,49 @@ async def must_converge(harness: Harness, follow: Responder, command: str) -> No
     def lagging() -> list[str]:
         return [name for name, peer in harness.followers.items() if peer.commit < place[0]]
 
-    def observed() -> str:
-        if not lagging():
-            return f"n1 committed entry {place[0]}, but did not apply {command!r}"
-        peer = harness.followers[lagging()[0]]
-        return (
-            f"{lagging()[0]} replied to every request, but its log ends with "
-            f"{describe_entry(peer.last)} and its commit index is {peer.commit}; expected it to "
-            f"commit {describe_entry(place)}"
+    def failure(within: str) -> Violation:
+        if lagging():
+            return not_caught_up(harness, lagging()[0], "replied to every request", place, within)
+        return req.APPLIES.broken(
+            f"n1 committed entry {place[0]}, but did not apply {command!r} {within}",
+            details={"index": place[0]},
         )
 
-    await harness.until(
-        lambda: not lagging() and command in harness.commands, ELECTION_LIMIT, observed
+    await harness.wait(
+        lambda: not lagging() and command in harness.commands, ELECTION_LIMIT, failure
     )
-    assert harness.applied[-1] == (*place, command), (
-        f"submit({command!r}) returned {describe_entry(place)}, but n1 applied "
-        f"{short(harness.applied[-1][2])} last, as {describe_entry(harness.applied[-1][:2])}"
-    )
+    if harness.applied[-1] != (*place, command):
+        raise req.TRUE_PLACE.broken(
+            f"submit({command!r}) returned {describe_entry(place)}, but n1 applied "
+            f"{short(harness.applied[-1][2])} last, as {describe_entry(harness.applied[-1][:2])}",
+            details={"index": place[0], "other_index": harness.applied[-1][0], "action": "applied"},
+        )
     old = harness.log.commands_up_to(harness.log.last[0])
-    assert harness.machine[: len(old)] == old, (
-        f"n1 was elected with the commands {short(old)}, but applied {short(harness.machine)}"
-    )
-    for name, peer in harness.followers.items():
-        assert peer.commands == harness.machine, (
-            f"n1 made {name} commit {short(peer.commands)}, but applied {short(harness.machine)} itself"
+    if harness.machine[: len(old)] != old:
+        raise req.SAME_COMMANDS.broken(
+            f"n1 was elected with the commands {short(old)}, but applied {short(harness.machine)}",
+            details={"action": "applied"},
         )
+    for name, peer in harness.followers.items():
+        if peer.commands != harness.machine:
+            raise req.SAME_COMMANDS.broken(
+                f"n1 made {name} commit {short(peer.commands)}, but applied {short(harness.machine)} "
+                "itself",
+                involved=[name],
+                details={"action": "applied"},
+            )
 
 
-def _must_not_commit(harness: Harness, command: object, why: str) -> None:
-    assert command not in harness.machine, f"n1 applied {short(command)}, {why}"
+def _must_not_commit(harness: Harness, command: object, why: str, unmet: Requirement) -> None:
+    if command in harness.machine:
+        raise unmet.broken(f"n1 applied {short(command)}, {why}", details={"action": "applied"})
     for name, peer in harness.followers.items():
-        assert command not in peer.commands, (
-            f"n1 sent {name} leaderCommit={peer.commit}, which covers {short(command)}, {why}"
-        )
+        if command in peer.commands:
+            raise unmet.broken(
+                f"n1 sent {name} leaderCommit={peer.commit}, which covers {short(command)}, {why}",
+                involved=[name],
+                details={"index": peer.commit},
+            )
 
 
 def brings_entries(harness: Harness, request: ReceivedRequest, beyond: int = 0) -> bool:
@@ -124,7 +154,12 @@ def _holders(harness: Harness, command: str) -> tuple[int, str]:
 def _must_wait_for_a_majority(harness: Harness, command: str) -> None:
     number, clause = _holders(harness, command)
     if number < harness.majority:
-        _must_not_commit(harness, command, f"{clause}; expected it to wait for {harness.majority}")
+        _must_not_commit(
+            harness,
+            command,
+            f"{clause}; expected it to wait for {harness.majority}",
+            req.COMMITS_BY_MAJORITY,
+        )
 
 
 async def majority(harness: Harness, interlude: Step) -> None:
@@ -157,11 +192,13 @@ async def majority(harness: Harness, interlude: Step) -> None:
     _must_wait_for_a_majority(harness, "x")
     ready.add("n2")
     await _submit(harness, answer, ready, "y")
-    await harness.until(
-        lambda: "y" in harness.commands,
-        ELECTION_LIMIT,
-        lambda: f"n1 did not apply 'y', {_holders(harness, 'y')[1]},",
-    )
+
+    def failure(within: str) -> Violation:
+        number, clause = _holders(harness, "y")
+        unmet = req.REPAIRS if number < harness.majority else req.COMMITS
+        return unmet.broken(f"n1 did not apply 'y', {clause}, {within}")
+
+    await harness.wait(lambda: "y" in harness.commands, ELECTION_LIMIT, failure)
     await must_converge(harness, follow, "z")
 
 
@@ -172,10 +209,11 @@ async def alone(harness: Harness, interlude: Step) -> None:
     """
     for commands in (["x"], ["x", "y"]):
         await asyncio.sleep(ELECTION_LIMIT)
-        assert await harness.submit(commands[-1]) is not None, (
-            f"n1 is the only server of its group, but after {ELECTION_LIMIT:g} s submit returned None; "
-            "expected it to be the leader"
-        )
+        if await harness.submit(commands[-1]) is None:
+            raise req.ELECTS_LEADER.broken(
+                f"n1 is the only server of its group, but after {ELECTION_LIMIT:g} s submit returned None; "
+                "expected it to be the leader"
+            )
         await harness.must_hold(commands)
         await interlude(harness)
     await asyncio.sleep(ELECTION_LIMIT)
@@ -191,10 +229,13 @@ async def alone(harness: Harness, interlude: Step) -> None:
         await harness.must_submit("t")
         await harness.settle()
         # 's' may be missing, because a server need not be the leader when it applies old entries.
-        assert harness.machine in ([*held, *new] for new in ("st", "ts", "t")), (
-            f"n1 applied {short(harness.machine)}; expected {short(held)} and then the new "
-            "commands, each of them once"
-        )
+        if harness.machine not in ([*held, *new] for new in ("st", "ts", "t")):
+            unmet = req.APPLIES_IN_ORDER if len(harness.machine) > len(held) + 1 else req.COMMITS
+            raise unmet.broken(
+                f"n1 applied {short(harness.machine)}; expected {short(held)} and then the new "
+                "commands, each of them once",
+                details={"action": "applied"},
+            )
 
 
 async def _submit_from_apply(harness: Harness) -> None:
@@ -209,6 +250,7 @@ async def _submit_from_apply(harness: Harness) -> None:
             "'p' and 'q' were submitted, and apply submitted 'r'; n1 applied "
             f"{short(harness.commands[since:])}; expected each of them once"
         ),
+        unmet=req.APPLIES,
     )
 
 
@@ -235,7 +277,7 @@ async def old_terms(harness: Harness, interlude: Step) -> None:
     await harness.submit("x")
     await asyncio.sleep(0.3)
     why = f"entry {base + 2} of term {term}, although no follower has an entry of the current term {own}"
-    _must_not_commit(harness, 100, why)
+    _must_not_commit(harness, 100, why, req.COMMITS_OWN_TERM)
     await must_converge(harness, follow, "y")
 
 
@@ -263,6 +305,7 @@ async def _release(harness: Harness, held: Iterable[tuple[ReceivedRequest, Reply
         for request, reply in held:
             harness.reply(request, reply)
 
+    harness.cluster.injected("delayed replies reach n1 together")
     await harness.together(send())
 
 
@@ -301,15 +344,18 @@ async def late_replies(harness: Harness, interlude: Step) -> None:
             "some replies arrived late, and the followers' logs end at indexes "
             f"{[peer.last[0] for peer in harness.followers.values()]}; expected equal logs"
         ),
+        unmet=req.REPAIRS,
     )
     await asyncio.sleep(MAX_HEARTBEAT_GAP)
     since = len(harness.received)
     await asyncio.sleep(0.5)
     for name, number in Counter(request.peer for request in harness.received[since:]).items():
-        assert number <= MAX_IDLE_RATE, (  # twice the limit, because the time is short
-            f"{name} has all entries, and after a late reply n1 sent it {number} requests in 0.5 s "
-            f"without new commands; expected at most {MAX_IDLE_RATE} per second"
-        )
+        if number > MAX_IDLE_RATE:  # twice the limit, because the time is short
+            raise req.IDLE_RATE.broken(
+                f"{name} has all entries, and after a late reply n1 sent it {number} requests in 0.5 s "
+                f"without new commands; expected at most {MAX_IDLE_RATE} per second",
+                involved=[name],
+            )
     await must_converge(harness, follow, "y")
 
 
@@ -337,7 +383,11 @@ async def replies_in_flight(harness: Harness, interlude: Step) -> None:
 
     await harness.elect(answer)
     await harness.until(
-        lambda: bool(held), ELECTION_LIMIT, "n1 was elected, but sent n4 no heartbeat"
+        lambda: bool(held),
+        ELECTION_LIMIT,
+        "n1 was elected, but sent n4 no heartbeat",
+        unmet=req.KEEPS_CONTACT,
+        involved=["n4"],
     )
     await harness.submit("x")
     # the leader may send x again meanwhile
@@ -374,14 +424,17 @@ async def requests_of_an_old_term(harness: Harness, interlude: Step) -> None:
     harness.follow(n3=Peer(), n4=n4.prefix(n4.last[0]))
     term = await harness.elect(hold_entries)
     await asyncio.sleep(REACTION_TIME)
+    harness.cluster.injected("replies to requests of an earlier term reach n1")
     for request, reply in old:
         harness.reply(request, reply or harness.followers["n3"].receive(request.body))
     await asyncio.sleep(REACTION_TIME)
     status = await harness.status()
-    assert status == (term, True), (
-        f"n1 was the leader of term {term} and received replies to its requests of an earlier "
-        f"term; now it reports {status}; expected no change"
-    )
+    if status != (term, True):
+        raise req.KEEPS_LEADING.broken(
+            f"n1 was the leader of term {term} and received replies to its requests of an earlier "
+            f"term; now it reports {status}; expected no change",
+            details={"led": term},
+        )
     await must_converge(harness, follow, "x")
 
 
@@ -399,10 +452,12 @@ async def unanswered_snapshot(harness: Harness, interlude: Step) -> None:
 
     await harness.elect(answer)
     longest = (await harness.longest_gaps(REPLY_LIMIT))["n3"]
-    assert longest < MAX_HEARTBEAT_GAP + REACTION_TIME, (
-        f"n3 did not reply to InstallSnapshot, and n1 sent it nothing for {longest:.3f} s; expected "
-        f"a message every {MAX_HEARTBEAT_GAP:g} s"
-    )
+    if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
+        raise req.KEEPS_CONTACT.broken(
+            f"n3 did not reply to InstallSnapshot, and n1 sent it nothing for {longest:.3f} s; expected "
+            f"a message every {MAX_HEARTBEAT_GAP:g} s",
+            involved=["n3"],
+        )
 
     def slow_install(request: ReceivedRequest) -> Reply | RPCError | None:
         if request.peer != "n4" or not isinstance(request.body, InstallSnapshot):

@@ -10,10 +10,11 @@ from functools import cached_property, partial
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import short
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.follower_scenarios import ODD_COMMANDS
 from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.leader_scenarios import brings_entries, must_converge
+from autograder.suites.raft.leader_scenarios import brings_entries, must_converge, not_caught_up
 from autograder.suites.raft.scripted_peers import ReceivedRequest, Responder
 from autograder.suites.raft.timing import (
     APPLY_LIMIT,
@@ -119,10 +120,12 @@ class _Trial:
         place = await (self._harness.submit if may_reject else self._harness.must_submit)(command)
         if place is None:
             return
-        assert all(each.place != place for each in self._submitted), (
-            f"submit({short(command)}) returned {describe_entry(place)}, as an earlier call did; "
-            "expected a new entry for each call"
-        )
+        if not all(each.place != place for each in self._submitted):
+            raise req.TRUE_PLACE.broken(
+                f"submit({short(command)}) returned {describe_entry(place)}, as an earlier call did; "
+                "expected a new entry for each call",
+                details={"index": place[0]},
+            )
         self._submitted.append(_Submission(place, command, self._harness.cluster.now))
 
     async def one_command(self) -> None:
@@ -171,7 +174,10 @@ class _Trial:
             await harness.cluster.until(
                 lambda: not self._overdue(), max(limit - self._elapsed, 0) + MARGIN
             )
-        assert not self._overdue(), f"{self._overdue()} within {limit:g} s"
+        if self._overdue():
+            index = self._submitted[0].place[0]
+            unmet = req.SENDS_COMMIT_INDEX if index in harness.applied_at else req.COMMITS
+            raise unmet.broken(f"{self._overdue()} within {limit:g} s", details={"index": index})
         if self._followers.prompt:
             await asyncio.sleep(COMMIT_LIMIT + REACTION_TIME)
             self._check_latencies()
@@ -183,10 +189,12 @@ class _Trial:
         now = self._harness.cluster.now
         for place, command, time in self._submitted:
             took = self._harness.applied_at.get(place[0], now) - time
-            assert took < COMMIT_LIMIT + REACTION_TIME, (
-                f"n1 had not applied {short(command)}, {describe_entry(place)}, {1000 * took:.0f} ms "
-                f"after it was submitted; expected at most {1000 * COMMIT_LIMIT:g} ms"
-            )
+            if took >= COMMIT_LIMIT + REACTION_TIME:
+                raise req.LATENCY.broken(
+                    f"n1 had not applied {short(command)}, {describe_entry(place)}, {1000 * took:.0f} ms "
+                    f"after it was submitted; expected at most {1000 * COMMIT_LIMIT:g} ms",
+                    details={"index": place[0]},
+                )
 
     async def _must_converge(self) -> None:
         harness, last = self._harness, max(each.place for each in self._submitted)
@@ -194,14 +202,18 @@ class _Trial:
             lambda: last[0] in harness.applied_at,
             ELECTION_LIMIT,
             f"n1 did not apply {describe_entry(last)}, the last that was submitted,",
+            unmet=req.COMMITS,
+            details={"index": last[0]},
         )
         applied = {(index, term): command for index, term, command in harness.applied}
         for place, command, _ in self._submitted:
             found = short(applied[place]) if place in applied else "nothing"
-            assert found == short(command), (
-                f"submit({short(command)}) returned {describe_entry(place)}, but n1 applied "
-                f"{found} for it; expected that command"
-            )
+            if found != short(command):
+                raise req.APPLIES_IN_ORDER.broken(
+                    f"submit({short(command)}) returned {describe_entry(place)}, but n1 applied "
+                    f"{found} for it; expected that command",
+                    details={"index": place[0], "action": "applied"},
+                )
         for peer in harness.peers:
             await _must_catch_up(harness, peer, last, ELECTION_LIMIT, "replies to every request")
 
@@ -255,21 +267,32 @@ async def long_outage(harness: Harness, commands: int) -> None:
 def must_keep_contact(harness: Harness, began: float) -> None:
     """Check that the leader has sent each follower a message often enough since a time."""
     for peer, longest in harness.longest_gaps_since(began).items():
-        assert longest < MAX_HEARTBEAT_GAP + REACTION_TIME, (
-            f"n1 is the leader, and sent {peer} nothing for {longest:.3f} s; expected a message "
-            f"every {MAX_HEARTBEAT_GAP:g} s"
-        )
+        if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
+            raise req.KEEPS_CONTACT.broken(
+                f"n1 is the leader, and sent {peer} nothing for {longest:.3f} s; expected a message "
+                f"every {MAX_HEARTBEAT_GAP:g} s",
+                involved=[peer],
+            )
 
 
 async def _must_catch_up(
     harness: Harness, name: str, place: tuple[int, int], timeout: float, event: str
 ) -> None:
     peer = harness.followers[name]
+    failure = partial(not_caught_up, harness, name, event, place)
+    await harness.wait(lambda: peer.commit >= place[0], timeout, failure)
+
+
+async def must_reach_n3(harness: Harness, number: int) -> None:
+    """Wait until the leader has sent n3 the commands 1 to `number`."""
+    n3, wanted = harness.followers["n3"], [*range(1, number + 1)]
     await harness.until(
-        lambda: peer.commit >= place[0],
-        timeout,
+        lambda: n3.commands_up_to(n3.last[0]) == wanted,
+        APPLY_LIMIT,
         lambda: (
-            f"{name} {event}, but its log ends with {describe_entry(peer.last)} and its commit "
-            f"index is {peer.commit}; expected it to commit {describe_entry(place)}"
+            f"n3 has {short(n3.commands_up_to(n3.last[0]))}, and its log ends with "
+            f"{describe_entry(n3.last)}; expected it to receive the commands 1 to {number}"
         ),
+        unmet=req.REPAIRS,
+        involved=["n3"],
     )

@@ -12,6 +12,7 @@ from copy import deepcopy
 from functools import partial
 from typing import Any, NamedTuple
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import ReceivedRequest, accepted, agree, agreed
@@ -126,7 +127,13 @@ async def _reply_of_a_lagging_follower(harness: Harness, success: bool) -> Event
         return None
 
     await harness.elect(answer)
-    await harness.until(lambda: bool(held), APPLY_LIMIT, "n1 was elected, but did not repair n3")
+    await harness.until(
+        lambda: bool(held),
+        APPLY_LIMIT,
+        "n1 was elected, but did not repair n3",
+        unmet=req.REPAIRS,
+        involved=["n3"],
+    )
     await harness.submit(harness.command())
     await asyncio.sleep(COMMIT_LIMIT)
     harness.stop_following()
@@ -197,10 +204,13 @@ async def _run(harness: Harness, race: Race, gap: int) -> None:
     harness.responder = n2_votes
     reply = await _in_one_step(harness, gap, event, partial(harness.ask, "n3", request), race.wait)
     await asyncio.sleep(COMMIT_LIMIT)
-    assert not (agreed(reply) and await harness.status() == (term, True)), (
-        f"n1 replied {reply} to n3's {type(request).__name__}, and now reports that it is the "
-        f"leader of term {term}; expected a follower"
-    )
+    if agreed(reply) and await harness.status() == (term, True):
+        raise req.LEADS_BY_MAJORITY.broken(
+            f"n1 replied {reply} to n3's {type(request).__name__}, and now reports that it is the "
+            f"leader of term {term}; expected a follower",
+            involved=["n3"],
+            details={"led": term},
+        )
 
 
 def _entries_then_snapshot(log: Peer, term: int) -> tuple[Request, Request]:

@@ -30,6 +30,7 @@ def _safety(rule: Rule, expected: str) -> Requirement:
     return Requirement(rule, Kind.SAFETY, expected, _GUARANTEES.get(rule, rule.title))
 
 
+ACTS_IN_TIME = Requirement(None, Kind.PROGRESS, "A server takes its next step in time.")
 REPLIES = Requirement(
     None, Kind.PROGRESS, "A server replies to each request in time, without an error."
 )
@@ -54,8 +55,8 @@ RANDOM_TIMEOUT = Requirement(
 GRANTS_VOTE = Requirement(
     ELECTIONS,
     Kind.PROGRESS,
-    "A server votes for an up-to-date candidate, unless it has voted for another server in the "
-    "candidate's term.",
+    "A server that has voted for no other server in a term grants its vote to a candidate whose log "
+    "is at least as up-to-date: by last term, and then by last index.",
 )
 VOTER_WAITS = Requirement(
     ELECTIONS, Kind.PROGRESS, "A server restarts its election timer when it grants a vote."
@@ -276,7 +277,8 @@ ONE_VOTE = _safety(
 )
 ONE_VOTE_DESPITE_FAULTS = _safety(
     ELECTION_SAFETY,
-    "A server votes for at most one candidate per term, even across a restart or a failed write.",
+    "A server votes for at most one candidate per term. It saves the vote before it sends it, and "
+    "keeps it across a restart or a failed write (rule 6).",
 )
 TERM_NEVER_DECREASES = _safety(ELECTION_SAFETY, "A server's term never decreases.")
 ADOPTS_TERM = Requirement(
@@ -325,6 +327,11 @@ KEEPS_ENTRIES = _safety(
     LEADER_COMPLETENESS,
     "A server keeps every entry that it has acknowledged, unless the current leader sends a "
     "conflicting one.",
+)
+KEEPS_ENTRIES_DESPITE_FAULTS = _safety(
+    LEADER_COMPLETENESS,
+    "A server keeps every entry that it has acknowledged, even across a restart or a snapshot, "
+    "unless the current leader sends a conflicting one.",
 )
 REJECTS_OLD_LEADER = _safety(
     LEADER_COMPLETENESS, "A server accepts no AppendEntries from the leader of an earlier term."

@@ -6,11 +6,13 @@ import asyncio
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager, suppress
 from itertools import pairwise
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar, Unpack
 
 import msgspec
 
 from autograder.cluster.client import Client
+from autograder.cluster.runner.violation import Facts, Requirement, Violation
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.invariants import ScriptedFigure3
 from autograder.suites.raft.timing import (
@@ -41,6 +43,12 @@ _REPLY_TYPES: dict[type[Body], type[Body]] = {
     RequestVote: Vote,
     AppendEntries: Appended,
     InstallSnapshot: Installed,
+}
+# The requirement that a server misses if it sends no request of a type.
+SENDS: dict[type[Body], Requirement] = {
+    RequestVote: req.STARTS_ELECTION,
+    AppendEntries: req.WINS,
+    InstallSnapshot: req.SENDS_SNAPSHOT,
 }
 
 
@@ -135,13 +143,17 @@ class ScriptedPeers:
         self._term = max(self._term, term)
         self.received.append(request)
         voters = sorted({"n1", *self._voters.get(term, ())})
-        assert isinstance(request.body, RequestVote) or len(voters) >= self.majority, (
-            f"n1 sent {type(request.body).__name__} as the leader of term {term} with at most "
-            f"{len(voters)} of {len(self.peers) + 1} votes ({', '.join(voters)}); a leader needs "
-            f"{self.majority}"
-        )
+        if not isinstance(request.body, RequestVote) and len(voters) < self.majority:
+            raise req.LEADS_BY_MAJORITY.broken(
+                f"n1 sent {type(request.body).__name__} as the leader of term {term} with at most "
+                f"{len(voters)} of {len(self.peers) + 1} votes ({', '.join(voters)}); a leader needs "
+                f"{self.majority}",
+                involved=voters,
+                details={"led": term, "voted_in": term},
+            )
         answer = self.responder(request)
         if isinstance(answer, RPCError):
+            self.cluster.injected(f"{request.peer} replies with an error: {answer}")
             self._send_error(request.peer, request.msg_id, answer)
         elif answer is not None:
             self.reply(request, answer)
@@ -155,6 +167,7 @@ class ScriptedPeers:
 
     def reply_slowly(self, asked: ReceivedRequest, answer: Reply) -> None:
         """Send a peer's reply almost as late as the handout allows."""
+        self.cluster.injected(f"a reply from {asked.peer} is delayed by {SLOW_REPLY:g} s")
         asyncio.get_running_loop().call_later(SLOW_REPLY, self.reply, asked, answer)
 
     def _send_error(self, peer: str, msg_id: int | None, error: RPCError) -> None:
@@ -179,7 +192,8 @@ class ScriptedPeers:
         """Send a request from a peer, and return the server's reply."""
         self._term = max(self._term, request.term)
         call = self._clients[peer].call(self.server.id, as_dict(request), timeout)
-        reply: Any = msgspec.convert(await call, _REPLY_TYPES[type(request)])
+        with req.REPLIES.checking(involved=[peer]):
+            reply: Any = msgspec.convert(await call, _REPLY_TYPES[type(request)])
         self._replied_in = max(self._replied_in, reply.term)
         return reply
 
@@ -222,6 +236,8 @@ class ScriptedPeers:
         fits: Callable[[BodyT], bool] = _any_request,
         since: int | None = None,
         what: str = "",
+        unmet: Requirement | None = None,
+        **facts: Unpack[Facts],
     ) -> BodyT:
         """Wait for a request of this type that satisfies `fits`, and return it.
 
@@ -231,6 +247,8 @@ class ScriptedPeers:
             fits: A further condition on the request.
             since: The position in `received` from which to search. By default, only new requests count.
             what: The failure message, as for `until`.
+            unmet: The requirement that a failure cites, by default the one in `SENDS`.
+            facts: Further fields of the failure.
         """
         first = len(self.received) if since is None else since
         matches: list[BodyT] = []
@@ -242,21 +260,37 @@ class ScriptedPeers:
             matches.extend(body for body in bodies if isinstance(body, type) and fits(body))
             return bool(matches)
 
-        await self.until(has_match, timeout, what or f"n1 sent no {type.__name__}")
+        await self.until(
+            has_match, timeout, what or f"n1 sent no {type.__name__}", unmet or SENDS[type], **facts
+        )
         return matches[0]
 
     async def until(
-        self, holds: Callable[[], bool], timeout: float, what: str | Callable[[], str]
+        self,
+        holds: Callable[[], bool],
+        timeout: float,
+        what: str | Callable[[], str],
+        unmet: Requirement = req.ACTS_IN_TIME,
+        **facts: Unpack[Facts],
     ) -> None:
         """Wait for a condition on the server's requests or its state machine.
 
         `what` describes the failure, such as "n1 sent no snapshot". The time limit is added to it.
         """
+
+        def failure(within: str) -> Violation:
+            return unmet.broken(f"{what if isinstance(what, str) else what()} {within}", **facts)
+
+        await self.wait(holds, timeout, failure)
+
+    async def wait(
+        self, holds: Callable[[], bool], timeout: float, failure: Callable[[str], Violation]
+    ) -> None:
+        """Wait for a condition, or raise the result of a call such as `failure("within 2 s")`."""
         try:
             await self.cluster.until(holds, timeout + MARGIN)
         except AssertionError:
-            text = what if isinstance(what, str) else what()
-            raise AssertionError(f"{text} within {timeout:g} s") from None
+            raise failure(f"within {timeout:g} s") from None
         await asyncio.sleep(ARRIVAL_WINDOW)
 
     def requests(self, type: type[Body], since: int = 0) -> list[ReceivedRequest]:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
+from autograder.suites.raft.harness import Harness, unexpected_status
 from autograder.suites.raft.leader_scenarios import must_converge
-from autograder.suites.raft.scripted_peers import ReceivedRequest, agree, refuse
+from autograder.suites.raft.scripted_peers import SENDS, ReceivedRequest, agree, refuse
 from autograder.suites.raft.starting_states import Step
 from autograder.suites.raft.term_scenarios import ROLES, become_leader
 from autograder.suites.raft.timing import ELECTION_LIMIT, REACTION_TIME
@@ -66,6 +67,7 @@ async def _leave_unanswered(harness: Harness, kind: type[Request]) -> dict[str, 
         lambda: len(asked()) == len(harness.peers),
         ELECTION_LIMIT,
         f"n1 did not send {kind.__name__} to every peer",
+        unmet=SENDS[kind],
     )
     requests = asked()
     if doomed:
@@ -85,8 +87,14 @@ async def _must_change_nothing(
     )
     status = await harness.status()
     unchanged = status.term >= term and status.leads == leads
-    assert unchanged, f"{event}; now it reports {status}; expected no change"
+    if not unchanged:
+        raise unexpected_status(status, term).broken(
+            f"{event}; now it reports {status}; expected no change", involved=[request.peer]
+        )
     vote = await harness.vote("n5", term, (harness.log.last[0] + 9, term))
-    assert not vote.vote_granted, (
-        f"{event}; then it voted for n5, although it had already voted in term {term}"
-    )
+    if vote.vote_granted:
+        raise req.ONE_VOTE.broken(
+            f"{event}; then it voted for n5, although it had already voted in term {term}",
+            involved=[request.peer, "n5"],
+            details={"voted_in": term},
+        )

@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.scripted_peers import ReceivedRequest, accepted, agreed, refuse
+from autograder.suites.raft.harness import Harness, unexpected_status
+from autograder.suites.raft.scripted_peers import SENDS, ReceivedRequest, accepted, agreed, refuse
 from autograder.suites.raft.timing import (
     HEARTBEAT_INTERVAL,
     MAX_ELECTION_TIMEOUT,
@@ -86,10 +87,21 @@ async def earlier_terms(harness: Harness, requests: Requests) -> None:
             reply = await harness.ask("n3", request)
             event = f"n1 was in term {term} and received {_name(request)} of term {term - 1}"
             rejected = reply.term >= term and not agreed(reply)
-            assert rejected, f"{event}; it replied {reply}; expected a rejection with its own term"
+            if not rejected:
+                unmet = (
+                    req.REJECTS_OLD_LEADER
+                    if agreed(reply) and accepted(reply)
+                    else req.REJECTS_OLD_TERM
+                )
+                raise unmet.broken(
+                    f"{event}; it replied {reply}; expected a rejection with its own term"
+                )
             status = await harness.status()
             unchanged = status == (term, True) if become is become_leader else status.term >= term
-            assert unchanged, f"{event}; now n1 reports {status}; expected no change"
+            if not unchanged:
+                raise unexpected_status(status, term).broken(
+                    f"{event}; now n1 reports {status}; expected no change"
+                )
         if harness.log.commands:  # the requests must have left the log and the state machine alone
             if become is not become_leader:
                 await _must_reject_commands(harness, f"n1 has not won term {term}")
@@ -108,9 +120,10 @@ async def later_terms(harness: Harness, requests: Requests) -> None:
             if may_ignore and reply.term < request.term and not agreed(reply):
                 continue  # a server that knows a leader may disregard candidates (§6)
             event = f"n1 was in term {old} and received {_name(request)} of term {request.term}"
-            assert reply.term == request.term, (
-                f"{event}; it replied {reply}; expected the new term in the reply"
-            )
+            if reply.term != request.term:
+                raise req.ADOPTS_TERM.broken(
+                    f"{event}; it replied {reply}; expected the new term in the reply"
+                )
             if become is become_candidate:
                 await _grant_old_requests(harness, old)
             await _must_step_down(harness, request.term, event)
@@ -122,7 +135,11 @@ async def later_terms(harness: Harness, requests: Requests) -> None:
 
 async def _must_reject_commands(harness: Harness, event: str) -> None:
     place = await harness.submit("refused")
-    assert place is None, f"{event}, and submit returned {describe_entry(place)}; expected None"
+    if place is not None:
+        raise req.ONLY_LEADER_APPENDS.broken(
+            f"{event}, and submit returned {describe_entry(place)}; expected None",
+            details={"index": place[0]},
+        )
 
 
 async def _grant_old_requests(harness: Harness, term: int) -> None:
@@ -135,7 +152,9 @@ async def _grant_old_requests(harness: Harness, term: int) -> None:
 async def _must_step_down(harness: Harness, term: int, event: str) -> None:
     status = await harness.status()
     stepped_down = status.term >= term and not status.leads
-    assert stepped_down, f"{event}; now n1 reports {status}; expected a follower in term {term}"
+    if not stepped_down:
+        unmet = req.ADOPTS_TERM if status.term < term else req.LEADS_BY_MAJORITY
+        raise unmet.broken(f"{event}; now n1 reports {status}; expected a follower in term {term}")
 
 
 async def later_term_in_a_reply(
@@ -177,7 +196,13 @@ async def later_term_in_a_reply(
     if command:
         await harness.must_submit(command)
     awaited = kind.__name__ + (f" with the submitted command {command!r}" if command else "")
-    await harness.until(lambda: bool(answered), MAX_ELECTION_TIMEOUT, f"n1 sent n3 no {awaited}")
+    await harness.until(
+        lambda: bool(answered),
+        MAX_ELECTION_TIMEOUT,
+        f"n1 sent n3 no {awaited}",
+        unmet=req.COMMITS if command else SENDS[kind],
+        involved=["n3"],
+    )
     harness.stop_following()
     await asyncio.sleep(REACTION_TIME)
     event = f"n3 replied {answered[0]} to n1's {kind.__name__}"
@@ -185,10 +210,12 @@ async def later_term_in_a_reply(
     await _must_step_down(harness, term, event)
     if kind is RequestVote:  # a server that has just been the leader may disregard candidates (§6)
         vote = await harness.vote("n3", term, (harness.log.last[0] + 9, term - 1))
-        assert vote.vote_granted or vote.term > term, (
-            f"{event}; then n1 replied {vote} to the first candidate of that term; expected it to "
-            "grant the vote"
-        )
+        if not vote.vote_granted and vote.term <= term:
+            raise req.GRANTS_VOTE.broken(
+                f"{event}; then n1 replied {vote} to the first candidate of that term; expected it to "
+                "grant the vote",
+                involved=["n3"],
+            )
     if restart:
         await harness.vote("n3", term - 1)
         await harness.restart()
@@ -206,10 +233,11 @@ async def starts_no_election(
     elections = [
         asked for asked in harness.requests(RequestVote, since) if asked.body.term > request.term
     ]
-    assert not elections, (
-        f"n1 started an election for term {elections[0].body.term} at {elections[0].now:.3f} s, "
-        f"although the leader of term {request.term} sent it {_name(request)} every 0.05 s"
-    )
+    if elections:
+        raise req.FOLLOWS.broken(
+            f"n1 started an election for term {elections[0].body.term} at {elections[0].now:.3f} s, "
+            f"although the leader of term {request.term} sent it {_name(request)} every 0.05 s"
+        )
 
 
 async def no_old_timer_remains(harness: Harness, build: RequestBuilder) -> None:
@@ -227,10 +255,11 @@ async def entries_keep_it_quiet(harness: Harness) -> None:
     while harness.cluster.now < end:
         last = harness.log.last
         reply = await harness.append("n2", term, Entry(term, last[0]), after=last, commit=last[0])
-        assert reply.term == term, (
-            f"n1 started an election at {harness.cluster.now:.1f} s, although the leader of term "
-            f"{term} sent it a new entry every {HEARTBEAT_INTERVAL:g} s"
-        )
+        if reply.term != term:
+            raise req.FOLLOWS.broken(
+                f"n1 started an election at {harness.cluster.now:.1f} s, although the leader of term "
+                f"{term} sent it a new entry every {HEARTBEAT_INTERVAL:g} s"
+            )
         await asyncio.sleep(HEARTBEAT_INTERVAL)
 
 
@@ -241,13 +270,15 @@ async def candidate_steps_down(harness: Harness, requests: Requests) -> None:
         request = build(harness.log, term)
         reply = await harness.ask("n3", request)
         event = f"n1 was a candidate in term {term} and received {_name(request)} of that term"
-        assert (reply.term, accepted(reply)) == (term, True), (
-            f"{event}; it replied {reply}; expected it to accept"
-        )
+        if (reply.term, accepted(reply)) != (term, True):
+            raise req.FOLLOWS.broken(f"{event}; it replied {reply}; expected it to accept")
         vote = await harness.vote("n2", term, (harness.log.last[0] + 1, term))
-        assert not vote.vote_granted, (
-            f"{event}; then it voted for n2 in term {term}, in which it had voted for itself"
-        )
+        if vote.vote_granted:
+            raise req.ONE_VOTE.broken(
+                f"{event}; then it voted for n2 in term {term}, in which it had voted for itself",
+                involved=["n2"],
+                details={"voted_in": term},
+            )
         await starts_no_election(harness, request)
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.group import INVARIANTS, REQUEST_TYPES, start
 from autograder.suites.raft.timing import LOSSY_ELECTION_LIMIT
 from autograder.testing import Cluster, enforces, points, rules
@@ -29,26 +30,30 @@ async def test_cost_of_commands(cluster: Cluster) -> None:
         await group.agree()
         # Rule 4 limits the search for where to resume, not the requests that carry the entries.
         rejections = group.rejections(began, lagging, new)
-    assert rejections <= _MAX_REQUESTS, (
-        f"{lagging.id} was partitioned while sixty commands were submitted, and rejected {rejections} "
-        f"of {new.id}'s requests before it caught up; expected at most {_MAX_REQUESTS}"
-    )
+    if rejections > _MAX_REQUESTS:
+        raise req.REPAIR_COST.broken(
+            f"{lagging.id} was partitioned while sixty commands were submitted, and rejected {rejections} "
+            f"of {new.id}'s requests before it caught up; expected at most {_MAX_REQUESTS}",
+            involved=[lagging.id, new.id],
+        )
     await group.agree()
     leader, began = await group.leader(), cluster.now
     await asyncio.gather(*(group.submit(leader, group.command()) for _ in range(10)))
     await group.agree()
     requests = group.sent(began, *REQUEST_TYPES)
-    assert requests <= _MAX_REQUESTS, (
-        f"eleven commands took {requests} requests; expected at most {_MAX_REQUESTS}"
-    )
+    if requests > _MAX_REQUESTS:
+        raise req.BATCH_COST.broken(
+            f"eleven commands took {requests} requests; expected at most {_MAX_REQUESTS}"
+        )
     began = cluster.now
     for _ in range(10):
         await group.agree(group.command() * (_LARGE_COMMAND // 10))
     size = group.sent_bytes(began)
-    assert size < 4 * 10 * _LARGE_COMMAND, (
-        f"replicating ten commands of {_LARGE_COMMAND} bytes to two followers took {size} bytes; "
-        f"expected under {4 * 10 * _LARGE_COMMAND}"
-    )
+    if size >= 4 * 10 * _LARGE_COMMAND:
+        raise req.SENDS_ONCE.broken(
+            f"replicating ten commands of {_LARGE_COMMAND} bytes to two followers took {size} bytes; "
+            f"expected under {4 * 10 * _LARGE_COMMAND}"
+        )
 
 
 @points(2)

@@ -13,6 +13,7 @@ from autograder.suites.raft import (
     term_scenarios,
     vote_scenarios,
 )
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.all_scenarios import CHECKS
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
@@ -40,18 +41,24 @@ async def test_vote_survives(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     for term, crash in ((100, cluster.crash), (200, cluster.lose_power)):
         first = await harness.vote("n2", term)
-        assert first.vote_granted, (
-            f"n1 replied {first} to the first candidate of term {term}; expected it to grant the vote"
-        )
+        if not first.vote_granted:
+            raise req.GRANTS_VOTE.broken(
+                f"n1 replied {first} to the first candidate of term {term}; expected it to grant the vote"
+            )
         await _restart_after(harness, crash)
         old = await harness.vote("n4", term - 1)
-        assert old.term >= term, (
-            f"n1 was in term {term}, and after a restart it replied with term {old.term}"
-        )
+        if old.term < term:
+            unmet = req.SAVES_TERM if old.term < first.term else req.ADOPTS_TERM
+            raise unmet.broken(
+                f"n1 was in term {term}, and after a restart it replied with term {old.term}"
+            )
         second = await harness.vote("n3", term)
-        assert not second.vote_granted, (
-            f"n1 voted for n2 in term {term}, and after a restart for n3 in the same term"
-        )
+        if second.vote_granted:
+            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
+                f"n1 voted for n2 in term {term}, and after a restart for n3 in the same term",
+                involved=["n2", "n3"],
+                details={"voted_in": term},
+            )
     harness.responder = lambda request: (
         Vote(300, False) if isinstance(request.body, RequestVote) else None
     )
@@ -59,9 +66,10 @@ async def test_vote_survives(cluster: Cluster) -> None:
     await asyncio.sleep(REACTION_TIME)
     harness.responder = silence
     old = await harness.vote("n4", 299)  # a term must be saved only once a reply depends on it
-    assert old.term >= 300, (
-        f"n1 received replies of term 300, and then replied with term {old.term}"
-    )
+    if old.term < 300:
+        raise req.ADOPTS_TERM.broken(
+            f"n1 received replies of term 300, and then replied with term {old.term}"
+        )
     await harness.restart()
     await term_scenarios.later_term_in_a_reply(harness, AppendEntries, restart=True)
     await harness.extend("a")
@@ -77,20 +85,27 @@ async def test_log_survives(cluster: Cluster) -> None:
     await harness.must_accept("n2", 100, A, _B, _X, _Y, after=(0, 0))
     await _restart_after(harness, cluster.crash)
     await asyncio.sleep(REACTION_TIME)
-    assert not harness.commands, (
-        f"after a restart, n1 applied {harness.commands}, although no leader has committed an entry"
-    )
+    if harness.commands:
+        raise req.APPLIES_ONLY_COMMITTED.broken(
+            f"after a restart, n1 applied {harness.commands}, although no leader has committed an entry",
+            details={"action": "applied"},
+        )
     reply = await harness.append("n2", 200, Entry(200, "c"), after=(2, 100))
-    assert reply.success, (
-        "n1 acknowledged four entries, and after a restart it rejected AppendEntries with "
-        "prevLogIndex=2; expected success"
-    )
+    if not reply.success:
+        raise req.SAVES_ENTRIES.broken(
+            "n1 acknowledged four entries, and after a restart it rejected AppendEntries with "
+            "prevLogIndex=2; expected success",
+            details={"index": 2},
+        )
     await _restart_after(harness, cluster.lose_power)
     vote = await harness.vote("n3", 250, (4, 100))
-    assert not vote.vote_granted, (
-        "n1 acknowledged entry 3 of term 200, and after a power loss it voted for n3, whose log ends "
-        "with entry 4 of term 100; expected a rejection"
-    )
+    if vote.vote_granted:
+        raise req.ELECTION_RESTRICTION.broken(
+            "n1 acknowledged entry 3 of term 200, and after a power loss it voted for n3, whose log ends "
+            "with entry 4 of term 100; expected a rejection",
+            involved=["n3"],
+            details={"index": 3, "voted_in": 250},
+        )
     await harness.must_accept("n2", 300, after=(3, 200), commit=3)
     await harness.must_apply("a", "b", "c")
     await follower_scenarios.odd_commands(harness, Harness.restart)
@@ -119,22 +134,29 @@ async def test_disk_before_answer(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     cluster.crash_sending(harness.server, "vote")
     voted = await attempt(harness.vote("n2", 100))
-    assert voted, "n1 did not vote for the first candidate of term 100"
+    if not voted:
+        raise req.GRANTS_VOTE.broken("n1 did not vote for the first candidate of term 100")
     await cluster.restart(harness.server)
     second = await harness.vote("n3", 100)
-    assert not second.vote_granted, (
-        "n1 crashed as it sent n2 its vote in term 100, and after a restart it voted for n3 in the "
-        "same term"
-    )
+    if second.vote_granted:
+        raise req.ONE_VOTE_DESPITE_FAULTS.broken(
+            "n1 crashed as it sent n2 its vote in term 100, and after a restart it voted for n3 in the "
+            "same term",
+            involved=["n2", "n3"],
+            details={"voted_in": 100},
+        )
     cluster.crash_sending(harness.server, "appended")
     acknowledged = await attempt(harness.append("n2", 101, A))
-    assert acknowledged, "n1 did not accept the first entry of its log"
+    if not acknowledged:
+        raise req.ACCEPTS_ENTRIES.broken("n1 did not accept the first entry of its log")
     await cluster.restart(harness.server)
     reply = await harness.append("n2", 102, after=(1, 100))
-    assert reply.success, (
-        "n1 crashed as it acknowledged entry 1, and after a restart it rejected a heartbeat with "
-        "prevLogIndex=1; expected success"
-    )
+    if not reply.success:
+        raise req.SAVES_ENTRIES.broken(
+            "n1 crashed as it acknowledged entry 1, and after a restart it rejected a heartbeat with "
+            "prevLogIndex=1; expected success",
+            details={"index": 1},
+        )
 
 
 @points(2)
@@ -145,9 +167,12 @@ async def test_candidate_votes_for_itself(cluster: Cluster) -> None:
     term = (await harness.next(RequestVote)).term
     await _restart_after(harness, cluster.lose_power)
     vote = await harness.vote("n2", term)
-    assert not vote.vote_granted, (
-        f"n1 started an election for term {term}, and after a power loss it voted for n2 in that term"
-    )
+    if vote.vote_granted:
+        raise req.ONE_VOTE_DESPITE_FAULTS.broken(
+            f"n1 started an election for term {term}, and after a power loss it voted for n2 in that term",
+            involved=["n2"],
+            details={"voted_in": term},
+        )
 
 
 @points(2)
@@ -162,14 +187,17 @@ async def test_leader_has_what_it_commits(cluster: Cluster) -> None:
     harness.responder = silence
     await _restart_after(harness, cluster.lose_power)
     status = await harness.status()
-    assert not status.leads, (
-        f"n1 was the leader, and after a restart it reports {status}; expected a follower"
-    )
+    if status.leads:
+        raise req.RESTARTS_AS_FOLLOWER.broken(
+            f"n1 was the leader, and after a restart it reports {status}; expected a follower"
+        )
     last = await harness.last_entry()
-    assert last[0] >= place[0], (
-        f"n1 applied {describe_entry(place)} as the leader, and after a power loss its RequestVote "
-        f"shows that its log ends with {describe_entry(last)}"
-    )
+    if last[0] < place[0]:
+        raise req.SAVES_ENTRIES.broken(
+            f"n1 applied {describe_entry(place)} as the leader, and after a power loss its RequestVote "
+            f"shows that its log ends with {describe_entry(last)}",
+            details={"index": place[0], "action": "request_vote"},
+        )
 
 
 @points(2)
@@ -200,10 +228,13 @@ async def test_full_disk_of_a_leader(cluster: Cluster) -> None:
     term = await term_scenarios.become_leader(harness) + 10
     with harness.full_disk(room=200):
         await attempt(harness.append("n2", term, Entry(term, 1_000 * "z"), after=harness.log.last))
-    assert await harness.status() != (term, True), (
-        f"n2 sent an entry of term {term} for which n1's disk had no space; now n1 reports that it "
-        "is the leader of that term"
-    )
+    if await harness.status() == (term, True):
+        raise req.LEADS_BY_MAJORITY.broken(
+            f"n2 sent an entry of term {term} for which n1's disk had no space; now n1 reports that it "
+            "is the leader of that term",
+            involved=["n2"],
+            details={"led": term},
+        )
 
 
 async def _restart_after(harness: Harness, crash: Crash) -> None:

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from itertools import pairwise
 
 from autograder.suites.raft import race_scenarios, term_scenarios, vote_scenarios
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
 from autograder.suites.raft.scripted_peers import ReceivedRequest, agree
@@ -41,15 +42,20 @@ async def test_silence_starts_an_election(cluster: Cluster) -> None:
     """§5.2: within 3 s without a leader, a server sends `RequestVote` to all others in a new term."""
     harness = await start(cluster, 5)
     first = await harness.next(RequestVote)
-    assert first.candidate_id == "n1", (
-        f"n1 sent RequestVote with candidate_id={first.candidate_id!r}; expected 'n1'"
-    )
-    assert first.term > 0, f"n1 started an election for term {first.term}; expected a term after 0"
+    if first.candidate_id != "n1":
+        raise req.REQUESTS_VOTES.broken(
+            f"n1 sent RequestVote with candidate_id={first.candidate_id!r}; expected 'n1'"
+        )
+    if first.term <= 0:
+        raise req.REQUESTS_VOTES.broken(
+            f"n1 started an election for term {first.term}; expected a term after 0"
+        )
     await asyncio.sleep(REACTION_TIME)
     asked = {request.peer for request in harness.requests(RequestVote)}
-    assert asked == set(harness.peers), (
-        f"n1 sent RequestVote to {sorted(asked)}; expected {harness.peers}"
-    )
+    if asked != set(harness.peers):
+        raise req.REQUESTS_VOTES.broken(
+            f"n1 sent RequestVote to {sorted(asked)}; expected {harness.peers}"
+        )
 
 
 @points(1)
@@ -61,10 +67,11 @@ async def test_heartbeats_keep_followers_quiet(cluster: Cluster) -> None:
         await harness.vote("n3", term)
         await asyncio.sleep(HEARTBEAT_INTERVAL)
     late = [request for request in harness.requests(RequestVote) if request.body.term > 100]
-    assert not late, (
-        f"n1 started an election at {late[0].now:.3f} s, although an up-to-date candidate requested "
-        "its vote in a new term every 0.05 s"
-    )
+    if late:
+        raise req.VOTER_WAITS.broken(
+            f"n1 started an election at {late[0].now:.3f} s, although an up-to-date candidate requested "
+            "its vote in a new term every 0.05 s"
+        )
     await term_scenarios.starts_no_election(
         harness, AppendEntries(1000, "n3"), 2 * MAX_ELECTION_TIMEOUT
     )
@@ -82,25 +89,30 @@ async def test_tries_again(cluster: Cluster) -> None:
     for request in harness.requests(RequestVote):
         elections.setdefault(request.body.term, request.now)
     terms, times = [*elections], [*elections.values(), cluster.now]
-    assert terms == sorted(terms), (
-        f"n1 started elections for the terms {terms}; expected increasing terms"
-    )
+    if terms != sorted(terms):
+        raise req.REQUESTS_VOTES.broken(
+            f"n1 started elections for the terms {terms}; expected increasing terms"
+        )
     waits = [later - earlier for earlier, later in pairwise([0.0, *times])]
-    assert max(waits) < MAX_ELECTION_TIMEOUT + MARGIN, (
-        f"n1 started {len(elections)} elections that got no replies, and once waited {max(waits):.3f} s "
-        f"for a new term; expected at most {MAX_ELECTION_TIMEOUT:g} s"
-    )
+    if max(waits) >= MAX_ELECTION_TIMEOUT + MARGIN:
+        raise req.STARTS_ELECTION.broken(
+            f"n1 started {len(elections)} elections that got no replies, and once waited "
+            f"{max(waits):.3f} s for a new term; expected at most {MAX_ELECTION_TIMEOUT:g} s"
+        )
     for peer in harness.peers:
         last = max((each.now for each in harness.received if each.peer == peer), default=0.0)
-        assert cluster.now - last < ELECTION_LIMIT, (
-            f"{peer} never replied, and n1 sent it no RequestVote in the last {cluster.now - last:.0f} s; "
-            "expected one in every election"
-        )
+        if cluster.now - last >= ELECTION_LIMIT:
+            raise req.REQUESTS_VOTES.broken(
+                f"{peer} never replied, and n1 sent it no RequestVote in the last "
+                f"{cluster.now - last:.0f} s; expected one in every election",
+                involved=[peer],
+            )
     waits = waits[1:-1]  # only the waits between two elections
-    assert max(waits) - min(waits) > _MIN_TIMEOUT_SPREAD, (
-        f"n1 waited {min(waits):.3f} to {max(waits):.3f} s between its elections; expected random "
-        f"timeouts that differ by over {_MIN_TIMEOUT_SPREAD:g} s"
-    )
+    if max(waits) - min(waits) <= _MIN_TIMEOUT_SPREAD:
+        raise req.RANDOM_TIMEOUT.broken(
+            f"n1 waited {min(waits):.3f} to {max(waits):.3f} s between its elections; expected random "
+            f"timeouts that differ by over {_MIN_TIMEOUT_SPREAD:g} s"
+        )
 
 
 @points(2)
@@ -140,19 +152,24 @@ async def test_majority_elects(cluster: Cluster, servers: int) -> None:
                 await harness.last_entry()  # waits for the next election
             await asyncio.sleep(REACTION_TIME)
             status = await harness.status()
-            assert not status.leads, (
-                f"n1 reports that it is the leader of term {status.term} with {needed} of "
-                f"{servers} votes, its own included; a leader needs {harness.majority}"
-            )
+            if status.leads:
+                raise req.LEADS_BY_MAJORITY.broken(
+                    f"n1 reports that it is the leader of term {status.term} with {needed} of "
+                    f"{servers} votes, its own included; a leader needs {harness.majority}",
+                    details={"led": status.term},
+                )
         since, harness.responder = len(harness.received), voters(needed, rotate=False, reject=True)
         message = (
             f"n1 got {harness.majority} of {servers} votes in each election, but sent no heartbeat"
         )
         term = (await harness.next(AppendEntries, ELECTION_LIMIT, since=since, what=message)).term
         status = await harness.status()
-        assert status == (term, True), (
-            f"n1 sent AppendEntries in term {term}, but reports {status}; expected leads=True in that term"
-        )
+        if status != (term, True):
+            raise req.WINS.broken(
+                f"n1 sent AppendEntries in term {term}, but reports {status}; expected leads=True in "
+                "that term",
+                details={"led": term},
+            )
     for failure in cases(cluster, _FAILURES if servers == 5 else {}):
         await _elect_despite(harness, failure)
 
@@ -201,14 +218,18 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
         began, seconds = len(harness.received), 1 if reelection else 3
         for peer, longest in (await harness.longest_gaps(seconds)).items():
             count = sum(request.peer == peer for request in harness.requests(AppendEntries, began))
-            assert longest < MAX_HEARTBEAT_GAP + REACTION_TIME, (
-                f"n1 was elected, and then sent {peer} nothing for {longest:.3f} s; expected a "
-                f"message every {MAX_HEARTBEAT_GAP:g} s"
-            )
-            assert count <= seconds * MAX_IDLE_RATE + 1, (
-                f"n1 was elected, and sent {peer} {count} messages in {seconds} s without commands; "
-                f"expected at most {MAX_IDLE_RATE} per second"
-            )
+            if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
+                raise req.KEEPS_CONTACT.broken(
+                    f"n1 was elected, and then sent {peer} nothing for {longest:.3f} s; expected a "
+                    f"message every {MAX_HEARTBEAT_GAP:g} s",
+                    involved=[peer],
+                )
+            if count > seconds * MAX_IDLE_RATE + 1:
+                raise req.IDLE_RATE.broken(
+                    f"n1 was elected, and sent {peer} {count} messages in {seconds} s without commands; "
+                    f"expected at most {MAX_IDLE_RATE} per second",
+                    involved=[peer],
+                )
 
 
 @points(3)
@@ -217,18 +238,21 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
     """§5.2: in each term, a server votes for the first candidate that asks, and for no other."""
     harness = await start(cluster, 5)
     vote = await harness.vote("n2", harness.next_term())
-    assert vote.vote_granted, (
-        f"n1 replied {vote} to the very first candidate; expected it to grant the vote"
-    )
+    if not vote.vote_granted:
+        raise req.GRANTS_VOTE.broken(
+            f"n1 replied {vote} to the very first candidate; expected it to grant the vote"
+        )
     await vote_scenarios.one_vote(harness, nothing)
     for become in cases(cluster, term_scenarios.ACTIVE_ROLES):
         term = await become(harness)
         await _must_keep_own_vote(harness, term)
         status = await harness.status()
-        assert status.leads or become is become_candidate, (
-            f"n1 was the leader of term {term} and rejected a candidate of that term; now it "
-            f"reports {status}; expected no change"
-        )
+        if not status.leads and become is not become_candidate:
+            raise req.KEEPS_LEADING.broken(
+                f"n1 was the leader of term {term} and rejected a candidate of that term; now it "
+                f"reports {status}; expected no change",
+                details={"led": term},
+            )
         # until its next election
         end = cluster.now + MAX_ELECTION_TIMEOUT * (become is become_candidate)
         while cluster.now < end:
@@ -238,9 +262,12 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
 
 async def _must_keep_own_vote(harness: Harness, term: int) -> None:
     vote = await harness.vote("n3", term, (harness.log.last[0] + 9, term))
-    assert not vote.vote_granted, (
-        f"n1 voted for itself as a candidate in term {term}, and then for n3 in the same term"
-    )
+    if vote.vote_granted:
+        raise req.ONE_VOTE.broken(
+            f"n1 voted for itself as a candidate in term {term}, and then for n3 in the same term",
+            involved=["n3"],
+            details={"voted_in": term},
+        )
 
 
 @points(2)
@@ -250,10 +277,12 @@ async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     await harness.vote("n2", 100)
     later = await harness.vote("n3", 101)
-    assert later == Vote(101, True), (
-        f"n1 received RequestVote in term 100, and replied {later} to the first candidate of term "
-        f"101; expected {Vote(101, True)}"
-    )
+    if later != Vote(101, True):
+        unmet = req.GRANTS_VOTE if later.term == 101 else req.ADOPTS_TERM
+        raise unmet.broken(
+            f"n1 received RequestVote in term 100, and replied {later} to the first candidate of term "
+            f"101; expected {Vote(101, True)}"
+        )
 
 
 @points(2)
@@ -263,9 +292,10 @@ async def test_earlier_terms_are_refused(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.vote("n2", 100)
     vote = await harness.vote("n2", 99)
-    assert vote == Vote(100, False), (
-        f"n1 is in term 100, and replied {vote} to a candidate of term 99; expected {Vote(100, False)}"
-    )
+    if vote != Vote(100, False):
+        raise req.REJECTS_OLD_TERM.broken(
+            f"n1 is in term 100, and replied {vote} to a candidate of term 99; expected {Vote(100, False)}"
+        )
     await term_scenarios.earlier_terms(harness, ELECTION_REQUESTS)
 
 
@@ -305,17 +335,21 @@ async def test_old_votes_do_not_count(cluster: Cluster) -> None:
     old = await harness.next(RequestVote)
     asked = [request for request in harness.requests(RequestVote) if request.body.term == old.term]
     new = await harness.next(RequestVote, fits=lambda body: body.term > old.term)
+    cluster.injected(f"delayed votes of term {old.term} reach n1")
     for request in asked:
         harness.reply(request, Vote(old.term, True))
     await asyncio.sleep(REACTION_TIME)
     status = await harness.status()
-    assert not status.leads, (
-        f"n1 reports that it is the leader of term {status.term}, but its only votes were for term "
-        f"{old.term}"
-    )
-    assert status.term >= new.term, (
-        f"n1 was in term {new.term}, and after replies of term {old.term} it is in term {status.term}"
-    )
+    if status.leads:
+        raise req.LEADS_BY_MAJORITY.broken(
+            f"n1 reports that it is the leader of term {status.term}, but its only votes were for term "
+            f"{old.term}",
+            details={"led": status.term},
+        )
+    if status.term < new.term:
+        raise req.TERM_NEVER_DECREASES.broken(
+            f"n1 was in term {new.term}, and after replies of term {old.term} it is in term {status.term}"
+        )
     await stale_replies(harness, nothing, RequestVote)
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.group import start
 from autograder.testing import Cluster, enforces, points, rules
 
@@ -30,10 +31,12 @@ async def test_left_behind(cluster: Cluster) -> None:
         await group.agree()
         for server in group.servers:
             size = await cluster.ask(server, "log_size", type=int)
-            assert size < _MAX_LOG_SIZE, (
-                f"{server.id} takes a snapshot every {_SNAPSHOT_INTERVAL} commands, and its "
-                f"log_size is {size}; expected under {_MAX_LOG_SIZE}"
-            )
+            if size >= _MAX_LOG_SIZE:
+                raise req.COMPACTS.broken(
+                    f"{server.id} takes a snapshot every {_SNAPSHOT_INTERVAL} commands, and its "
+                    f"log_size is {size}; expected under {_MAX_LOG_SIZE}",
+                    involved=[server.id],
+                )
     await group.settle()
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.group import REQUEST_TYPES, start
 from autograder.testing import Cluster, enforces, points
 
@@ -18,22 +19,27 @@ async def test_quiet_group(cluster: Cluster) -> None:
     group = await start(cluster, 3)
     leader = await group.leader()
     requests = group.sent(0, *REQUEST_TYPES)
-    assert requests <= _MAX_ELECTION_REQUESTS, (
-        f"the group sent {requests} requests before it had a leader; expected at most "
-        f"{_MAX_ELECTION_REQUESTS}"
-    )
+    if requests > _MAX_ELECTION_REQUESTS:
+        raise req.ELECTION_COST.broken(
+            f"the group sent {requests} requests before it had a leader; expected at most "
+            f"{_MAX_ELECTION_REQUESTS}"
+        )
     term, began = (await group.look(leader)).term, cluster.now
     await asyncio.sleep(3.0)
     status = await group.look(leader)
-    assert status == (term, True), (
-        f"{leader.id} was the leader of term {term}, and after 3 s without faults it reports {status}; "
-        "expected no change"
-    )
+    if status != (term, True):
+        raise req.STABLE_LEADER.broken(
+            f"{leader.id} was the leader of term {term}, and after 3 s without faults it reports {status}; "
+            "expected no change",
+            involved=[leader.id],
+            details={"led": term},
+        )
     requests = group.sent(began, *REQUEST_TYPES)
-    assert requests <= 3 * _MAX_GROUP_IDLE_RATE, (
-        f"the group sent {requests} requests in 3 s without commands; expected at most "
-        f"{3 * _MAX_GROUP_IDLE_RATE}"
-    )
+    if requests > 3 * _MAX_GROUP_IDLE_RATE:
+        raise req.IDLE_RATE.broken(
+            f"the group sent {requests} requests in 3 s without commands; expected at most "
+            f"{3 * _MAX_GROUP_IDLE_RATE}"
+        )
 
 
 @points(2)
@@ -56,8 +62,11 @@ async def test_leaders_come_and_go(cluster: Cluster) -> None:
         await asyncio.sleep(6.0)
         for server in group.reachable:
             status = await group.look(server)
-            assert not status.leads or status.term <= term, (
-                f"four of seven servers are isolated, but {server.id} reports that it is the "
-                f"leader of the new term {status.term}; expected no new leader"
-            )
+            if status.leads and status.term > term:
+                raise req.LEADS_BY_MAJORITY.broken(
+                    f"four of seven servers are isolated, but {server.id} reports that it is the "
+                    f"leader of the new term {status.term}; expected no new leader",
+                    at_fault=server.id,
+                    details={"led": status.term},
+                )
     await group.leader()

@@ -15,6 +15,7 @@ from autograder.suites.raft import (
     term_scenarios,
     vote_scenarios,
 )
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import start
@@ -56,9 +57,11 @@ async def test_follower_applies_in_order(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.must_accept("n2", 1, A, _B, after=(0, 0))
     await asyncio.sleep(REACTION_TIME)
-    assert not harness.commands, (
-        f"n1 applied {harness.commands} although leaderCommit was 0; expected it to apply nothing"
-    )
+    if harness.commands:
+        raise req.APPLIES_ONLY_COMMITTED.broken(
+            f"n1 applied {harness.commands} although leaderCommit was 0; expected it to apply nothing",
+            details={"action": "applied"},
+        )
     await harness.must_accept("n3", 4, _C, after=(2, 1), commit=2)
     await harness.must_match()
     await harness.must_accept("n3", 4, after=(3, 1), commit=3)
@@ -136,10 +139,12 @@ async def test_refused_candidate(cluster: Cluster) -> None:
         await harness.vote("n3", term)
         await asyncio.sleep(0.2)
         term += 10
-    assert harness.requests(RequestVote, began), (
-        "n1 has two entries and received only RequestVote from n3, a candidate with an empty log, "
-        f"every 0.2 s; it did not start an election within {MAX_ELECTION_TIMEOUT:g} s"
-    )
+    if not harness.requests(RequestVote, began):
+        raise req.STARTS_ELECTION.broken(
+            "n1 has two entries and received only RequestVote from n3, a candidate with an empty log, "
+            f"every 0.2 s; it did not start an election within {MAX_ELECTION_TIMEOUT:g} s",
+            involved=["n3"],
+        )
     term = await harness.elect()
     await harness.vote("n3", term + 10)
     status = await harness.status()
@@ -147,9 +152,10 @@ async def test_refused_candidate(cluster: Cluster) -> None:
         f"n1 was the leader of term {term}, and a candidate with an empty log requested its vote "
         f"in term {term + 10}"
     )
-    assert status != (term + 10, True), (
-        f"{event}; now n1 reports that it is the leader of that term"
-    )
+    if status == (term + 10, True):
+        raise req.LEADS_BY_MAJORITY.broken(
+            f"{event}; now n1 reports that it is the leader of that term", details={"led": term}
+        )
     if not status.leads:  # a leader may disregard candidates (§6)
         await harness.must_start_election_after(term, event)
 
@@ -182,10 +188,11 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
         await harness.submit(n)
         await harness.must_apply(*range(n + 1))
     took = (cluster.now - began) / 20
-    assert took < COMMIT_LIMIT, (
-        f"with n3 silent, n1 took {1000 * took:.0f} ms on average to apply a command; expected at "
-        "most 30 ms"
-    )
+    if took >= COMMIT_LIMIT:
+        raise req.LATENCY.broken(
+            f"with n3 silent, n1 took {1000 * took:.0f} ms on average to apply a command; expected at "
+            "most 30 ms"
+        )
     began = cluster.now
     for n in range(20, 40, 2):
         await harness.submit(n)
@@ -193,24 +200,29 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
         await harness.submit(n + 1)
         await harness.must_apply(*range(n + 2))
     took = (cluster.now - began) / 10 - _AT_ONCE
-    assert took < COMMIT_LIMIT, (
-        f"n1 took {1000 * took:.0f} ms on average to apply a command that was submitted 0.1 ms after "
-        "another; expected at most 30 ms"
-    )
+    if took >= COMMIT_LIMIT:
+        raise req.LATENCY.broken(
+            f"n1 took {1000 * took:.0f} ms on average to apply a command that was submitted 0.1 ms after "
+            "another; expected at most 30 ms"
+        )
     await asyncio.sleep(COMMIT_LIMIT)  # it may announce its new commit index
     began_idle = len(harness.received)
     longest = (await harness.longest_gaps(2.0))["n3"]
-    assert longest < MAX_HEARTBEAT_GAP + REACTION_TIME, (
-        f"n3 does not reply, and n1 sent it nothing for {longest:.3f} s; expected a message every "
-        f"{MAX_HEARTBEAT_GAP:g} s"
-    )
+    if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
+        raise req.KEEPS_CONTACT.broken(
+            f"n3 does not reply, and n1 sent it nothing for {longest:.3f} s; expected a message every "
+            f"{MAX_HEARTBEAT_GAP:g} s",
+            involved=["n3"],
+        )
     received = [
         request for request in harness.requests(AppendEntries, began_idle) if request.peer == "n2"
     ]
-    assert len(received) <= 2 * MAX_IDLE_RATE + 1, (
-        f"after forty commands, n1 sent n2 {len(received)} messages in 2 s without commands; "
-        f"expected at most {MAX_IDLE_RATE} per second"
-    )
+    if len(received) > 2 * MAX_IDLE_RATE + 1:
+        raise req.IDLE_RATE.broken(
+            f"after forty commands, n1 sent n2 {len(received)} messages in 2 s without commands; "
+            f"expected at most {MAX_IDLE_RATE} per second",
+            involved=["n2"],
+        )
     await load_scenarios.under_load(harness, load_scenarios.FAST)
 
 
@@ -223,12 +235,17 @@ async def test_batch_is_filled_again(cluster: Cluster) -> None:
     command = [{"buy": ["12A"]}, {"buy": ["12B"]}]
     await harness.submit(deepcopy(command))
     await harness.until(
-        lambda: bool(harness.commands), REPLY_LIMIT, "n1 did not apply a submitted command"
+        lambda: bool(harness.commands),
+        REPLY_LIMIT,
+        "n1 did not apply a submitted command",
+        unmet=req.COMMITS,
     )
-    assert harness.commands == [command], (
-        f"the service submitted {command} and then cleared its lists; n1 applied "
-        f"{', '.join(map(short, harness.commands))}; expected the command as it was submitted"
-    )
+    if harness.commands != [command]:
+        raise req.APPLIES_IN_ORDER.broken(
+            f"the service submitted {command} and then cleared its lists; n1 applied "
+            f"{', '.join(map(short, harness.commands))}; expected the command as it was submitted",
+            details={"action": "applied"},
+        )
     for check in cases(cluster, leader_scenarios.FROM_APPLY):
         await check(harness)
 
@@ -290,6 +307,8 @@ async def test_follower_without_room(cluster: Cluster) -> None:
         lambda: n3.has(*place),
         MAX_ELECTION_TIMEOUT,
         f"n3 raised Unavailable for 1 s and then recovered, but n1 did not send it entry {place[0]}",
+        unmet=req.REPAIRS,
+        involved=["n3"],
     )
     await load_scenarios.under_load(harness, load_scenarios.FULL)
 
@@ -314,10 +333,14 @@ async def _one_late_reply(cluster: Cluster) -> None:
         return [asked for asked in held if asked.peer == "n2" and _carries(asked, "x")][:1]
 
     await harness.until(
-        lambda: bool(first()), REPLY_LIMIT, "n1 did not send n2 a submitted command"
+        lambda: bool(first()),
+        REPLY_LIMIT,
+        "n1 did not send n2 a submitted command",
+        unmet=req.COMMITS,
     )
     await harness.submit("y")
     [request] = first()
+    cluster.injected("n2's reply about 'x' is delayed until after 'y' is submitted")
     harness.reply(request, Appended(request.body.term, True))
     await asyncio.sleep(COMMIT_LIMIT)  # `invariants.py` fails the run if it applies "y" now
     await harness.must_apply("x")
@@ -349,13 +372,17 @@ async def _acknowledgments_of_an_old_term(cluster: Cluster) -> None:
     new = await harness.elect(lambda asked: agree(asked) if asked.peer == "n4" else None)
     for letter in "xyw":
         await harness.submit(letter)
+    cluster.injected(f"delayed acknowledgments of term {old} reach n1")
     for request in held:
         harness.reply(request, Appended(old, True))
     await asyncio.sleep(0.02)
-    assert not harness.commands, (
-        f"n1 applied {harness.commands} in term {new}, in which only n4 acknowledged entries; the other "
-        f"acknowledgments were for its overwritten log of term {old}"
-    )
+    if harness.commands:
+        raise req.COMMITS_BY_MAJORITY.broken(
+            f"n1 applied {harness.commands} in term {new}, in which only n4 acknowledged entries; the "
+            f"other acknowledgments were for its overwritten log of term {old}",
+            involved=["n4"],
+            details={"action": "applied"},
+        )
 
 
 @points(1)
@@ -381,18 +408,24 @@ async def _sixty_entries_behind(cluster: Cluster) -> None:
         lambda body: body.prev_log_index == 0,
         since=began,
         what="n3's log is empty, and its rejections have next_index=1, but n1 did not send entry 1",
+        unmet=req.REPAIRS,
+        involved=["n3"],
     )
     bodies = (request.body for request in harness.received[began:] if request.peer == "n3")
     previous = [body.prev_log_index for body in bodies if isinstance(body, AppendEntries)]
     attempts = [*previous, 0].index(0) + 1
-    assert attempts <= _MAX_PROBES, (
-        f"n3's log is empty, and n1 sent it {attempts} AppendEntries requests to reach entry 1; "
-        f"expected at most {_MAX_PROBES}"
-    )
+    if attempts > _MAX_PROBES:
+        raise req.REPAIR_COST.broken(
+            f"n3's log is empty, and n1 sent it {attempts} AppendEntries requests to reach entry 1; "
+            f"expected at most {_MAX_PROBES}",
+            involved=["n3"],
+        )
     await harness.until(
         lambda: n3.entries[:60] == harness.log.entries,
         APPLY_LIMIT,
         lambda: f"n3 has {len(n3.entries)} entries; expected it to receive n1's first sixty",
+        unmet=req.REPAIRS,
+        involved=["n3"],
     )
 
 

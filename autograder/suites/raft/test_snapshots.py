@@ -16,6 +16,7 @@ from autograder.suites.raft import (
     race_scenarios,
     term_scenarios,
 )
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.all_scenarios import CHECKS
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import INVARIANTS
@@ -46,30 +47,37 @@ async def test_log_stays_small(cluster: Cluster) -> None:
     harness = await start(cluster, every=interval)
     await harness.must_accept("n2", 1, *[Entry(1, f"{0:010}")] * interval, after=(0, 0))
     size = await cluster.ask(harness.server, "log_size", type=int)
-    assert size >= interval, (
-        f"n1 has {interval} entries and no snapshot, and log_size is {size}; expected at least {interval}"
-    )
+    if size < interval:
+        raise req.LOG_SIZE.broken(
+            f"n1 has {interval} entries and no snapshot, and log_size is {size}; expected at least "
+            f"{interval}"
+        )
     for n in range(0, number, interval):
         new = [Entry(1, f"{n:010}")] * interval
         await harness.must_accept("n2", 1, *new, after=(n, min(n, 1)), commit=n + interval)
     await harness.settle()
     event = f"n1 has applied {len(harness.commands)} of {number} entries, with a snapshot every {interval}"
     size = await cluster.ask(harness.server, "log_size", type=int)
-    assert size < _MAX_LOG_SIZE, f"{event}; log_size is {size}; expected under {_MAX_LOG_SIZE}"
+    if size >= _MAX_LOG_SIZE:
+        unmet = req.COMPACTS if len(harness.commands) == number else req.APPLIES
+        raise unmet.broken(f"{event}; log_size is {size}; expected under {_MAX_LOG_SIZE}")
     kept = await cluster.ask(harness.server, "remembered", type=int)
-    assert kept < 2 * interval, (
-        f"{event}; Raft still has {kept} commands in memory; expected under {2 * interval}"
-    )
+    if kept >= 2 * interval:
+        raise req.COMPACTS.broken(
+            f"{event}; Raft still has {kept} commands in memory; expected under {2 * interval}"
+        )
     snapshot = len(json.dumps(json.dumps(harness.commands)))  # as a string within JSON
-    assert harness.server.disk.size < 2 * snapshot + _MAX_LOG_SIZE, (
-        f"{event}; its disk holds {harness.server.disk.size} bytes; expected under "
-        f"{2 * snapshot + _MAX_LOG_SIZE} for a snapshot of {snapshot}"
-    )
+    if harness.server.disk.size >= 2 * snapshot + _MAX_LOG_SIZE:
+        raise req.COMPACTS.broken(
+            f"{event}; its disk holds {harness.server.disk.size} bytes; expected under "
+            f"{2 * snapshot + _MAX_LOG_SIZE} for a snapshot of {snapshot}"
+        )
     await cluster.restart(harness.server)
     again = await cluster.ask(harness.server, "log_size", type=int)
-    assert again < _MAX_LOG_SIZE, (
-        f"log_size was {size}, and after a restart it is {again}; expected under {_MAX_LOG_SIZE}"
-    )
+    if again >= _MAX_LOG_SIZE:
+        raise req.COMPACTS.broken(
+            f"log_size was {size}, and after a restart it is {again}; expected under {_MAX_LOG_SIZE}"
+        )
     await _compact_as_the_leader(harness, 2 * interval)
 
 
@@ -79,13 +87,18 @@ async def _compact_as_the_leader(harness: Harness, number: int) -> None:
     places = await asyncio.gather(*(harness.must_submit(f"{n:010}") for n in range(number)))
     last = max(places)[0]
     await harness.until(
-        lambda: last in harness.applied_at, APPLY_LIMIT, f"n1 did not apply entry {last}"
+        lambda: last in harness.applied_at,
+        APPLY_LIMIT,
+        f"n1 did not apply entry {last}",
+        unmet=req.COMMITS,
+        details={"index": last},
     )
     size = await harness.cluster.ask(harness.server, "log_size", type=int)
-    assert size < _MAX_LOG_SIZE, (
-        f"n1 is the leader and n3 is down; after a snapshot up to n1's last entry, log_size is {size}; "
-        f"expected under {_MAX_LOG_SIZE}"
-    )
+    if size >= _MAX_LOG_SIZE:
+        raise req.COMPACTS.broken(
+            f"n1 is the leader and n3 is down; after a snapshot up to n1's last entry, log_size is {size}; "
+            f"expected under {_MAX_LOG_SIZE}"
+        )
 
 
 @points(2)
@@ -99,9 +112,10 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     await harness.restart()
     _must_have_restored(harness, 23, "n1 compacted up to entry 23 and lost power")
     restored_count = await cluster.ask(harness.server, "began_with", type=int)
-    assert restored_count == 23, (
-        f"when Raft's __init__ returned, the state machine had {restored_count} commands; expected 23"
-    )
+    if restored_count != 23:
+        raise req.RESTORES_AT_START.broken(
+            f"when Raft's __init__ returned, the state machine had {restored_count} commands; expected 23"
+        )
     await harness.must_accept("n2", 1, *entries(26, 26), after=(25, 1), commit=26)
     await harness.must_apply(*range(24, 27))
     await cluster.ask(harness.server, "compact", 26, "")
@@ -120,16 +134,22 @@ async def test_snapshot_changes_no_vote(cluster: Cluster) -> None:
     await harness.must_accept("n2", 5, *entries(1, _EVERY), after=(0, 0), commit=_EVERY)
     await harness.must_apply(*range(1, _EVERY + 1))
     second = await harness.vote("n3", 5, (_EVERY + 1, 5))
-    assert not second.vote_granted, (
-        "n1 received n2's RequestVote first in term 5, took a snapshot, and then voted for n3 in "
-        "the same term"
-    )
+    if second.vote_granted:
+        raise req.ONE_VOTE.broken(
+            "n1 received n2's RequestVote first in term 5, took a snapshot, and then voted for n3 in "
+            "the same term",
+            involved=["n2", "n3"],
+            details={"voted_in": 5},
+        )
     await harness.restart()
     third = await harness.vote("n3", 5, (_EVERY + 1, 5))
-    assert not third.vote_granted, (
-        "n1 received n2's RequestVote first in term 5, took a snapshot, lost power, and then "
-        "voted for n3 in the same term"
-    )
+    if third.vote_granted:
+        raise req.SAVES_VOTE.broken(
+            "n1 received n2's RequestVote first in term 5, took a snapshot, lost power, and then "
+            "voted for n3 in the same term",
+            involved=["n2", "n3"],
+            details={"voted_in": 5},
+        )
     await harness.must_have_last_entry()
     newest = 2 * _EVERY + 1
     new = (*entries(_EVERY + 1, newest - 1, 98), Entry(99, newest))
@@ -241,10 +261,12 @@ async def test_follower_installs(cluster: Cluster) -> None:
     await harness.must_accept("n2", 1, *entries(23, 38), after=(22, 1), commit=38)
     await _install(harness, 40, 1)  # a server that applies entries in a task may not have finished
     await harness.settle()
-    assert harness.machine == [*range(1, 41)], (
-        "n1 received entries 23 to 38 and then a snapshot up to entry 40; its state machine ends with "
-        f"{short(harness.machine[-5:])}, after {len(harness.machine)} commands; expected 1 to 40"
-    )
+    if harness.machine != [*range(1, 41)]:
+        raise harness.mismatch(harness.machine, [*range(1, 41)]).broken(
+            "n1 received entries 23 to 38 and then a snapshot up to entry 40; its state machine ends with "
+            f"{short(harness.machine[-5:])}, after {len(harness.machine)} commands; expected 1 to 40",
+            details={"index": 40},
+        )
     await race_scenarios.snapshot_at_any_turn(harness)
 
 
@@ -258,25 +280,32 @@ async def test_no_way_back(cluster: Cluster) -> None:
     # n2 has six entries, and confirms only one
     await harness.must_accept("n2", 1, after=(1, 1), commit=6)
     await _install(harness, 3, 1)
-    assert not _restored(harness), (
-        f"n1 had applied five entries, and restored a snapshot up to entry {_restored(harness)[0]}; "
-        "expected it to ignore the snapshot"
-    )
+    if _restored(harness):
+        raise req.NO_NEEDLESS_RESTORE.broken(
+            f"n1 had applied five entries, and restored a snapshot up to entry {_restored(harness)[0]}; "
+            "expected it to ignore the snapshot",
+            details={"action": "restored"},
+        )
     await harness.must_accept("n2", 1, *entries(6, 6), after=(5, 1), commit=6)
     await harness.must_apply(1, 2, 3, 4, 5, 6)
     term = await harness.elect()
     await _install(harness, 3, 1)
     status = await harness.status()
-    assert status == (term, True), (
-        f"n1 was the leader of term {term} and received InstallSnapshot of term 1; now it reports "
-        f"{status}; expected no change"
-    )
+    if status != (term, True):
+        raise req.KEEPS_LEADING.broken(
+            f"n1 was the leader of term {term} and received InstallSnapshot of term 1; now it reports "
+            f"{status}; expected no change",
+            details={"led": term},
+        )
     await _install(harness, 3, 1, term + 10)
     status = await harness.status()
-    assert not status.leads or status.term > term + 10, (
-        f"n1 was the leader of term {term} and received an old snapshot from the leader of term "
-        f"{term + 10}; now it reports {status}; expected a follower"
-    )
+    if status.leads and status.term <= term + 10:
+        unmet = req.LEADS_BY_MAJORITY if status.term > term else req.ADOPTS_TERM
+        raise unmet.broken(
+            f"n1 was the leader of term {term} and received an old snapshot from the leader of term "
+            f"{term + 10}; now it reports {status}; expected a follower",
+            details={"led": term},
+        )
 
 
 @points(1)
@@ -289,16 +318,20 @@ async def test_what_follows_a_snapshot(cluster: Cluster) -> None:
     await _install(harness, 3, 1)
     await harness.must_accept("n2", 1, after=(5, 1))
     other = await harness.append("n3", 2, after=(5, 2))
-    assert not other.success, (
-        "n1 has entry 5 of term 1, but accepted a heartbeat with prevLogIndex=5, prevLogTerm=2; "
-        "expected a rejection"
-    )
+    if other.success:
+        raise req.CONSISTENCY_CHECK.broken(
+            "n1 has entry 5 of term 1, but accepted a heartbeat with prevLogIndex=5, prevLogTerm=2; "
+            "expected a rejection",
+            details={"index": 5},
+        )
     await _install(harness, 4, 2, term=3)
     stale = await harness.append("n2", 3, after=(5, 1))
-    assert not stale.success, (
-        "n1 installed a snapshot that conflicts with its entry 4, and then accepted a heartbeat "
-        "with prevLogIndex=5, prevLogTerm=1; expected a rejection, because entry 5 must be deleted"
-    )
+    if stale.success:
+        raise req.LOG_AFTER_SNAPSHOT.broken(
+            "n1 installed a snapshot that conflicts with its entry 4, and then accepted a heartbeat "
+            "with prevLogIndex=5, prevLogTerm=1; expected a rejection, because entry 5 must be deleted",
+            details={"index": 4, "other_index": 5},
+        )
 
 
 @points(1)
@@ -311,31 +344,8 @@ async def test_entries_overlap_a_snapshot(cluster: Cluster) -> None:
     for previous in (7, 0, 9):
         length = len(leader.entries)
         leader.entries += entries(length + 1, length + 2, 2)
-        await _send_from(harness, leader, previous)
+        await follower_scenarios.send_from(harness, leader, previous)
         await harness.must_hold([*range(1, length + 3)])
-
-
-async def _send_from(harness: Harness, leader: Peer, previous: int) -> None:
-    """Send the leader's entries after `previous`, and follow the rejections until n1 accepts some.
-
-    A follower may reject a request whose previous entry it has compacted. The leader has no snapshot
-    to send instead, so the follower must then suggest a later index or accept an earlier one.
-    """
-    tried: list[int] = []
-    hint = 0
-    while previous not in tried and 0 <= previous < len(leader.entries):
-        tried.append(previous)
-        new, after = leader.entries[previous:], leader.at(previous)
-        reply = await harness.append("n2", 2, *new, after=after, commit=len(leader.entries))
-        if reply.success:
-            return
-        hint = reply.next_index
-        previous = (hint or previous) - 1
-    raise AssertionError(
-        f"n1 has a snapshot up to entry 10, and rejected AppendEntries with prevLogIndex="
-        f"{', '.join(map(str, tried))}, the last with next_index={hint}, so the leader "
-        "can never send it new entries; expected success, or a next_index after the snapshot"
-    )
 
 
 _NO_SNAPSHOT = "n3's log is empty and n1 has compacted its own, but n1 sent no InstallSnapshot"
@@ -351,32 +361,30 @@ async def test_leader_sends_a_snapshot(cluster: Cluster) -> None:
     began = len(harness.received)
     await harness.elect(harness.follow(n3=Peer()))
     snapshot = await harness.next(InstallSnapshot, APPLY_LIMIT, since=began, what=_NO_SNAPSHOT)
-    assert snapshot.last == (20, 1), (
-        f"n1 sent a snapshot that ends with {describe_entry(snapshot.last)}; expected entry 20 of term 1"
-    )
     data = json.dumps([*range(1, 21)])
-    assert snapshot.data == data, (
-        f"n1 sent the snapshot {short(snapshot.data)}; expected {short(data)}"
-    )
-    await _must_reach_n3(harness, 25)
+    if snapshot.last != (20, 1):
+        unmet = (
+            req.TRUE_SNAPSHOT
+            if snapshot.last[1] != 1 or snapshot.data == data
+            else req.SENDS_SNAPSHOT
+        )
+        raise unmet.broken(
+            f"n1 sent a snapshot that ends with {describe_entry(snapshot.last)}; expected entry 20 of "
+            "term 1",
+            details={"index": 20, "action": "snapshot"},
+        )
+    if snapshot.data != data:
+        raise req.TRUE_SNAPSHOT.broken(
+            f"n1 sent the snapshot {short(snapshot.data)}; expected {short(data)}",
+            details={"action": "snapshot"},
+        )
+    await load_scenarios.must_reach_n3(harness, 25)
     await harness.extend()
     await harness.elect(harness.follow(n3=harness.log.prefix(19)))
-    await _must_reach_n3(harness, 25)
+    await load_scenarios.must_reach_n3(harness, 25)
     for commands in cases(cluster, {"n3 is down while n1 takes two snapshots": 2 * _EVERY}):
         await harness.extend()
         await load_scenarios.long_outage(harness, commands)
-
-
-async def _must_reach_n3(harness: Harness, number: int) -> None:
-    n3, wanted = harness.followers["n3"], [*range(1, number + 1)]
-    await harness.until(
-        lambda: n3.commands_up_to(n3.last[0]) == wanted,
-        APPLY_LIMIT,
-        lambda: (
-            f"n3 has {short(n3.commands_up_to(n3.last[0]))}, and its log ends with "
-            f"{describe_entry(n3.last)}; expected it to receive the commands 1 to {number}"
-        ),
-    )
 
 
 @points(1)
@@ -395,12 +403,15 @@ async def test_snapshot_taken_on_the_way(cluster: Cluster) -> None:
         return follow(request)
 
     await harness.elect(hold_first_snapshot)
-    await harness.until(lambda: bool(held), APPLY_LIMIT, _NO_SNAPSHOT)
+    await harness.until(
+        lambda: bool(held), APPLY_LIMIT, _NO_SNAPSHOT, unmet=req.SENDS_SNAPSHOT, involved=["n3"]
+    )
     for n in range(26, 26 + _EVERY):
         await harness.submit(n)
     await harness.must_apply(*range(1, 26 + _EVERY))  # by now, n1 has taken another snapshot
+    cluster.injected("n3's reply to a snapshot is delayed until n1 has taken a newer one")
     harness.reply(held[0], harness.followers["n3"].receive(held[0].body))
-    await _must_reach_n3(harness, 25 + _EVERY)
+    await load_scenarios.must_reach_n3(harness, 25 + _EVERY)
 
 
 async def _snapshots_from_apply(cluster: Cluster) -> None:
@@ -424,6 +435,7 @@ async def _snapshots_from_apply(cluster: Cluster) -> None:
     for n in range(41, 53):
         await harness.submit(n)
     await asyncio.sleep(0.1)  # it may collect commands before it writes them
+    cluster.injected("the disk of n1 is full")
     harness.server.disk.capacity = harness.server.disk.size
     harness.responder = agree  # for all twelve; the state machine takes a snapshot after ten
     # A leader may step down if these requests are lost, and cannot be reelected on a full disk.
@@ -437,6 +449,7 @@ async def _snapshots_from_apply(cluster: Cluster) -> None:
             f"{len(harness.machine)} commands, ending with {short(harness.machine[-3:])}; expected "
             "1 to 52"
         ),
+        unmet=req.APPLIES_ON_FULL_DISK,
     )
 
 
@@ -471,6 +484,12 @@ def _restored(harness: Harness) -> list[int]:
 
 
 def _must_have_restored(harness: Harness, index: int, event: str) -> None:
-    assert _restored(harness) == [index], (
-        f"{event}; it restored snapshots up to the indexes {_restored(harness)}; expected [{index}]"
-    )
+    if _restored(harness) != [index]:
+        is_lost = index == harness.log.installed and index not in _restored(harness)
+        unmet = req.KEEPS_SNAPSHOT if is_lost else req.RESTORES_AT_START
+        if max(_restored(harness), default=0) > index:
+            unmet = req.TRUE_SNAPSHOT
+        raise unmet.broken(
+            f"{event}; it restored snapshots up to the indexes {_restored(harness)}; expected [{index}]",
+            details={"index": index, "action": "restored"},
+        )

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.cluster.runner.violation import Requirement
+from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
 from autograder.suites.raft.starting_states import Step
@@ -19,11 +21,14 @@ async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
         await asyncio.sleep(MAX_ELECTION_TIMEOUT)
         term = harness.next_term()
         vote = await harness.vote(peer, term, last)
-    assert vote.vote_granted, (
-        f"n1 replied {vote} to the first candidate of term {term}, whose log ends with "
-        f"{describe_entry(last)}; expected it to grant the vote, because its own log ends with "
-        f"{describe_entry(harness.log.last)}"
-    )
+    if not vote.vote_granted:
+        raise req.GRANTS_VOTE.broken(
+            f"n1 replied {vote} to the first candidate of term {term}, whose log ends with "
+            f"{describe_entry(last)}; expected it to grant the vote, because its own log ends with "
+            f"{describe_entry(harness.log.last)}",
+            involved=[peer],
+            details={"index": harness.log.last[0]},
+        )
     return term
 
 
@@ -32,20 +37,27 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
     last = harness.log.last
     term = await must_grant(harness, "n2", last)
 
-    async def must_reject(since: str) -> None:
+    async def must_reject(since: str, unmet: Requirement = req.ONE_VOTE) -> None:
         vote = await harness.vote("n3", term, (last[0] + 9, term))
-        assert not vote.vote_granted, (
-            f"n1 voted for n2 in term {term}{since}, and then voted for n3 in the same term"
-        )
+        if vote.vote_granted:
+            raise unmet.broken(
+                f"n1 voted for n2 in term {term}{since}, and then voted for n3 in the same term",
+                involved=["n2", "n3"],
+                details={"voted_in": term},
+            )
 
     await must_reject("")
     await interlude(harness)
-    await must_reject(", rejected n3 once")
+    after_interlude = req.SAVES_VOTE if harness.restarted else req.ONE_VOTE
+    await must_reject(", rejected n3 once", after_interlude)
     again = await harness.vote("n2", term, last)
-    assert again.vote_granted, (
-        f"n1 voted for n2 in term {term}, but replied {again} to the same request when it was "
-        "repeated; expected it to grant the vote again"
-    )
+    if not again.vote_granted:
+        raise req.GRANTS_VOTE.broken(
+            f"n1 voted for n2 in term {term}, but replied {again} to the same request when it was "
+            "repeated; expected it to grant the vote again",
+            involved=["n2"],
+            details={"voted_in": term},
+        )
     await harness.vote("n4", term - 1, last)
     await must_reject(", received a RequestVote of an earlier term")
     await harness.must_accept("n2", term, after=last, commit=last[0])
@@ -57,7 +69,7 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
             last = (await harness.install(term, (last[0] + 2, own))).last
             await must_reject(f", installed a snapshot from n2 that ends in term {own}")
         await interlude(harness)
-        await must_reject(", installed a snapshot from n2")
+        await must_reject(", installed a snapshot from n2", after_interlude)
     if harness.log.entries:
         await harness.must_accept("n2", term, Entry(term, "v"), after=last, commit=last[0] + 1)
         await must_reject(", accepted an entry from n2")
@@ -67,10 +79,14 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
         await vote_in_a_known_term(harness, interlude)
     term = await must_grant(harness, "n2", last) + 10
     votes = await harness.together(harness.vote("n3", term, last), harness.vote("n4", term, last))
-    assert sum(vote.vote_granted for vote in votes) == 1, (
-        f"n3 and n4 requested a vote in term {term} at the same moment, and n1 replied {votes[0]} "
-        f"and {votes[1]}; expected exactly one vote"
-    )
+    if sum(vote.vote_granted for vote in votes) != 1:
+        unmet = req.ONE_VOTE if votes[0].vote_granted else req.GRANTS_VOTE
+        raise unmet.broken(
+            f"n3 and n4 requested a vote in term {term} at the same moment, and n1 replied {votes[0]} "
+            f"and {votes[1]}; expected exactly one vote",
+            involved=["n3", "n4"],
+            details={"voted_in": term},
+        )
     await harness.must_accept("n2", term, after=last)  # its candidate lost the election
 
 
@@ -83,10 +99,14 @@ async def vote_in_a_known_term(harness: Harness, interlude: Step) -> None:
     first = await harness.vote("n2", term, last)
     await interlude(harness)
     second = await harness.vote("n3", term, last)
-    assert not (first.vote_granted and second.vote_granted), (
-        f"n1 learned of term {term} from a candidate that it rejected, voted for n2 in that term, "
-        "and then voted for n3 in the same term"
-    )
+    if first.vote_granted and second.vote_granted:
+        unmet = req.ONE_VOTE_DESPITE_FAULTS if harness.restarted else req.ONE_VOTE
+        raise unmet.broken(
+            f"n1 learned of term {term} from a candidate that it rejected, voted for n2 in that term, "
+            "and then voted for n3 in the same term",
+            involved=["n2", "n3"],
+            details={"voted_in": term},
+        )
 
 
 async def up_to_date(harness: Harness, interlude: Step) -> None:
@@ -112,10 +132,12 @@ async def _own_entries_count(harness: Harness) -> None:
     own = index, _ = harness.log.last
     behind = harness.log.at(index - 1)
     vote = await harness.vote("n3", harness.next_term(), behind)
-    assert not vote.vote_granted, (
-        f"n1 committed {describe_entry(own)} as the leader, but then voted in term {vote.term} for a "
-        f"candidate whose log ends with {describe_entry(behind)}; expected a rejection"
-    )
+    if vote.vote_granted:
+        raise req.ELECTION_RESTRICTION.broken(
+            f"n1 committed {describe_entry(own)} as the leader, but then voted in term {vote.term} for a "
+            f"candidate whose log ends with {describe_entry(behind)}; expected a rejection",
+            details={"index": index, "voted_in": vote.term},
+        )
     await harness.extend()
     await harness.must_have_last_entry()
 
@@ -130,11 +152,13 @@ async def _vote_and_entry_together(harness: Harness) -> None:
     vote, reply = await harness.together(
         harness.vote("n3", later, last), harness.append("n2", term, Entry(term, "e"), after=last)
     )
-    assert not (vote.vote_granted and reply.success and reply.term == term), (
-        "n1 received two requests at the same moment; it acknowledged "
-        f"{describe_entry((last[0] + 1, term))} and voted in term {later} for a candidate whose "
-        f"log ends with {describe_entry(last)}; expected it to reject one of them"
-    )
+    if vote.vote_granted and reply.success and reply.term == term:
+        raise req.ELECTION_RESTRICTION.broken(
+            "n1 received two requests at the same moment; it acknowledged "
+            f"{describe_entry((last[0] + 1, term))} and voted in term {later} for a candidate whose "
+            f"log ends with {describe_entry(last)}; expected it to reject one of them",
+            details={"index": last[0] + 1, "voted_in": later},
+        )
 
 
 async def _compare_logs(harness: Harness) -> None:
@@ -146,13 +170,17 @@ async def _compare_logs(harness: Harness) -> None:
         new = harness.next_term()
         for _ in range(2):  # the second time, the term is no longer new
             vote = await harness.vote("n3", new, last)
-            assert not vote.vote_granted, (
-                f"n1's log ends with {describe_entry(own)}, but it voted in term {new} for a "
-                f"candidate whose log ends with {describe_entry(last)}; expected a rejection"
-            )
+            if vote.vote_granted:
+                raise req.ELECTION_RESTRICTION.broken(
+                    f"n1's log ends with {describe_entry(own)}, but it voted in term {new} for a "
+                    f"candidate whose log ends with {describe_entry(last)}; expected a rejection",
+                    details={"index": index, "voted_in": new},
+                )
     vote = await harness.vote("n4", new, own)
-    assert vote.vote_granted or vote.term != new, (
-        f"n1 rejected a less up-to-date candidate in term {new}, and then replied {vote} "
-        "to one whose log equals its own; expected it to grant the vote, because it had not voted yet"
-    )
+    if not vote.vote_granted and vote.term == new:
+        raise req.GRANTS_VOTE.broken(
+            f"n1 rejected a less up-to-date candidate in term {new}, and then replied {vote} "
+            "to one whose log equals its own; expected it to grant the vote, because it had not voted yet",
+            details={"voted_in": new},
+        )
     await harness.must_have_last_entry()
