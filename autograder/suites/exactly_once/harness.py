@@ -11,6 +11,8 @@ from typing import Any
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
+from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.diagnosis import find_mistake
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
 from autograder.suites.support.appends import check_appends
@@ -18,6 +20,7 @@ from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times
 from autograder.suites.support.symptoms import Symptom
+from autograder.suites.support.wire import explain_failures
 from autograder.testing import (
     Cluster,
     First,
@@ -95,6 +98,7 @@ class Store:
         self.cluster = cluster
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
+        explain_failures(cluster, server.id, find_mistake)
         fake = isinstance(clerks[0].session, NumberingClerk)
         members = () if fake else (clerk.member for clerk in clerks)
         self.processes = {member.id: member for member in members}.values()
@@ -173,7 +177,7 @@ class Store:
                 return
             await asyncio.sleep(0.1)
             actual = await reader.get(key)
-        raise AssertionError(
+        raise req.TAKES_EFFECT.broken(
             f"{operation_name(reader.id, 'get', key)} still returned {short(actual)} after 10 s; "
             f"expected {short(value)}"
         )
@@ -191,7 +195,8 @@ class Store:
         """
         for key in appended:
             check_appends(self.cluster.history, key, await self.clerks[-1].get(key))
-        assert_linearizable(self.cluster.history, KeyValue)
+        with req.LINEARIZABLE.checking():
+            assert_linearizable(self.cluster.history, KeyValue)
 
 
 async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:

@@ -5,13 +5,17 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import Clerk, Store
+from autograder.testing import Requirement
 
 _BURST = 500  # clerks whose requests arrive together
 
 
 @asynccontextmanager
-async def limit_growth(store: Store, at_most: int, burst: int = _BURST) -> AsyncIterator[None]:
+async def limit_growth(
+    store: Store, at_most: int, burst: int = _BURST, requirement: Requirement = req.BOUNDED_MEMORY
+) -> AsyncIterator[None]:
     """Check that the server's memory grows by at most `at_most` bytes during the block.
 
     Before measuring, it warms up the server with batches of `burst` simultaneous requests, so that
@@ -23,8 +27,8 @@ async def limit_growth(store: Store, at_most: int, burst: int = _BURST) -> Async
     before = await _idle_memory(store)
     yield
     grown = await _idle_memory(store) - before
-    assert grown <= at_most, (
-        f"the server's memory grew by {grown:,} bytes; the limit is {at_most:,}"
+    requirement.check(
+        grown <= at_most, f"the server's memory grew by {grown:,} bytes; the limit is {at_most:,}"
     )
 
 

@@ -1,21 +1,170 @@
 """The rules of the `exactly_once` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Rule
+from autograder.failure import INVARIANTS, Kind, Rule
+from autograder.testing import Requirement
 
 OPERATIONS = Rule("exactly_once", "Operations", 1)
 EXACTLY_ONCE = Rule("exactly_once", "Exactly once", 2)
 CLERKS = Rule("exactly_once", "Clerks", 3)
 RETRIES = Rule("exactly_once", "Retries", 4)
-THE_NETWORK = Rule("exactly_once", "The network", 5)
 MEMORY = Rule("exactly_once", "Memory", 6)
 INVALID_REQUESTS = Rule("exactly_once", "Invalid requests", 7)
-SEQUENCE_NUMBERS_IDENTIFY_OPERATIONS = Rule(
-    "exactly_once", "Sequence numbers identify operations", section=INVARIANTS
+NUMBERS = Rule("exactly_once", "Sequence numbers identify operations", section=INVARIANTS)
+DUPLICATES = Rule("exactly_once", "Duplicates get the original result", section=INVARIANTS)
+OLD_REQUESTS = Rule("exactly_once", "Old requests are never applied", section=INVARIANTS)
+
+LINEARIZABLE = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "Each new operation of each clerk takes effect exactly once, at one instant between its call "
+    "and its return.",
+    "exactly-once execution",
 )
-DEDUPLICATION_IS_ATOMIC = Rule("exactly_once", "Deduplication is atomic", section=INVARIANTS)
-DUPLICATES_GET_THE_ORIGINAL_RESULT = Rule(
-    "exactly_once", "Duplicates get the original result", section=INVARIANTS
+TAKES_EFFECT = Requirement(
+    EXACTLY_ONCE, Kind.PROGRESS, "An operation takes effect once, even while its replies are lost."
 )
-OLD_REQUESTS_ARE_NEVER_APPLIED = Rule(
-    "exactly_once", "Old requests are never applied", section=INVARIANTS
+NEW_OPERATION = Requirement(
+    EXACTLY_ONCE,
+    Kind.ERROR,
+    "A new operation has a higher number than the last one, and is never rejected as old.",
+)
+NO_ERROR = Requirement(
+    OPERATIONS,
+    Kind.ERROR,
+    "A get, a put or an append succeeds for any key, even one that has never been set.",
+)
+RIGHT_VALUE = Requirement(
+    OPERATIONS,
+    Kind.SAFETY,
+    "A get returns exactly the string that the key's puts and appends have built, and an append "
+    "returns the value before it.",
+    "linearizability",
+)
+
+# The server
+IGNORES_DUPLICATE = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "The server never applies a duplicate of a put or an append, however soon or late it arrives.",
+    "exactly-once execution",
+)
+ACCEPTS_NEW = Requirement(
+    EXACTLY_ONCE,
+    Kind.ERROR,
+    "The server executes a request whose number is higher than all earlier ones of the same "
+    "client.",
+)
+SAME_RESULT = Requirement(
+    DUPLICATES,
+    Kind.SAFETY,
+    "A duplicate of an append is not applied again and gets the original result, however soon or "
+    "late it arrives.",
+    "exactly-once execution",
+)
+ANSWERS_DUPLICATE = Requirement(
+    DUPLICATES,
+    Kind.ERROR,
+    "The server repeats its reply to a clerk's latest request until that clerk's next request "
+    "arrives.",
+)
+OLD_RESULT = Requirement(
+    DUPLICATES,
+    Kind.DEVIATION,
+    "A duplicate of an old append is not applied, and gets OldRequest or the original result.",
+)
+IGNORES_OLD = Requirement(
+    OLD_REQUESTS,
+    Kind.SAFETY,
+    "The server never applies a put or an append after a request of any type with a higher number "
+    "from the same clerk.",
+    "exactly-once execution",
+)
+SERVER_REPLIES = Requirement(
+    None, Kind.PROGRESS, "The server replies to every request without delay."
+)
+REJECTS_MALFORMED = Requirement(
+    INVALID_REQUESTS,
+    Kind.DEVIATION,
+    "The server rejects a malformed request with MalformedRequest or NotSupported.",
+)
+SURVIVES_INVALID = Requirement(
+    INVALID_REQUESTS,
+    Kind.PROGRESS,
+    "After a request with an invalid or a huge sequence number, the server still serves other "
+    "clerks.",
+)
+BOUNDED_MEMORY = Requirement(
+    MEMORY,
+    Kind.COST,
+    "Apart from the current values, the server keeps at most 600 bytes per clerk, however many "
+    "requests it has sent, and the reply to an append until the next one.",
+)
+FREES_VALUES = Requirement(
+    MEMORY,
+    Kind.COST,
+    "The server keeps no overwritten value, not even inside a saved request, reply or exception.",
+)
+FREES_REPLIES = Requirement(
+    MEMORY,
+    Kind.COST,
+    "The server frees overwritten values, and the reply to an append when its clerk's next "
+    "request arrives, whatever its type and number.",
+)
+FORGETS_READERS = Requirement(
+    MEMORY, Kind.COST, "The server keeps nothing for a clerk that has only called get."
+)
+
+# The clerk
+UNIQUE_ID = Requirement(
+    CLERKS,
+    Kind.SAFETY,
+    "Each clerk has a client ID that no other has had: in its process, in another one or before a "
+    "restart.",
+    "exactly-once execution",
+)
+NEW_AFTER_CANCEL = Requirement(
+    CLERKS,
+    Kind.SAFETY,
+    "The call after a canceled operation is a new operation, with a higher sequence number.",
+    "exactly-once execution",
+)
+NEW_NUMBER = Requirement(
+    NUMBERS,
+    Kind.SAFETY,
+    "Each operation of a clerk has a higher sequence number than the one before.",
+    "exactly-once execution",
+)
+SAME_REQUEST = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "All requests for one operation are identical, with the same client ID, sequence number and "
+    "value.",
+    "exactly-once execution",
+)
+REPORTS_REPLY = Requirement(
+    EXACTLY_ONCE,
+    Kind.SAFETY,
+    "An operation returns only after the server has replied to one of its own requests.",
+    "linearizability",
+)
+SAME_STRINGS = Requirement(
+    OPERATIONS,
+    Kind.SAFETY,
+    "The clerk passes on keys, values and results unchanged.",
+    "data integrity",
+)
+KEEPS_RETRYING = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "The clerk retries until it receives a reply, and never raises CallTimeout.",
+)
+RETRY_INTERVAL = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "The clerk retries at least every 5 s, and returns when it receives a reply.",
+)
+PACE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "If no message is lost or delayed, a clerk completes at least 100 operations per second.",
 )

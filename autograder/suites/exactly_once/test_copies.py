@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_server
 from autograder.suites.support.appends import unique
@@ -32,8 +33,10 @@ async def test_copies_at_once(cluster: Cluster) -> None:
         await store.clerks[0].put(key, "a")
         copies = (store.send_append(client, 1, key, "b") for _ in range(2))
         results = await race(cluster, store.server, gap, *copies)
-        assert {*results} - {None} == {"a"}, (
-            f"an append to the value 'a' and its duplicate returned {results}; expected 'a' for both"
+        requirement = req.NO_ERROR if {*results} == {None} else req.LINEARIZABLE
+        requirement.check(
+            {*results} - {None} == {"a"},
+            f"an append to the value 'a' and its duplicate returned {results}; expected 'a' for both",
         )
         await store.clerks[0].must_get(key, "ab")
 
@@ -110,8 +113,10 @@ async def test_copies_half_an_hour_late(cluster: Cluster) -> None:
     await other.must_get("k", "other")
     again = await store.send_append("third", 1, "j", "!")
     outcome = "failed or had no reply" if again is None else f"returned {again!r}"
-    assert again == first, (
-        f"a duplicate of a clerk's last append {outcome} half an hour later; expected {first!r} again"
+    requirement = req.ANSWERS_DUPLICATE if None in (first, again) else req.SAME_RESULT
+    requirement.check(
+        again == first,
+        f"a duplicate of a clerk's last append {outcome} half an hour later; expected {first!r} again",
     )
     await other.must_get("j", "other!")
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
 from autograder.suites.support.appends import unique
@@ -27,8 +28,9 @@ async def test_quick(cluster: Cluster) -> None:
         await clerk.put("k", str(n))
         await clerk.get("k")
     took = cluster.now - began
-    assert took <= TIME_LIMIT, (
-        f"{OPERATIONS} operations took {took:.1f} s; the limit is {TIME_LIMIT:g} s"
+    req.PACE.check(
+        took <= TIME_LIMIT,
+        f"{OPERATIONS} operations took {took:.1f} s; the limit is {TIME_LIMIT:g} s",
     )
 
 

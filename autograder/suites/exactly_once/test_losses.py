@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
 from autograder.suites.support.appends import unique
@@ -84,8 +85,8 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     store.lose_replies(100)
     await one.must_append("k", "a", old="", seconds=(VERY_MANY + 100) * LOSS_LIMIT)
     pause = store.longest_pause("append")
-    assert pause < LOSS_LIMIT, (
-        f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
+    req.RETRY_INTERVAL.check(
+        pause < LOSS_LIMIT, f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
     )
     await other.must_get("k", "a")
     store.lose_requests(VERY_MANY)

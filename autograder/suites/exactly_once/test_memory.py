@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import TIDY, start_server
 from autograder.suites.exactly_once.memory import batches, limit_growth
 from autograder.suites.support.marks import needs_processes
@@ -35,9 +36,10 @@ async def test_memory_of_many_clerks(cluster: Cluster) -> None:
     await store.at_once(clerk.must_get(f"{n}", clerk.id) for n, clerk in enumerate(batch))
     await store.send_append("early", 1, "early", "a")
     value = await batch[0].get("early")
-    assert value == "a", (
+    req.IGNORES_DUPLICATE.check(
+        value == "a",
         f"an append of 'a' and its duplicate, which arrived after {CLERKS:,} other clerks' requests, "
-        f"left the value {value!r:.50}; expected 'a'"
+        f"left the value {value!r:.50}; expected 'a'",
     )
 
 
@@ -48,11 +50,11 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
     """A 10 MiB value that was put and read is freed when it is overwritten."""
     store = await start_server(cluster, 2, program=TIDY)
     one, other = store.clerks
-    async with limit_growth(store, at_most=4 * MIB):
+    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_VALUES):
         await one.put("k", LARGE)
         await other.must_get("k", LARGE)
         await other.put("k", "")
-    async with limit_growth(store, at_most=4 * MIB):
+    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_VALUES):
         with store.duplicate_requests(5):
             await one.put("k", LARGE)
         await one.put("k", "")
@@ -66,7 +68,7 @@ async def test_memory_of_large_appends(cluster: Cluster) -> None:
     """A 10 MiB reply is freed when its clerk's next request arrives, whatever its type and number."""
     store = await start_server(cluster, 3, step=3, program=TIDY)
     one, other, third = store.clerks
-    async with limit_growth(store, at_most=4 * MIB):
+    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES):
         await one.put("k", LARGE)
         await other.must_append("k", ".", old=LARGE)
         await other.get("j")
@@ -103,6 +105,8 @@ async def test_memory_of_gets(cluster: Cluster) -> None:
     store = await start_server(cluster, CLERKS // 4, program=TIDY)
     await store.clerks[0].put("k", "value")
     burst = 50  # a larger one can grow the heap of a server that queues requests beyond the limit
-    async with limit_growth(store, at_most=50 * len(store.clerks), burst=burst):
+    async with limit_growth(
+        store, at_most=50 * len(store.clerks), burst=burst, requirement=req.FORGETS_READERS
+    ):
         for batch in batches(store.clerks, burst):
             await store.at_once(clerk.get("k") for clerk in batch)

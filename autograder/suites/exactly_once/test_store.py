@@ -7,6 +7,7 @@ from collections.abc import Awaitable
 from itertools import product
 from typing import Any
 
+from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import (
     FORGIVING,
     Clerk,
@@ -164,8 +165,9 @@ async def test_strange_requests(cluster: Cluster) -> None:
     for body in MALFORMED:
         code = await error_code_of(cluster.call(store.server, body))
         outcome = "succeeded" if code is None else f"failed with error {code}"
-        assert code in REJECTION_CODES, (
-            f"the malformed request {body} {outcome}; expected MalformedRequest or NotSupported"
+        req.REJECTS_MALFORMED.check(
+            code in REJECTION_CODES,
+            f"the malformed request {body} {outcome}; expected MalformedRequest or NotSupported",
         )
     for type, number in product(
         ("append", "put", "get"), (0, -1, HUGE_NUMBER, 1, 0, HUGE_NUMBER - 1)
@@ -180,17 +182,19 @@ async def test_strange_requests(cluster: Cluster) -> None:
         first = await store.send_append(client, 1, "k", "c")
         await cluster.call(store.server, {**EMPTY, "type": type, "client": client, "number": 2})
         again = await store.send_append(client, 1, "k", "c")
-        assert again in (first, None), (
+        req.OLD_RESULT.check(
+            again in (first, None),
             f"an append returned {first!r}, and its duplicate, after a later {type}, returned {again!r}; "
-            "expected the same value or OldRequest"
+            "expected the same value or OldRequest",
         )
         # The clerk canceled request 4, which arrives after request 5.
         await cluster.call(store.server, {**EMPTY, "type": "put", "client": client, "number": 3})
         await cluster.call(store.server, {**EMPTY, "type": type, "client": client, "number": 5})
         await store.send_append(client, 4, client, "old")
-        assert not await clerk.get(client), (
+        req.IGNORES_OLD.check(
+            not await clerk.get(client),
             f"the server applied a clerk's append number 4 after its {type} number 5; "
-            "expected the old request to have no effect"
+            "expected the old request to have no effect",
         )
 
 

@@ -6,10 +6,13 @@ import asyncio
 from pathlib import Path
 
 from autograder.checkers import VersionedStore
+from autograder.suites.kv import requirements as req
+from autograder.suites.kv.diagnosis import find_mistake
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
 from autograder.suites.support.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL, Clerk
+from autograder.suites.support.wire import explain_failures
 from autograder.testing import Cluster, Member, assert_linearizable
 
 RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the network heals
@@ -30,6 +33,7 @@ class Store:
         self.cluster = cluster
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
+        explain_failures(cluster, server.id, find_mistake)
 
     @property
     def server(self) -> Member:
@@ -39,7 +43,8 @@ class Store:
 
     def check(self) -> None:
         """Check that the history is linearizable."""
-        assert_linearizable(self.cluster.history, VersionedStore)
+        with req.LINEARIZABLE.checking():
+            assert_linearizable(self.cluster.history, VersionedStore)
 
     def requests(self, *types: str) -> int:
         """Count the requests of these types that have been sent."""
@@ -52,9 +57,10 @@ class Store:
             await asyncio.sleep(1.0)
             for type in types:
                 sent = self._peak_rate(type, max(begin, self.cluster.now - 2.0))
-                assert sent <= MAX_REQUEST_RATE, (
+                req.REQUEST_RATE.check(
+                    sent <= MAX_REQUEST_RATE,
                     f"a clerk without a reply sent {sent} {type} requests in one second; "
-                    f"the limit is {MAX_REQUEST_RATE}"
+                    f"the limit is {MAX_REQUEST_RATE}",
                 )
 
     def check_retry_interval(self, type: str, seconds: float) -> None:
@@ -62,9 +68,10 @@ class Store:
         now = self.cluster.now
         attempts = (time for time in send_times(self.cluster, type) if time > now - seconds)
         pause = longest_gap([now - seconds, *attempts, now])
-        assert pause <= MAX_RETRY_INTERVAL + 0.5, (
+        req.RETRY_INTERVAL.check(
+            pause <= MAX_RETRY_INTERVAL + 0.5,
             f"a clerk without a reply sent no {type} request for {pause:.1f} s; "
-            f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s"
+            f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s",
         )
 
     def _peak_rate(self, type: str, since: float) -> int:

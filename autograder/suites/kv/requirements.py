@@ -1,6 +1,7 @@
 """The rules of the `kv` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Rule
+from autograder.failure import INVARIANTS, Kind, Rule
+from autograder.testing import Requirement
 
 VERSIONS = Rule("kv", "Versions", 1)
 CONDITIONAL_PUTS = Rule("kv", "Conditional puts", 2)
@@ -8,7 +9,164 @@ RETRIES = Rule("kv", "Retries", 3)
 MAYBE = Rule("kv", "Maybe", 4)
 STRINGS = Rule("kv", "Strings", 5)
 MEMORY = Rule("kv", "Memory", 6)
-OUTCOMES_ARE_ACCURATE = Rule("kv", "Outcomes are accurate", section=INVARIANTS)
-READS_ARE_NEVER_STALE = Rule("kv", "Reads are never stale", section=INVARIANTS)
-EACH_VERSION_HAS_ONE_VALUE = Rule("kv", "Each version has one value", section=INVARIANTS)
-PUTS_ARE_ATOMIC = Rule("kv", "Puts are atomic", section=INVARIANTS)
+OUTCOMES = Rule("kv", "Outcomes are accurate", section=INVARIANTS)
+READS = Rule("kv", "Reads are never stale", section=INVARIANTS)
+ONE_VALUE = Rule("kv", "Each version has one value", section=INVARIANTS)
+
+LINEARIZABLE = Requirement(
+    None,
+    Kind.SAFETY,
+    "Each operation appears to take effect at one instant between its call and its return.",
+    "linearizability",
+)
+DOCUMENTED_OUTCOME = Requirement(
+    None,
+    Kind.ERROR,
+    "An operation returns its result, or raises the error that the handout specifies.",
+)
+SAME_STRINGS = Requirement(
+    STRINGS,
+    Kind.SAFETY,
+    "Every key and value, even an empty or a long one, is sent, stored and returned unchanged.",
+    "data integrity",
+)
+RIGHT_REJECTION = Requirement(
+    CONDITIONAL_PUTS,
+    Kind.DEVIATION,
+    "A rejected put raises KeyDoesNotExist if the key is missing, and PreconditionFailed if it "
+    "has a different version.",
+)
+MISSING_KEY = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "A get raises KeyDoesNotExist if and only if no put has created the key.",
+    "linearizability",
+)
+
+# The server
+CURRENT_ENTRY = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "A get returns the value of the key's last successful put, and a version that counts the "
+    "key's successful puts.",
+    "linearizability",
+)
+VERSION_CHECK = Requirement(
+    CONDITIONAL_PUTS,
+    Kind.SAFETY,
+    "A put succeeds if and only if it specifies the key's version, which is the number of the "
+    "key's successful puts.",
+    "linearizability",
+)
+REJECTION_CHANGES_NOTHING = Requirement(
+    CONDITIONAL_PUTS, Kind.SAFETY, "A rejected put changes nothing.", "linearizability"
+)
+ONE_WINNER = Requirement(
+    ONE_VALUE,
+    Kind.SAFETY,
+    "Of concurrent puts with the same version, only one succeeds: the server checks the version "
+    "and writes in one atomic step.",
+    "linearizability",
+)
+INDEPENDENT_KEYS = Requirement(
+    STRINGS,
+    Kind.SAFETY,
+    "An operation on one key affects no other key, however similar the keys are.",
+    "data integrity",
+)
+REJECTS_INVALID = Requirement(
+    CONDITIONAL_PUTS,
+    Kind.DEVIATION,
+    "The server rejects an invalid request with the matching error.",
+)
+SERVER_REPLIES = Requirement(
+    None, Kind.PROGRESS, "The server replies to every request without delay."
+)
+BOUNDED_MEMORY = Requirement(
+    MEMORY,
+    Kind.COST,
+    "The server keeps only each key's latest value and version, and nothing about clients or "
+    "earlier requests.",
+)
+
+# The clerk
+KEEPS_RETRYING = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "The clerk retries until it receives a reply, and never raises CallTimeout.",
+)
+RETRY_INTERVAL = Requirement(
+    RETRIES, Kind.PROGRESS, "The clerk waits at most 5 s between two attempts."
+)
+FINISHES = Requirement(
+    RETRIES,
+    Kind.PROGRESS,
+    "The clerk retries at least every 5 s, waits long enough for each reply, and ends the "
+    "operation at a result or a rejection.",
+)
+OWN_SERVER = Requirement(
+    RETRIES, Kind.PROGRESS, "Each clerk sends its requests to the server that it was created with."
+)
+REQUEST_RATE = Requirement(
+    RETRIES, Kind.COST, "The clerk sends at most 50 requests per second for one operation."
+)
+ONE_REQUEST = Requirement(
+    RETRIES,
+    Kind.COST,
+    "If no message is lost and replies arrive within 10 ms, an operation takes one request.",
+)
+PACE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "If no message is lost, a clerk completes at least 200 operations per second.",
+)
+LOSSY_PACE = Requirement(
+    RETRIES,
+    Kind.COST,
+    "If every tenth message is lost, a clerk completes 3 operations every 2 s, so each operation "
+    "starts with a timeout below 1 s.",
+)
+MAYBE_AFTER_RETRY = Requirement(
+    MAYBE,
+    Kind.SAFETY,
+    "If one attempt at a put has no reply and another is rejected, the clerk raises Maybe, "
+    "because it can't tell whether the put was applied.",
+    "accurate outcomes",
+)
+OPEN_AFTER_UNAVAILABLE = Requirement(
+    MAYBE,
+    Kind.SAFETY,
+    "If an earlier attempt at a put had no reply, the clerk answers Unavailable with a retry or "
+    "an indefinite error.",
+    "accurate outcomes",
+)
+NO_MAYBE_FOR_GET = Requirement(MAYBE, Kind.DEVIATION, "A get never raises Maybe.")
+NO_MAYBE_AFTER_SUCCESS = Requirement(
+    MAYBE, Kind.DEVIATION, "A put that receives PutOk returns normally, even if it was retried."
+)
+NO_MAYBE_WITHOUT_RETRY = Requirement(
+    MAYBE,
+    Kind.DEVIATION,
+    "A put that was sent once and rejected raises the server's error and not Maybe, whatever has "
+    "happened to other operations.",
+)
+SAME_PUT = Requirement(
+    OUTCOMES,
+    Kind.SAFETY,
+    "Every attempt at a put has the caller's key, value and version, so that the put is applied "
+    "at most once.",
+    "at-most-once puts",
+)
+REPORTS_REPLY = Requirement(
+    OUTCOMES,
+    Kind.SAFETY,
+    "A put reports success or a rejection only if the server has sent that reply to one of its "
+    "own requests.",
+    "accurate outcomes",
+)
+FRESH_READ = Requirement(
+    READS,
+    Kind.SAFETY,
+    "A get returns the server's reply to a request for its key that was sent after the get began.",
+    "linearizability",
+)

@@ -9,6 +9,7 @@ from random import Random
 from typing import Any
 
 from autograder.checkers import MAYBE
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.attempts import Attempt, ScriptedAttempts, expected_outcome
 from autograder.suites.kv.harness import CALLER, RECOVERY_LIMIT, start_clerks
 from autograder.suites.support.fake_store import FakeStore
@@ -130,9 +131,10 @@ async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     await asyncio.gather(*concurrent)
     twins = await asyncio.gather(clerk.put("w", "same", 0), clerk.put("w", "same", 0))
     if {*twins} != {Result.APPLIED, Result.REJECTED}:
-        raise clerk.violation(
-            f"of two equal puts at the same time, one {twins[0].value} and one {twins[1].value}; "
-            "expected one to succeed and the other to raise PreconditionFailed"
+        raise req.DOCUMENTED_OUTCOME.broken(
+            f"{clerk.id}: of two equal puts at the same time, one {twins[0].value} and one {twins[1].value}; "
+            "expected one to succeed and the other to raise PreconditionFailed",
+            [clerk.session.last],
         )
     with cluster.network.rule(First(4, is_request), what="the next 4 requests are lost"):
         await asyncio.gather(
@@ -165,9 +167,10 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
         await asyncio.sleep(0.02)
     results = sorted(put.result().value for put in puts)
     expected = sorted(result.value for result in (Result.APPLIED, Result.MAYBE))
-    assert results == expected, (
+    req.DOCUMENTED_OUTCOME.check(
+        results == expected,
         f"of two puts with the same version, one {' and one '.join(results)}; "
-        "expected one to succeed and the other to raise Maybe"
+        "expected one to succeed and the other to raise Maybe",
     )
     store.check()
 
@@ -210,8 +213,9 @@ async def check_attempts(
     if expected := expected_outcome(rule.so_far, outcome, reply):
         attempts = ", then one that ".join(attempt.value for attempt in rule.so_far)
         when = f"after an attempt that {attempts}" if attempts else "without sending a request"
-        raise clerk.violation(
-            f"{when}, its {name} {describe_outcome(outcome)}; expected {expected}"
+        raise req.DOCUMENTED_OUTCOME.broken(
+            f"{clerk.id}: {when}, its {name} {describe_outcome(outcome)}; expected {expected}",
+            [clerk.session.last],
         )
 
 

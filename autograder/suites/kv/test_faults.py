@@ -7,6 +7,7 @@ from typing import Any
 
 from msgspec import Raw
 
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Store, start, start_server
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import (
@@ -123,4 +124,6 @@ async def expect_error(
         reply = f"{type(rejection).__name__} ({rejection.text})"
         if isinstance(rejection, error):
             return
-    raise AssertionError(f"the server replied to {body} with {reply}; expected {error.__name__}")
+    raise req.REJECTS_INVALID.broken(
+        f"the server replied to {body} with {reply}; expected {error.__name__}"
+    )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, start_clerks
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
@@ -85,9 +86,10 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
         await getter.must_get("x", "b", 2)
     for name in ("get", "put"):
         pause = store.longest_pause(name)
-        assert pause <= MAX_RETRY_INTERVAL + SLACK, (
+        req.RETRY_INTERVAL.check(
+            pause <= MAX_RETRY_INTERVAL + SLACK,
             f"a clerk waited {pause:.1f} s between two {name} requests; "
-            f"the limit is {MAX_RETRY_INTERVAL:g} s"
+            f"the limit is {MAX_RETRY_INTERVAL:g} s",
         )
     store.check()
 

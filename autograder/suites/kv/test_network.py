@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_clerks, start_server
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Result, random_updates
@@ -40,8 +41,9 @@ async def test_unreliable_network(cluster: Cluster) -> None:
         await clerk.must_get("x", str(n), version + 1)
     store.check()
     lost = store.lost("put_ok")
-    assert Result.MAYBE in results or not lost, (
-        f"no put raised Maybe, although {lost} PutOk replies were lost; expected at least one Maybe"
+    req.DOCUMENTED_OUTCOME.check(
+        Result.MAYBE in results or not lost,
+        f"no put raised Maybe, although {lost} PutOk replies were lost; expected at least one Maybe",
     )
 
 
@@ -120,8 +122,9 @@ async def test_far_server(cluster: Cluster) -> None:
         with cluster.network.rule(slow, what=f"the next {DELAYED} messages take {seconds:g} s"):
             result = await clerk.must_put("x", "refused", 0, Result.REJECTED, Result.MAYBE)
         if result is Result.MAYBE and store.requests("put") == before + 1:
-            raise clerk.violation(
-                "its put was sent once and raised Maybe; expected PreconditionFailed"
+            raise req.NO_MAYBE_WITHOUT_RETRY.broken(
+                f"{clerk.id}: its put was sent once and raised Maybe; expected PreconditionFailed",
+                [clerk.session.last],
             )
     await clerk.must_get("x", "a", 1)
     store.check()

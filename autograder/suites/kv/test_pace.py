@@ -6,6 +6,7 @@ import asyncio
 import itertools
 from collections.abc import Awaitable, Callable
 
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, start
 from autograder.suites.support.versioned_clerk import Result
 from autograder.testing import Cluster, enforces, points, rules, within
@@ -30,8 +31,12 @@ async def test_one_request_is_enough(cluster: Cluster) -> None:
         await clerk.must_put("x", str(version), version)
         await clerk.must_get("x", str(version), version + 1)
     gets, puts = store.requests("get"), store.requests("put")
-    assert gets <= OPERATIONS, f"{OPERATIONS} gets took {gets} requests; expected one each"
-    assert puts <= OPERATIONS, f"{OPERATIONS} puts took {puts} requests; expected one each"
+    req.ONE_REQUEST.check(
+        gets <= OPERATIONS, f"{OPERATIONS} gets took {gets} requests; expected one each"
+    )
+    req.ONE_REQUEST.check(
+        puts <= OPERATIONS, f"{OPERATIONS} puts took {puts} requests; expected one each"
+    )
     store.check()
 
 
@@ -46,9 +51,10 @@ async def test_pace(cluster: Cluster) -> None:
         await clerk.must_put("x", str(version), version)
         await clerk.must_get("x", str(version), version + 1)
     taken = cluster.now - begin
-    assert taken * MIN_RATE <= 2 * OPERATIONS, (
+    req.PACE.check(
+        taken * MIN_RATE <= 2 * OPERATIONS,
         f"{2 * OPERATIONS} operations took {taken:.2f} s with no message lost; "
-        f"the limit is {2 * OPERATIONS / MIN_RATE:g} s"
+        f"the limit is {2 * OPERATIONS / MIN_RATE:g} s",
     )
 
 
@@ -72,9 +78,10 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
             cluster, lambda n: putter.must_put("y", f"{n}", n, Result.APPLIED, Result.MAYBE)
         ),
     )
-    assert min(gets, puts) >= SECONDS * MIN_LOSSY_RATE, (
+    req.LOSSY_PACE.check(
+        min(gets, puts) >= SECONDS * MIN_LOSSY_RATE,
         f"after an outage, one clerk completed {gets} gets in {SECONDS:g} s, and another {puts} puts; "
-        f"expected at least {SECONDS * MIN_LOSSY_RATE:g} each"
+        f"expected at least {SECONDS * MIN_LOSSY_RATE:g} each",
     )
     store.check()
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, start_clerks, start_server
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
 from autograder.suites.support.versioned_clerk import Clerk, Result
@@ -155,8 +156,9 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
                 group.create_task(clerk.must_put(f"{n}", value, 0, Result.REJECTED))
     grown = cluster.memory(store.server) - before
     rounds = CLIENTS // KEYS - WARM_UP_ROUNDS
-    assert grown <= MAX_GROWTH, (
+    req.BOUNDED_MEMORY.check(
+        grown <= MAX_GROWTH,
         f"the server's memory grew by {grown / 1e3:.0f} kB after {rounds * KEYS:,} clients each put "
         f"{VALUE_SIZE:,} bytes under one of {KEYS} keys and {rounds * REJECTED_PUTS:,} puts were "
-        f"rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB"
+        f"rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
     )

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_server
 from autograder.suites.support import races
 from autograder.suites.support.versioned_clerk import Clerk, Result
@@ -93,9 +94,13 @@ async def test_clients_race_on_one_key(cluster: Cluster) -> None:
     done = sum(await asyncio.gather(*(race(cluster, clerk, "x", 1.0) for clerk in store.clerks)))
     entry = await store.clerks[0].get("x")
     store.check()
-    assert entry, f"get('x') raised KeyDoesNotExist after {done} successful puts; expected a value"
-    assert entry.version == done, (
-        f"the version is {entry.version} after {done} successful puts; expected version {done}"
+    if entry is None:
+        raise req.MISSING_KEY.broken(
+            f"get('x') raised KeyDoesNotExist after {done} successful puts; expected a value"
+        )
+    req.CURRENT_ENTRY.check(
+        entry.version == done,
+        f"the version is {entry.version} after {done} successful puts; expected version {done}",
     )
 
 

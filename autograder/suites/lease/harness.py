@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
 from autograder.checkers import Operation
+from autograder.suites.lease import requirements as req
 from autograder.suites.lease.resource import Resource
 from autograder.suites.lock.critical_sections import (
     CLERK,
@@ -16,14 +18,30 @@ from autograder.suites.lock.critical_sections import (
     Contenders,
     last_acquire,
 )
+from autograder.suites.lock.diagnosis import Cause, find_mistake
 from autograder.suites.support.fake_store import FakeStore, all_late
-from autograder.testing import Cluster, Violation, within
+from autograder.suites.support.wire import explain_failures
+from autograder.testing import Cluster, within
 
 LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
 SECONDS = 10.0  # the default duration of a lease
 EXPIRY_LIMIT = SECONDS + PROGRESS_LIMIT  # seconds to acquire the lease of a stopped holder
 STORE_LATENCY = 0.1  # seconds per reply from a moderately slow store
 REPLIES = 30  # replies of a slow store by which every deadline is extended
+_REQUIREMENTS = {
+    Cause.OVERWRITTEN: req.FULL_DURATION,
+    Cause.HOLDER_GONE: req.FULL_DURATION,
+    Cause.FOREIGN_RELEASE: req.RELEASES_OWN,
+    Cause.CANCELED: req.CANCELS_SAFELY,
+    Cause.SAME_VALUE: req.WINS_FIRST,
+    Cause.NO_PUT: req.WINS_FIRST,
+    Cause.TRUSTED_MAYBE: req.MAYBE_NOT_APPLIED,
+    Cause.IGNORED_MAYBE: req.MAYBE_APPLIED,
+    Cause.NOT_FREED: req.RELEASE_FREES,
+    Cause.IDLE_RELEASE: req.IDLE_RELEASE,
+    Cause.SHARED_KEY: req.INDEPENDENT_NAMES,
+    Cause.STILL_WAITING: req.ACQUIRES,
+}
 
 
 class Grant(NamedTuple):
@@ -79,11 +97,12 @@ class Holders(Contenders):
         """Call `release`, which must return within `limit` seconds."""
         if name in self._held and self._held[name].client is client:
             del self._held[name]
-        await within(
-            self.extend(limit),
-            client.invoke("release", name),
-            f"{client.id}'s release of the lease {name!r} returns",
-        )
+        with req.RELEASE_RETURNS.checking(at_fault=client.id):
+            await within(
+                self.extend(limit),
+                client.invoke("release", name),
+                f"{client.id}'s release of the lease {name!r} returns",
+            )
 
     async def use(self, client: Client, name: str) -> bool:
         """Send the client's latest token to the resource, and return whether it was accepted."""
@@ -92,9 +111,10 @@ class Holders(Contenders):
 
     async def must_use(self, client: Client, name: str) -> None:
         """Send the holder's token to the resource, which must accept it."""
-        assert await self.use(client, name), (
+        req.HIGHER_TOKEN.check(
+            await self.use(client, name),
             f"the resource rejected the token of {client.id}, which holds the lease {name!r}; "
-            "expected the holder's token to be the highest"
+            "expected the holder's token to be the highest",
         )
 
     async def visit(self, client: Client, name: str, seconds: float = HOLD_TIME) -> None:
@@ -126,9 +146,10 @@ class Holders(Contenders):
         await asyncio.sleep(until - self.cluster.now)
         if acquiring.done():
             token = acquiring.result()
-            raise AssertionError(
+            raise req.FULL_DURATION.broken(
                 f"{client.id} acquired the lease with token {token} before {until:.3f} s; "
-                "expected it to wait"
+                "expected it to wait",
+                involved=[client.id],
             )
 
     async def must_get(
@@ -144,7 +165,7 @@ class Holders(Contenders):
             if grant.token == other.token or (
                 grant.token < other.token and other.returned <= grant.called
             ):
-                raise Violation(
+                raise req.HIGHER_TOKEN.broken(
                     f"{grant.client.id} received token {grant.token} at {grant.returned:.3f} s, after "
                     f"{other.client.id} had received token {other.token} at {other.returned:.3f} s; "
                     "expected a higher token",
@@ -164,7 +185,7 @@ class Holders(Contenders):
     def _check_duration(self, grant: Grant, name: str) -> None:
         other = self._held.get(name)
         if other and grant.returned < other.since + self.seconds:
-            raise Violation(
+            raise req.FULL_DURATION.broken(
                 f"{grant.client.id} acquired the lease {name!r} at {grant.returned:.3f} s, although "
                 f"{other.client.id} has held it only since {other.since:.3f} s; "
                 f"expected the lease to last {self.seconds:g} s",
@@ -200,10 +221,12 @@ async def start(
         "resource": Resource(cluster).id,
         "seconds": seconds,
     }
+    explain_failures(cluster, store.id, partial(find_mistake, _REQUIREMENTS))
     sessions = await cluster.clients(clients, LEASES, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")
-    holders = Holders(cluster, store, [Client(session, "lease") for session in sessions], seconds)
+    handles = [Client(session, "lease", req.HANDLES_ERRORS) for session in sessions]
+    holders = Holders(cluster, store, handles, seconds)
     if latency:
         holders.set_latency(latency)
     return holders

@@ -49,6 +49,7 @@ async def test_calendar_jumps_back(cluster: Cluster) -> None:
 async def test_clocks_of_two_nodes(cluster: Cluster) -> None:
     """A lease expires neither early nor late, even if the clocks of two nodes are a day apart."""
     cluster.clock_skew = DAY
+    cluster.injected("the clocks of the nodes are set up to a day apart")
     holders = await start(cluster, FakeStore(cluster), clients=2, seconds=SHORT_LEASE)
     one, two = holders.clients
     for holder, other in ((one, two), (two, one)):

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
+from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness import (
     EXPIRY_LIMIT,
     REPLIES,
@@ -145,9 +146,10 @@ async def test_acquire_given_up(cluster: Cluster) -> None:
         canceling = asyncio.create_task(two.invoke("acquire_in_vain", "a"))
         await asyncio.sleep(HOLD_TIME)
         await holders.must_acquire(one, "a")
-        await within(
-            FAR_DELAY + PROGRESS_LIMIT, canceling, f"the canceled acquire of {two.id} returns"
-        )
+        with req.CANCEL_ENDS.checking(at_fault=two.id):
+            await within(
+                FAR_DELAY + PROGRESS_LIMIT, canceling, f"the canceled acquire of {two.id} returns"
+            )
     await holders.release(two, "a", FAR_DELAY + PROGRESS_LIMIT)  # it may wait for the delayed put
     waiting = await holders.must_wait(three, "a", cluster.now + 0.5)
     await two.invoke("acquire_in_vain", "a")
@@ -170,7 +172,8 @@ async def test_long_lease(cluster: Cluster) -> None:
     store.policy = all_late(0.17)  # limits four minutes of waiting to about a thousand polls
     began = cluster.now
     await holders.still_waits(waiting, two, began + 240)
-    store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
+    with req.KEEPS_POLLING.checking(at_fault=two.id):
+        store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
     store.policy = no_faults
     with cluster.network.rule(rules.delay(FAR_DELAY, FAR_DELAY), among={store.id, one.member.id}):
         await holders.release(one, "a", REPLIES * 2 * FAR_DELAY)
@@ -186,7 +189,8 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
     one, two = holders.clients
     await holders.must_acquire(one, "a")
     waiting = asyncio.create_task(holders.must_wait(two, "a", cluster.now + 1.25))
-    await store.check_request_rate(MAX_REQUEST_RATE, 1.25)
+    with req.REQUEST_RATE.checking():
+        await store.check_request_rate(MAX_REQUEST_RATE, 1.25)
     await waiting
     one, two = (await start(cluster, store, clients=2, seconds=LONG_LEASE)).clients
     await holders.must_acquire(one, "b")
@@ -194,4 +198,5 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
     await cluster.pause(two.member)
     await asyncio.sleep(FAR_DELAY)
     await cluster.resume(two.member)
-    await store.check_request_rate(MAX_REQUEST_RATE, 1.25)
+    with req.REQUEST_RATE.checking():
+        await store.check_request_rate(MAX_REQUEST_RATE, 1.25)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
 from autograder.suites.support.fake_store import FakeStore, Policy, ReplyMode
@@ -62,7 +63,7 @@ async def test_newcomers(cluster: Cluster) -> None:
             done.pop().result()  # raises if the lease was acquired too early
             break
     else:
-        raise AssertionError(
+        raise req.ACQUIRES.broken(
             f"{one.id} crashed {limit:g} s ago, and none of the {len(alive)} clients that have arrived "
             f"since has acquired its {SHORT_LEASE:g} s lease; expected one to hold it by now"
         )
@@ -117,8 +118,9 @@ async def test_late_answer(cluster: Cluster) -> None:
     if acquiring.done():  # it may return its old token, or wait for its next turn
         acquiring.result()
         await holders.use(one, "a")
-    assert await holders.use(two, "a"), (
-        f"the resource rejected token {token} of {two.id}, the holder; expected it to be the highest"
+    req.HIGHER_TOKEN.check(
+        await holders.use(two, "a"),
+        f"the resource rejected token {token} of {two.id}, the holder; expected it to be the highest",
     )
     await holders.release(two, "a")
     await holders.must_get(acquiring, one)
@@ -166,9 +168,10 @@ async def test_late_holder(cluster: Cluster) -> None:
     await holders.must_use(two, "a")
     await cluster.resume(one.member)
     accepted = await holders.use(one, "a")
-    assert not accepted, (
+    req.HIGHER_TOKEN.check(
+        not accepted,
         f"the resource accepted the old token of {one.id}, which lost its lease to {two.id}; "
-        "expected it to be lower than the new holder's token"
+        "expected it to be lower than the new holder's token",
     )
 
 

@@ -6,14 +6,25 @@ A *visit* is one pass through a critical section: a client acquires the lock, ho
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from autograder.catalog import SUITES
 from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
+from autograder.suites.lock import requirements as req
+from autograder.suites.lock.diagnosis import Cause, find_mistake
 from autograder.suites.support.fake_store import FakeStore
-from autograder.testing import Cluster, Member, Session, Violation, assert_linearizable, within
+from autograder.suites.support.wire import explain_failures
+from autograder.testing import (
+    Cluster,
+    Member,
+    Requirement,
+    Session,
+    assert_linearizable,
+    within,
+)
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
@@ -22,16 +33,33 @@ CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
 PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
 FINISH_LIMIT = 30.0  # seconds for all clients to finish their last visit
 HOLD_TIME = 0.01  # seconds that a visit lasts, and the longest pause before the next one
+_REQUIREMENTS = {
+    Cause.OVERWRITTEN: req.ONE_HOLDER,
+    Cause.HOLDER_GONE: req.NO_TAKEOVER,
+    Cause.FOREIGN_RELEASE: req.RELEASES_OWN,
+    Cause.CANCELED: req.CANCELS_SAFELY,
+    Cause.SAME_VALUE: req.UNIQUE_ID,
+    Cause.NO_PUT: req.WINS_FIRST,
+    Cause.TRUSTED_MAYBE: req.MAYBE_NOT_APPLIED,
+    Cause.IGNORED_MAYBE: req.MAYBE_APPLIED,
+    Cause.NOT_FREED: req.RELEASE_FREES,
+    Cause.IDLE_RELEASE: req.IDLE_RELEASE,
+    Cause.SHARED_KEY: req.INDEPENDENT_NAMES,
+    Cause.STILL_WAITING: req.ACQUIRES,
+}
 
 
 class Client:
     """A handle for a client in a client process. `kind` is "lock" or "lease", for failure messages."""
 
-    def __init__(self, session: Session, kind: str = "lock") -> None:
+    def __init__(
+        self, session: Session, kind: str = "lock", handles_errors: Requirement = req.HANDLES_ERRORS
+    ) -> None:
         self.id = session.id
         self.member: Member = session.member
         self._session = session
         self._kind = kind
+        self._handles_errors = handles_errors
 
     async def invoke(self, operation: str, name: str, type: Any = None) -> Any:
         """Run an operation on the named lock, and raise `Violation` if it raises an `RPCError`."""
@@ -39,10 +67,11 @@ class Client:
             return await self._session.invoke(operation, name, type=type)
         except RPCError as error:
             raised = "Maybe" if error.code == MAYBE else error.__class__.__name__
-            raise Violation(
+            raise self._handles_errors.broken(
                 f"{self.id}'s {operation} of the {self._kind} {short(name)} raised {raised} ({error}); "
                 f"expected the {self._kind} to handle the clerk's exceptions",
                 [self._session.last],
+                at_fault=self.id,
             ) from None
 
 
@@ -136,7 +165,7 @@ class CriticalSections(Contenders):
 
     def _report_two_holders(self, client: Client, name: str, occupant: Occupant) -> None:
         other = occupant.client
-        raise Violation(
+        raise req.ONE_HOLDER.broken(
             f"{client.id} acquired the lock {short(name)} at {self.cluster.now:.4f} s, although {other.id} "
             f"has held it since {occupant.since:.4f} s and has not called release",
             [last_acquire(self.cluster, holder, name) for holder in (other, client)],
@@ -151,9 +180,10 @@ class CriticalSections(Contenders):
     async def must_release(self, client: Client, name: str) -> None:
         """Call `release`, whether or not the client holds the lock. It must return within `timeout`."""
         release = client.invoke("release", name)
-        await within(
-            self.timeout, release, f"{client.id}'s release of the lock {short(name)} returns"
-        )
+        with req.RELEASE_RETURNS.checking(involved=[client.id]):
+            await within(
+                self.timeout, release, f"{client.id}'s release of the lock {short(name)} returns"
+            )
 
     async def must_wait(self, client: Client, name: str, seconds: float) -> asyncio.Task[None]:
         """Start an `acquire`, check that it still waits after `seconds`, and return its task."""
@@ -168,7 +198,7 @@ class CriticalSections(Contenders):
         await asyncio.sleep(seconds)
         if entering.done():
             entering.result()
-            raise AssertionError(
+            raise req.ONE_HOLDER.broken(
                 f"{client.id} acquired the lock {short(name)} before it was released; expected it to wait"
             )
 
@@ -200,7 +230,8 @@ class CriticalSections(Contenders):
 
     def check(self) -> None:
         """Check that the acquires and releases are linearizable, with one holder of each lock at a time."""
-        assert_linearizable(self.cluster.history, Lock)
+        with req.ONE_HOLDER.checking():
+            assert_linearizable(self.cluster.history, Lock)
 
 
 def last_acquire(cluster: Cluster, client: Client, name: str) -> Operation:
@@ -223,6 +254,7 @@ async def start_on_store(
     If `share` is true, all clients in a process use the same clerk.
     """
     options: dict[str, Any] = {"store": store, "clerk": clerk, "share": share}
+    explain_failures(cluster, store, partial(find_mistake, _REQUIREMENTS))
     sessions = await cluster.clients(clients, LOCKS, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")

@@ -1,20 +1,106 @@
 """The rules of the `lock` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Rule
+from autograder.failure import INVARIANTS, Kind, Rule
+from autograder.testing import Requirement
 
 MUTUAL_EXCLUSION = Rule("lock", "Mutual exclusion", 1)
 PROGRESS = Rule("lock", "Progress", 2)
 MAYBE = Rule("lock", "Maybe", 3)
-A_CRASHED_HOLDER_KEEPS_THE_LOCK = Rule("lock", "A crashed holder keeps the lock", 4)
+CRASHED_HOLDER = Rule("lock", "A crashed holder keeps the lock", 4)
 RELEASE = Rule("lock", "Release", 5)
 POLLING = Rule("lock", "Polling", 6)
-USAGE = Rule("lock", "Usage", 7)
-THE_STORED_VALUE_IDENTIFIES_THE_HOLDER = Rule(
-    "lock", "The stored value identifies the holder", section=INVARIANTS
+HOLDER_ID = Rule("lock", "The stored value identifies the holder", section=INVARIANTS)
+
+ONE_HOLDER = Requirement(
+    MUTUAL_EXCLUSION,
+    Kind.SAFETY,
+    "No client acquires a lock until its holder has called release, however long that takes.",
+    "mutual exclusion",
 )
-A_HOLDER_KNOWS_THAT_IT_HOLDS_THE_LOCK = Rule(
-    "lock", "A holder knows that it holds the lock", section=INVARIANTS
+WINS_FIRST = Requirement(
+    MUTUAL_EXCLUSION,
+    Kind.SAFETY,
+    "An acquire returns only once the store names it as the holder, by an ID that no other Lock "
+    "object has.",
+    "mutual exclusion",
 )
-A_CLIENT_RELEASES_ONLY_ITS_OWN_ACQUISITION = Rule(
-    "lock", "A client releases only its own acquisition", section=INVARIANTS
+INDEPENDENT_NAMES = Requirement(
+    MUTUAL_EXCLUSION,
+    Kind.PROGRESS,
+    "Locks with different names never block each other, however similar the names are.",
+)
+ACQUIRES = Requirement(
+    PROGRESS,
+    Kind.PROGRESS,
+    "A waiting client acquires a free lock within 5 s, plus the time that the store takes.",
+)
+KEEPS_POLLING = Requirement(
+    PROGRESS,
+    Kind.PROGRESS,
+    "A waiting client polls at least every 5 s, so that it acquires a released lock in time.",
+)
+HANDLES_ERRORS = Requirement(
+    MAYBE,
+    Kind.ERROR,
+    "Neither acquire nor release lets an exception of the clerk reach its caller.",
+)
+MAYBE_NOT_APPLIED = Requirement(
+    MAYBE,
+    Kind.SAFETY,
+    "A put that raises Maybe may have been rejected, so acquire finds out who holds the lock "
+    "before it returns.",
+    "mutual exclusion",
+)
+MAYBE_APPLIED = Requirement(
+    MAYBE,
+    Kind.PROGRESS,
+    "A put that raises Maybe may have been applied, and acquire then recognizes that it holds the "
+    "lock.",
+)
+NO_TAKEOVER = Requirement(
+    CRASHED_HOLDER,
+    Kind.SAFETY,
+    "A lock stays held even if its holder has crashed or has discarded the Lock object.",
+    "mutual exclusion",
+)
+RELEASES_OWN = Requirement(
+    RELEASE,
+    Kind.SAFETY,
+    "A release frees only this object's own acquisition, and never the lock of another holder.",
+    "mutual exclusion",
+)
+CANCELS_SAFELY = Requirement(
+    RELEASE,
+    Kind.SAFETY,
+    "A canceled acquire never frees or overwrites a lock that another acquire has obtained.",
+    "mutual exclusion",
+)
+RELEASE_FREES = Requirement(
+    RELEASE,
+    Kind.PROGRESS,
+    "When the holder's release returns, the lock is free in the store or has passed to another "
+    "client.",
+)
+IDLE_RELEASE = Requirement(
+    RELEASE, Kind.PROGRESS, "A release does nothing if this object doesn't hold the lock."
+)
+RELEASE_RETURNS = Requirement(
+    RELEASE,
+    Kind.PROGRESS,
+    "A release returns once this object no longer holds the lock, even if another client holds it.",
+)
+REQUEST_RATE = Requirement(
+    POLLING, Kind.COST, "A waiting client sends the store at most 200 requests in any second."
+)
+PACE = Requirement(
+    POLLING,
+    Kind.COST,
+    "Ten clients that each hold the lock for 10 ms together acquire it at least five times per "
+    "second.",
+)
+UNIQUE_ID = Requirement(
+    HOLDER_ID,
+    Kind.SAFETY,
+    "Each Lock object stores an ID that no other has, in its own process or in another.",
+    "mutual exclusion",
 )

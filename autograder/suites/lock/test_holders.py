@@ -7,6 +7,7 @@ from collections.abc import Coroutine, Sequence
 from random import Random
 from typing import Any
 
+from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
 from autograder.suites.support.fake_store import FakeStore, ReplyMode, all_late, always_maybe
 from autograder.testing import Cluster, First, Message, enforces, points, rules, within
@@ -29,7 +30,8 @@ async def test_long_hold(cluster: Cluster) -> None:
     await cluster.pause(one.member)
     began = cluster.now
     entering = await sections.must_wait(two, "a", LONG_HOLD)
-    store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
+    with req.KEEPS_POLLING.checking(at_fault=two.id):
+        store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
     await cluster.resume(one.member)
     await cluster.pause(two.member)
     await sections.leave(one, "a")

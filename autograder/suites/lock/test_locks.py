@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.checkers.history import short
+from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import Client, CriticalSections, start
 from autograder.suites.support.fake_store import FakeStore
 from autograder.testing import Cluster, enforces, points, within
@@ -100,10 +101,12 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
     for client in sections.clients:
         await sections.must_enter(client, "a")
         other = stored.setdefault(store.contents(), client)
-        assert other is client, (
-            f"the store held {short(dict(store.contents()))} both while {other.id} held the lock 'a' "
-            f"and while {client.id} did; expected the contents to identify the holder"
-        )
+        if other is not client:
+            raise req.UNIQUE_ID.broken(
+                f"the store held {short(dict(store.contents()))} both while {other.id} held the lock 'a' "
+                f"and while {client.id} did; expected the contents to identify the holder",
+                involved=[other.id, client.id],
+            )
         await sections.leave(client, "a")
 
 

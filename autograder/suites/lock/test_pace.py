@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 
+from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import (
     HOLD_TIME,
     PROGRESS_LIMIT,
@@ -31,9 +32,10 @@ async def test_pace(cluster: Cluster) -> None:
     sections = await start(cluster, FakeStore(cluster), clients=10)
     times = await sections.all_visit("a", SECONDS)
     cluster.count_rounds()
-    assert times >= SECONDS * MIN_RATE, (
+    req.PACE.check(
+        times >= SECONDS * MIN_RATE,
         f"ten clients acquired the lock {times} times in {SECONDS:g} s; "
-        f"expected at least {SECONDS * MIN_RATE:g} ({sections.longest_wait()})"
+        f"expected at least {SECONDS * MIN_RATE:g} ({sections.longest_wait()})",
     )
     sections.check()
     print(f"{times / SECONDS:.0f} acquisitions per second; {sections.longest_wait()}")
@@ -58,16 +60,20 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
         entering = asyncio.create_task(sections.enter(other, "a"))
         await asyncio.sleep(HOLD_TIME)
         await sections.must_enter(one, "a")  # the delayed put is now rejected and raises Maybe
-    await store.check_request_rate(MAX_REQUEST_RATE, PROGRESS_LIMIT + 3)
+    with req.REQUEST_RATE.checking():
+        await store.check_request_rate(MAX_REQUEST_RATE, PROGRESS_LIMIT + 3)
     await sections.leave(one, "a")
     await sections.must_get(other, "a", entering)
     waiting = asyncio.create_task(sections.must_wait(one, "a", HOLD))
-    await store.check_request_rate(MAX_REQUEST_RATE, HOLD)
+    with req.REQUEST_RATE.checking():
+        await store.check_request_rate(MAX_REQUEST_RATE, HOLD)
     await waiting
     store.policy = all_late(STALL)  # the store stalls
-    await store.check_request_rate(MAX_REQUEST_RATE, STALL)
+    with req.REQUEST_RATE.checking():
+        await store.check_request_rate(MAX_REQUEST_RATE, STALL)
     store.policy = no_faults
-    await store.check_request_rate(MAX_REQUEST_RATE, HOLD)
+    with req.REQUEST_RATE.checking():
+        await store.check_request_rate(MAX_REQUEST_RATE, HOLD)
 
 
 async def fastest_poller(

@@ -5,6 +5,7 @@
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
 | `stalls` | the end of random faults before a deadline |
 | `clerks`, `versioned_clerk` | handles through which a test runs and checks a clerk's operations |
+| `symptoms`, `wire` | the observations of shared checks, and the traffic that shows who is at fault |
 | `fake_clerk`, `fake_store`, `endpoints` | clients and servers that run inside the test |
 | `fake_raft`, `fake_log` | the test's side of the fake Raft, and of the fake log that extends it |
 | `group`, `scripted_group`, `simulated_group` | replica groups, with manual or automatic elections |

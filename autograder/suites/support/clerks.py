@@ -63,4 +63,8 @@ class ClerkHandle:
 
     def _failure(self, symptom: Symptom, predicate: str, name: str, *args: Any) -> Violation:
         sentence = f"{operation_name(self.id, name, *args)} {predicate}"
-        return OperationFailed(symptom, sentence, [self.session.last])
+        # A clerk may run several operations at once, so its last one may be another.
+        same = [
+            o for o in self._cluster.history if (o.client, o.name, o.args) == (self.id, name, args)
+        ]
+        return OperationFailed(symptom, sentence, same[-1:] or [self.session.last])

@@ -22,6 +22,8 @@ from autograder.testing import Cluster, Message
 from labs.node import MalformedRequest, Unavailable
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
+_NOTABLE_DELAY = 0.4  # seconds from which a report lists a late reply as a fault
+
 
 class Get(msgspec.Struct, tag_field="type", tag="get"):
     """The wire format of a get request."""
@@ -177,6 +179,10 @@ class FakeStore:
         mode = self.policy(handled)
         if mode.maybe and handled.allows_maybe:
             reply = error_body(MAYBE, "the put may have been applied")
+            outcome = "an applied" if handled.applied else "a rejected"
+            self._cluster.injected(f"the store reports Maybe for {outcome} put")
+        if mode.late >= _NOTABLE_DELAY:
+            self._cluster.injected(f"the store delays a reply by {mode.late:g} s")
         send_reply(self._cluster, message, reply, mode.late)
 
     def _execute(self, request: Get | Put) -> tuple[int, dict[str, Any]]:

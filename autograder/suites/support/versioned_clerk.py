@@ -94,7 +94,7 @@ class Clerk(ClerkHandle):
                     f"expected at most {self.max_rate} for each operation",
                     Symptom.TOO_MANY_REQUESTS,
                 )
-        raise operation.failure(overdue(seconds), Symptom.OVERDUE)
+        raise self._failure(Symptom.OVERDUE, overdue(seconds), name, *args)
 
     def violation(self, sentence: str) -> Violation:
         """Return a `Violation` for the clerk's last operation, with the clerk's ID before `sentence`."""

@@ -1,0 +1,83 @@
+"""The choice of the rule and the program to blame for a failed run, from the messages on the wire."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from autograder.checkers import Operation
+from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.suites.kv import requirements as req
+from autograder.suites.kv.clerk_audit import Attempts
+from autograder.suites.kv.server_audit import (
+    arguments,
+    describe_request,
+    is_documented,
+    server_mistake,
+)
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of
+
+_DELAYS = {
+    Symptom.OVERDUE: req.FINISHES,
+    Symptom.NO_REPLY: req.SERVER_REPLIES,
+    Symptom.TOO_MANY_REQUESTS: req.FINISHES,
+    Symptom.NEEDLESS_MAYBE: req.ONE_REQUEST,  # unless the audit objects, the clerk did retry
+}
+
+
+def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
+    """Return the mistake behind a failed check, or None to keep the check's own record."""
+    cluster = wire.cluster
+    symptom = error.symptom if isinstance(error, OperationFailed) else None
+    clerks = [session.id for session in cluster.sessions if session.member.running]
+    if slow := cites(error, req.ONE_REQUEST, req.PACE, req.LOSSY_PACE):
+        return wire.blame_delay(slow, req.SERVER_REPLIES, clerks[0])
+    history = [operation for operation in cluster.history if operation.client in clerks]
+    ended = [operation for operation in history if operation.returned is not None]
+    if cites(error, req.RETRY_INTERVAL):  # a clerk that has given up is silent too
+        return _clerk_mistake(wire, ended)
+    if cites(error, req.REJECTS_INVALID):
+        return server_mistake(wire)
+    if record_of(error) and not cites(error, req.LINEARIZABLE, req.DOCUMENTED_OUTCOME):
+        return None
+    suspects = [operation for operation in evidence_of(error) if operation.client in clerks]
+    delay = _DELAYS.get(symptom) if symptom else None
+    if symptom is None and timed_out(error):
+        suspects, delay = [each for each in history if each.returned is None], req.FINISHES
+    if mistake := (
+        _clerk_mistake(wire, suspects)
+        or server_mistake(wire)
+        or _error_reply(wire, evidence_of(error))
+        or _clerk_mistake(wire, reversed(ended))
+    ):
+        return mistake
+    if delay and not clerks:
+        return Mistake(req.SERVER_REPLIES)
+    clerk = suspects[0].client if suspects else ""
+    attempts = str(Attempts(wire, suspects[0])) if suspects else ""
+    if delay:
+        mistake = wire.blame_delay(delay, req.SERVER_REPLIES, clerk)
+        return mistake._replace(proof=mistake.proof or attempts)
+    if symptom is None:
+        return None
+    is_wrong = symptom is Symptom.WRONG_VALUE and len(ended) == len(history)
+    return Mistake(req.LINEARIZABLE if is_wrong else req.DOCUMENTED_OUTCOME, attempts)
+
+
+def _clerk_mistake(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:
+    known = (operation for operation in operations if operation.name in ("get", "put"))
+    return next(filter(None, (Attempts(wire, operation).mistake() for operation in known)), None)
+
+
+def _error_reply(wire: Wire, evidence: Iterable[Operation]) -> Mistake | None:
+    """Blame the student's server for an undocumented error that a clerk has only passed on."""
+    raised = {(operation.name, operation.args, operation.error) for operation in evidence}
+    for call, reply in wire.replies if wire.server in wire.cluster.members else ():
+        request = call.body
+        if (
+            not is_documented(request, reply)
+            and (request.type, arguments(request), reply.code) in raised
+        ):
+            proof = f"{wire.server} replied {reply.name} to {describe_request(request)}."
+            return Mistake(req.DOCUMENTED_OUTCOME, proof, wire.server)
+    return None

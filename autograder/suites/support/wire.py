@@ -1,0 +1,181 @@
+"""The requests and replies of a failed run, from which the store labs find the program at fault."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+import msgspec
+
+from autograder.checkers import MAYBE, Operation
+from autograder.checkers.history import error_name
+from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.testing import Cluster, Message, NodeFault, Requirement, Violation
+from labs.node.messages import DECODE_ERRORS
+
+_PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply
+
+
+class Body(msgspec.Struct, frozen=True):
+    """The fields of any request or reply of a store. A malformed message has the type ""."""
+
+    type: str = ""
+    key: str = ""
+    value: str = ""
+    version: int = 0
+    client: str = ""
+    number: int = 0
+    old: str = ""
+    code: int | None = None
+
+    @property
+    def name(self) -> str:
+        """The name of the message's class or error, such as "PutOk"."""
+        if self.code is None:
+            return self.type.title().replace("_", "") or "a malformed message"
+        return "Maybe" if self.code == MAYBE else error_name(self.code)
+
+
+class _Envelope(msgspec.Struct):
+    body: Body
+
+
+@dataclass
+class Call:
+    """One request message and its fate, with times in microseconds.
+
+    Attributes:
+        operation: The operation whose task sent the request. It may have ended long before.
+        arrived: The time at which the first copy reached the recipient.
+        answered: The time of the recipient's first reply.
+        received: The time and the body of each reply that reached the sender.
+        lost: Whether the network dropped the request or a reply.
+    """
+
+    message: Message
+    body: Body
+    sent: int
+    operation: Operation | None
+    arrived: int | None = None
+    answered: int | None = None
+    received: list[tuple[int, Body]] = field(default_factory=list)
+    lost: bool = False
+
+    @property
+    def sender(self) -> str:
+        """The ID of the client, or else that of its process."""
+        return self.operation.client if self.operation else self.message.src
+
+    def reply_during(self, operation: Operation) -> Body | None:
+        """Return the first reply that arrived while an operation was pending."""
+        return next((body for now, body in self.received if is_pending(operation, now)), None)
+
+
+class Mistake(NamedTuple):
+    """A broken requirement, a sentence with the proof, and the node or client at fault, if known."""
+
+    requirement: Requirement
+    proof: str = ""
+    at_fault: str = ""
+
+
+class Wire:
+    """The traffic of a run with one server.
+
+    Attributes:
+        calls: The requests, in the order in which they were sent.
+        replies: The server's replies with their requests, in the order in which it sent them.
+    """
+
+    def __init__(self, cluster: Cluster, server: str) -> None:
+        self.cluster = cluster
+        self.server = server
+        self.calls: list[Call] = []
+        self.replies: list[tuple[Call, Body]] = []
+        self._by_id: dict[tuple[str, int | None], Call] = {}
+        self._by_number: dict[int, Call] = {}
+        for event in cluster.trace.events:
+            if event.message is None:
+                continue
+            if event.kind == "send":
+                self._add(event.now, event.message)
+            elif call := self._by_number.get(event.message.number):
+                if event.kind == "drop":
+                    call.lost = True
+                elif event.message.in_reply_to is not None:
+                    call.received.append((event.now, _decode(event.message)))
+                elif call.arrived is None:
+                    call.arrived = event.now
+
+    def _add(self, now: int, message: Message) -> None:
+        if message.in_reply_to is None:
+            history, index = self.cluster.history, message.operation
+            operation = history[index] if index is not None and 0 <= index < len(history) else None
+            new = Call(message, _decode(message), now, operation)
+            self._by_number[message.number] = self._by_id[message.src, message.msg_id] = new
+            self.calls.append(new)
+        elif call := self._by_id.get((message.dest, message.in_reply_to)):
+            self._by_number[message.number] = call
+            call.answered = call.answered or now
+            if message.src == self.server:
+                self.replies.append((call, _decode(message)))
+
+    def blame_delay(self, for_clerk: Requirement, for_server: Requirement, clerk: str) -> Mistake:
+        """Blame a delay on the clerk if the server was prompt, or on a server that was slow unprovoked."""
+        delays = sorted(
+            (call.answered or self.cluster.engine.now) - call.arrived
+            for call in self.calls
+            if call.arrived is not None and call.message.msg_id is not None
+            if call.message.dest == self.server
+        )
+        if not delays or delays[-1] <= _PROMPT:
+            return Mistake(for_clerk, at_fault=clerk)
+        is_slow = delays[-1] > _SILENT or delays[len(delays) * 3 // 4] > _SLOW
+        if not is_slow or any(e.kind in ("pause", "slow") for e in self.cluster.trace.events):
+            return Mistake(for_clerk)
+        proof = f"{self.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
+        return Mistake(for_server, proof, self.server)
+
+
+def _decode(message: Message) -> Body:
+    try:
+        return msgspec.json.decode(message.line, type=_Envelope).body
+    except DECODE_ERRORS:
+        return Body()
+
+
+def is_pending(operation: Operation, now: int) -> bool:
+    """Return whether an operation was in progress at a time in microseconds."""
+    return operation.invoked <= now and (operation.returned is None or now <= operation.returned)
+
+
+def evidence_of(error: Exception) -> tuple[Operation, ...]:
+    """Return the operations that a failed check has highlighted."""
+    return error.evidence if isinstance(error, Violation) else ()
+
+
+def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
+    """Return the requirement that a failed check has cited, if it is among `requirements`."""
+    record = record_of(error)
+    return next((r for r in requirements if record and record.expected == r.expected), None)
+
+
+def explain_failures(
+    cluster: Cluster, server: str, find: Callable[[Wire, Exception], Mistake | None]
+) -> None:
+    """If a `Violation` or a deadline ends the run, report the mistake that `find` sees behind it."""
+
+    def explain(error: Exception) -> Exception | None:
+        if isinstance(error, NodeFault) or not (isinstance(error, Violation) or timed_out(error)):
+            return None
+        if (mistake := find(Wire(cluster, server), error)) is None:
+            return None
+        evidence = evidence_of(error)
+        sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
+        involved = [*(operation.client for operation in evidence), server]
+        return mistake.requirement.broken(
+            sentence, evidence, at_fault=mistake.at_fault, involved=involved
+        )
+
+    cluster.trace.diagnoses.append(explain)
