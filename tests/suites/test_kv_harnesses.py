@@ -127,7 +127,10 @@ def test_wrong_put_outcome_is_reported_with_the_expected_ones(root: Path) -> Non
         await store.clerks[0].must_put("x", "a", 1, Result.APPLIED, Result.REJECTED)
 
     expected = "expected success or PreconditionFailed"
-    assert failure_of(root, test) == f"c1's put('x', 'a', 1) raised Maybe; {expected}"
+    assert failure_of(root, test).splitlines() == [
+        f"c1's put('x', 'a', 1) raised Maybe; {expected}",
+        "For c1's put('x', 'a', 1), the clerk sent no request.",
+    ]
 
 
 def test_second_holder_of_a_lock_is_reported(root: Path) -> None:

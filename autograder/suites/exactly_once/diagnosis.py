@@ -34,7 +34,8 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         had_invalid = any(call.body.number < 1 for call in wire.calls)
         return Mistake(req.SURVIVES_INVALID if had_invalid else req.SERVER_REPLIES)
     # Requests from a clerk's long-lived task cannot be matched to their operations.
-    is_traceable = all(c.operation is None or is_pending(c.operation, c.sent) for c in wire.calls)
+    own = (call for call in wire.calls if call.message.src in wire.cluster.members)
+    is_traceable = all(call.operation and is_pending(call.operation, call.sent) for call in own)
     if is_traceable and (
         mistake := _reused_id(wire) or _unfaithful_clerk(wire) or _wrong_reply(wire)
     ):
@@ -114,6 +115,7 @@ def _wrong_reply(wire: Wire) -> Mistake | None:
     """Replay the requests in the order of the server's replies, and find the first wrong reply."""
     values: dict[str, str] = defaultdict(str)
     latest: dict[str, int] = defaultdict(int)
+    raised = {(operation.node, operation.error) for operation in wire.cluster.history}
     results: dict[Body, str] = {}
     ignored: dict[str, list[tuple[Body, bool]]] = defaultdict(list)  # since the key was last read
     for call, reply in wire.replies if wire.server in wire.cluster.members else ():
@@ -123,13 +125,12 @@ def _wrong_reply(wire: Wire) -> Mistake | None:
         is_old, is_copy = request.number < latest[request.client], request in results
         latest[request.client] = max(latest[request.client], request.number)
         found: tuple[Requirement, str] | None = None
-        if reply.code is not None and not is_old:
-            if call.message.src in {each.node for each in wire.cluster.history if each.error}:
-                found = _broken_by_error(reply, is_copy), f"rejected {_describe(request)}"
+        if reply.code is not None and not is_old and (call.message.src, reply.code) in raised:
+            found = _broken_by_error(reply, is_copy), f"rejected {_describe(request)}"
         elif request.type != "get" and (is_old or is_copy):
             ignored[request.key].append((request, is_old))
             # No clerk waits for an old request, so a wrong result for it explains no failure.
-            if not is_old and actual != results[request]:
+            if not is_old and reply.code is None and actual != results[request]:
                 both = f"{short(results[request])}, and its duplicate with {short(actual)}"
                 found = req.SAME_RESULT, f"answered {_describe(request)} with {both}"
         elif reply.code is None:

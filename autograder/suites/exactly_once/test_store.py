@@ -182,7 +182,8 @@ async def test_strange_requests(cluster: Cluster) -> None:
         first = await store.send_append(client, 1, "k", "c")
         await cluster.call(store.server, {**EMPTY, "type": type, "client": client, "number": 2})
         again = await store.send_append(client, 1, "k", "c")
-        req.OLD_RESULT.check(
+        requirement = req.IGNORES_OLD if again == f"{first}c" else req.OLD_RESULT
+        requirement.check(
             again in (first, None),
             f"an append returned {first!r}, and its duplicate, after a later {type}, returned {again!r}; "
             "expected the same value or OldRequest",

@@ -41,6 +41,11 @@ class Attempts:
             return sender is self._operation
         return _matches(call, self._operation)
 
+    @property
+    def has_outcome(self) -> bool:
+        """Whether any attempt has received a result or a rejection."""
+        return any(code in (None, MISSING, MISMATCH) for code in self._codes)
+
     def mistake(self) -> Mistake | None:
         """Return a mistake of the clerk that no behavior of the server excuses."""
         operation = self._operation
@@ -75,7 +80,7 @@ class Attempts:
     def _long_pause(self) -> Mistake | None:
         sent = (call.sent for call in self._sent)
         pause = longest_gap([self._operation.invoked, *sent, self._wire.cluster.engine.now]) / 1e6
-        if pause <= MAX_RETRY_INTERVAL + 0.1 or {None, MISSING, MISMATCH} & {*self._codes}:
+        if pause <= MAX_RETRY_INTERVAL + 0.1 or self.has_outcome:
             return None
         proof = f"{self} The clerk was silent for {pause:.1f} s."
         return Mistake(req.RETRY_INTERVAL, proof, self._operation.client)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from autograder.checkers import Operation
+from autograder.checkers import Operation, VersionedStore, check
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.clerk_audit import Attempts
@@ -16,11 +16,13 @@ from autograder.suites.kv.server_audit import (
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of
+from autograder.testing import Requirement
+from autograder.verdict import Verdict
 
 _DELAYS = {
     Symptom.OVERDUE: req.FINISHES,
     Symptom.NO_REPLY: req.SERVER_REPLIES,
-    Symptom.TOO_MANY_REQUESTS: req.FINISHES,
+    Symptom.TOO_MANY_REQUESTS: req.REQUEST_RATE,
     Symptom.NEEDLESS_MAYBE: req.ONE_REQUEST,  # unless the audit objects, the clerk did retry
 }
 
@@ -48,20 +50,28 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         _clerk_mistake(wire, suspects)
         or server_mistake(wire)
         or _error_reply(wire, evidence_of(error))
-        or _clerk_mistake(wire, reversed(ended))
+        or _clerk_mistake(wire, ended)
     ):
         return mistake
-    if delay and not clerks:
-        return Mistake(req.SERVER_REPLIES)
-    clerk = suspects[0].client if suspects else ""
-    attempts = str(Attempts(wire, suspects[0])) if suspects else ""
     if delay:
-        mistake = wire.blame_delay(delay, req.SERVER_REPLIES, clerk)
-        return mistake._replace(proof=mistake.proof or attempts)
+        return _delay(wire, delay, suspects) if clerks else Mistake(req.SERVER_REPLIES)
     if symptom is None:
         return None
-    is_wrong = symptom is Symptom.WRONG_VALUE and len(ended) == len(history)
-    return Mistake(req.LINEARIZABLE if is_wrong else req.DOCUMENTED_OUTCOME, attempts)
+    is_wrong = (
+        symptom is Symptom.WRONG_VALUE
+        and check(cluster.history, VersionedStore).verdict is Verdict.FAIL
+    )
+    return Mistake(req.LINEARIZABLE if is_wrong else req.DOCUMENTED_OUTCOME)
+
+
+def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> Mistake:
+    if not suspects:
+        return wire.blame_delay(requirement, req.SERVER_REPLIES, "")
+    attempts = Attempts(wire, suspects[0])
+    if requirement is req.REQUEST_RATE and attempts.has_outcome:
+        requirement = req.FINISHES
+    mistake = wire.blame_delay(requirement, req.SERVER_REPLIES, suspects[0].client)
+    return mistake._replace(proof=mistake.proof or str(attempts))
 
 
 def _clerk_mistake(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:

@@ -27,7 +27,7 @@ DOCUMENTED_OUTCOME = Requirement(
 SAME_STRINGS = Requirement(
     STRINGS,
     Kind.SAFETY,
-    "Every key and value, even an empty or a long one, is sent, stored and returned unchanged.",
+    "Each key keeps its own value, and no string changes on the way, even an empty or a long one.",
     "data integrity",
 )
 RIGHT_REJECTION = Requirement(
@@ -60,6 +60,18 @@ VERSION_CHECK = Requirement(
 )
 REJECTION_CHANGES_NOTHING = Requirement(
     CONDITIONAL_PUTS, Kind.SAFETY, "A rejected put changes nothing.", "linearizability"
+)
+LAST_ACCEPTED_VALUE = Requirement(
+    CONDITIONAL_PUTS,
+    Kind.SAFETY,
+    "A successful put sets the value, and a rejected put leaves it unchanged.",
+    "linearizability",
+)
+ATOMIC_WRITE = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "A get during a put returns the whole old value and version, or the whole new ones.",
+    "linearizability",
 )
 ONE_WINNER = Requirement(
     ONE_VALUE,

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from typing import NamedTuple
 
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.checkers.history import format_call, short
@@ -11,6 +12,14 @@ from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.wire import Body, Call, Mistake, Wire
 from autograder.testing import Requirement
 from autograder.verdict import Verdict
+
+
+class _Past(NamedTuple):
+    """A key's applied puts, the values rejected since the last one, and the values of other keys."""
+
+    puts: list[Call]
+    rejected: list[str]
+    others: set[str]
 
 
 def arguments(request: Body) -> tuple[str | int, ...]:
@@ -38,27 +47,17 @@ def is_documented(request: Body, reply: Body) -> bool:
 def server_mistake(wire: Wire) -> Mistake | None:
     """Return the server's first wrong reply, unless some order of the requests explains all replies."""
     applied: dict[str, list[Call]] = defaultdict(list)
-    rejected: dict[str, list[str]] = defaultdict(list)  # values since the key's last applied put
+    rejected: dict[str, list[str]] = defaultdict(list)
     for call, reply in wire.replies:
         request, puts = call.body, applied[call.body.key]
         if not is_documented(request, reply):
             continue
         if reply != _correct_reply(request, puts):
-            if (
-                check(_server_history(wire, request.key), VersionedStore).verdict
-                is not Verdict.FAIL
-            ):
+            finding = check(_server_history(wire, request.key), VersionedStore)
+            if finding.verdict is not Verdict.FAIL:
                 return None
             others = {p.body.value for key in applied if key != request.key for p in applied[key]}
-            if request.type == "put":
-                requirement = _broken_by_put(call, reply, puts, others)
-            else:
-                requirement = _broken_by_get(reply, puts, rejected[request.key], others)
-            proof = (
-                f"{wire.server} replied {describe_reply(reply)} to {call.sender}'s "
-                f"{describe_request(request)}, {_describe_past(puts, len(rejected[request.key]))}."
-            )
-            return Mistake(requirement, proof, wire.server)
+            return _explain(wire, call, reply, _Past(puts, rejected[request.key], others))
         if reply.type == "put_ok":
             puts.append(call)
             rejected[request.key].clear()
@@ -89,40 +88,67 @@ def _server_history(wire: Wire, key: str) -> list[Operation]:
     return history
 
 
-def _broken_by_put(call: Call, reply: Body, puts: list[Call], others: set[str]) -> Requirement:
-    version = call.body.version
-    if reply.code is None:
-        is_rival = puts and version == puts[-1].body.version
-        overlaps = is_rival and (call.arrived or 0) <= (puts[-1].answered or 0)
-        return req.ONE_WINNER if overlaps else req.VERSION_CHECK
-    if version != len(puts):
-        return req.RIGHT_REJECTION
-    return (
-        req.INDEPENDENT_KEYS
-        if others and not puts and reply.code == MISMATCH
-        else req.VERSION_CHECK
+def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
+    request = call.body
+    rivals = [
+        other
+        for other in wire.calls
+        if other is not call and (other.body.type, other.body.key) == ("put", request.key)
+        if other.arrived is not None and other.arrived <= (call.answered or 0)
+        if other.answered is None or other.answered >= (call.arrived or 0)
+    ]
+    broken = (
+        _broken_by_put(request, reply, past)
+        if request.type == "put"
+        else _broken_by_get(reply, past)
     )
+    why = _describe_past(request, reply, past)
+    for rival in rivals:
+        if reply.type == "put_ok" and rival.body.version == request.version and rival in past.puts:
+            broken = req.ONE_WINNER
+            why = f"and also to {rival.sender}'s concurrent {describe_request(rival.body)}"
+        elif request.type == "get" and (rival.answered or 0) > (call.answered or 0):
+            broken = req.ATOMIC_WRITE
+            why = f"while it was still handling {rival.sender}'s {describe_request(rival.body)}"
+    what = f"{describe_reply(reply)} to {call.sender}'s {describe_request(request)}"
+    return Mistake(broken, f"{wire.server} replied {what}, {why}.", wire.server)
 
 
-def _broken_by_get(
-    reply: Body, puts: list[Call], rejected: list[str], others: set[str]
-) -> Requirement:
-    values = [put.body.value for put in puts]
+def _broken_by_put(request: Body, reply: Body, past: _Past) -> Requirement:
+    if reply.code is not None and request.version != len(past.puts):
+        return req.RIGHT_REJECTION
+    is_confused = reply.code == MISMATCH and past.others and not (past.puts or past.rejected)
+    return req.INDEPENDENT_KEYS if is_confused else req.VERSION_CHECK
+
+
+def _broken_by_get(reply: Body, past: _Past) -> Requirement:
+    values = [put.body.value for put in past.puts]
     if reply.code is not None:
         return req.SAME_STRINGS if values[-1:] == [""] else req.MISSING_KEY
-    if reply.value in rejected and reply.value not in values[-1:]:
+    if reply.value in past.rejected and reply.value not in values[-2:]:
         return req.REJECTION_CHANGES_NOTHING
-    if not puts:
-        return req.INDEPENDENT_KEYS if reply.version and reply.value in others else req.MISSING_KEY
-    is_altered = reply.version == len(puts) and reply.value not in values
-    return req.SAME_STRINGS if is_altered else req.CURRENT_ENTRY
+    if not values:
+        is_confused = reply.version and reply.value in past.others
+        return req.INDEPENDENT_KEYS if is_confused else req.MISSING_KEY
+    if reply.version != len(values):
+        return req.CURRENT_ENTRY
+    if reply.value in past.rejected[-1:]:
+        return req.LAST_ACCEPTED_VALUE
+    return req.CURRENT_ENTRY if reply.value in values else req.SAME_STRINGS
 
 
-def _describe_past(puts: list[Call], rejected: int) -> str:
-    past = "although it had accepted no put of that key"
-    if puts:
-        past = (
-            f"although {puts[-1].sender}'s put of {short(puts[-1].body.value)} "
-            f"should have left that key at version {len(puts)}"
-        )
-    return f"{past} (rejected puts{' since then' * bool(puts)}: {rejected})" if rejected else past
+def _describe_past(request: Body, reply: Body, past: _Past) -> str:
+    text, version = "although it had accepted no put of that key", len(past.puts)
+    if past.puts:
+        value = past.puts[-1].body.value
+        text = f"although the key's last accepted put wrote {short(value)} as version {version}"
+        if value != reply.value and short(value) == short(reply.value):
+            text += f", with {len(value):,} characters (the reply has {len(reply.value):,})"
+    has_changed = (
+        reply.version > version
+        or (request.type == "get" and reply.value in past.rejected)
+        or (reply.code == MISMATCH and request.version == version)
+    )
+    if past.rejected and has_changed:
+        text += f". In the meantime, it had rejected a put of {short(past.rejected[-1])}"
+    return text

@@ -132,7 +132,8 @@ async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     twins = await asyncio.gather(clerk.put("w", "same", 0), clerk.put("w", "same", 0))
     if {*twins} != {Result.APPLIED, Result.REJECTED}:
         raise req.DOCUMENTED_OUTCOME.broken(
-            f"{clerk.id}: of two equal puts at the same time, one {twins[0].value} and one {twins[1].value}; "
+            f"{clerk.id}: of two equal puts at the same time, "
+            f"one {twins[0].value} and one {twins[1].value}; "
             "expected one to succeed and the other to raise PreconditionFailed",
             [clerk.session.last],
         )

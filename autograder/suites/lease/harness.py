@@ -146,7 +146,7 @@ class Holders(Contenders):
         await asyncio.sleep(until - self.cluster.now)
         if acquiring.done():
             token = acquiring.result()
-            raise req.FULL_DURATION.broken(
+            raise req.STILL_WAITS.broken(
                 f"{client.id} acquired the lease with token {token} before {until:.3f} s; "
                 "expected it to wait",
                 involved=[client.id],

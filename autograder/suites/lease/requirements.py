@@ -18,6 +18,12 @@ FULL_DURATION = Requirement(
     "duration, by the client's own monotonic clock.",
     "lease duration",
 )
+# The lease has lasted its duration since the holder's first put, so no harm is proven.
+STILL_WAITS = Requirement(
+    DURATION,
+    Kind.DEVIATION,
+    "A client waits until the holder's lease has lasted its full duration.",
+)
 WINS_FIRST = Requirement(
     DURATION,
     Kind.SAFETY,

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Mapping
+from itertools import takewhile
 from typing import NamedTuple
 
 from autograder.checkers import MAYBE, Operation
@@ -149,16 +150,17 @@ class Audit:
             proof = f"{writes[-1]}. {_describe(waiter)} reads the same key"
             return self._blame(Cause.SHARED_KEY, proof, waiter)
         last = [write for write in writes if write.operation.args == waiter.args][-1]
+        # Leases that their owners do not recognize expire and replace each other.
+        ignored = [*takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes))]
+        if ignored and self._wire.cluster.engine.now - ignored[-1].now > _SETTLED:
+            proof = f"{ignored[-1]}. That acquire is still waiting"
+            return self._blame(Cause.IGNORED_MAYBE, proof, ignored[-1].operation)
         proof = f"The last change: {last}. {proof}"
-        return self._stuck(last, waiters) or self._blame(Cause.STILL_WAITING, proof)
+        return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof)
 
-    def _stuck(self, last: Write, waiters: list[Operation]) -> Mistake | None:
+    def _stuck(self, last: Write) -> Mistake | None:
         """Find the reason why the client that changed the lock last still blocks it."""
         writer, cluster = last.operation, self._wire.cluster
-        if writer in waiters and last.maybe and cluster.engine.now - last.now > _SETTLED:
-            return self._blame(
-                Cause.IGNORED_MAYBE, f"{last}. That acquire is still waiting", writer
-            )
         if writer.name == "release" and not self._held(writer):
             return self._blame(Cause.IDLE_RELEASE, f"{last}, although it held nothing", writer)
         for release in cluster.history:
@@ -190,7 +192,8 @@ def find_mistake(
 ) -> Mistake | None:
     """Return the mistake behind a second holder or a missed deadline."""
     # On the student's own store, the puts prove nothing about the lock.
-    audit = None if wire.server in wire.cluster.members else Audit(wire, requirements)
+    is_fake = wire.server not in wire.cluster.members
+    audit = Audit(wire, requirements) if is_fake and all(c.operation for c in wire.calls) else None
     if timed_out(error) and record_of(error) is None:
         return (audit.long_wait() if audit else None) or Mistake(requirements[Cause.STILL_WAITING])
     evidence = evidence_of(error)
