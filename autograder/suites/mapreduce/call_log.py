@@ -7,6 +7,7 @@ import math
 from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.testing import Member
 
 
@@ -94,8 +95,9 @@ def check_no_repeats(found: Iterable[Call], although: str) -> None:
     """Raise `AssertionError` if a call was repeated. `although` explains why that is wrong."""
     if twice := _first_repeat(found):
         earlier, later = twice
-        raise AssertionError(
+        raise req.RUNS_ONCE.broken(
             f"{earlier.task} ran on {earlier.node} at {earlier.begin:.1f} s "
             f"and again on {later.node} at {later.begin:.1f} s; expected it to run once, "
-            f"because {although}"
+            f"because {although}",
+            involved=(earlier.node, later.node),
         )

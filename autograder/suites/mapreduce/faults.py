@@ -8,6 +8,7 @@ from pathlib import Path
 from random import Random
 
 from autograder.cluster.crash_points import FileRule
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.output import WrongOutput, read_file
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member, tear
 
@@ -136,4 +137,4 @@ class OutputWatcher:
     def check(self) -> None:
         """Raise `AssertionError` if a file's contents changed after it first appeared."""
         self.inspect()
-        assert not self._change, self._change
+        req.ATOMIC_FILES.check(not self._change, self._change)

@@ -47,7 +47,9 @@ def texts(cluster: Cluster, number: int = 4, words: int = 60) -> dict[str, str]:
 
 def count_words(files: Mapping[str, str | bytes]) -> dict[str, str]:
     """Return the expected word counts for inputs of whitespace-separated words."""
-    texts = (text if isinstance(text, str) else text.decode() for text in files.values())
+    texts = (
+        text if isinstance(text, str) else text.decode(errors="replace") for text in files.values()
+    )
     counts = Counter(word for text in texts for word in text.split())
     return {word: str(count) for word, count in counts.items()}
 

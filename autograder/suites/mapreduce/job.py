@@ -10,16 +10,31 @@ from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
 
+from autograder.cluster.errors import NodeFault
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.diagnosis.causes import find_cause
+from autograder.suites.mapreduce.diagnosis.evidence import (
+    Evidence,
+    Snapshots,
+    exit_time,
+    file_changes,
+)
 from autograder.suites.mapreduce.faults import OutputWatcher
 from autograder.suites.mapreduce.inputs import count_words
-from autograder.suites.mapreduce.output import check_output, missing_outputs
+from autograder.suites.mapreduce.output import (
+    WrongOutput,
+    check_contents,
+    check_names,
+    check_outputs_exist,
+    invalid_names,
+    missing_outputs,
+)
 from autograder.suites.mapreduce.workers import Workers
 from autograder.testing import Cluster, Member, Message, rules
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete
 GIVE_UP_LIMIT = 60.0  # seconds for a worker to exit if its coordinator is unreachable
-_EARLIEST_GIVE_UP = 15.0  # seconds without a reply, after which a worker may exit
 _RECOVERY_TIME = 90.0  # seconds for the rest of a job, once the network has healed
 _POLL_INTERVAL = 0.05  # seconds
 
@@ -50,6 +65,8 @@ class Job(Workers):
         cluster.shares_folder = True
         self.watch = OutputWatcher(cluster, self.folder, n_reduce)
         self.done_at = math.inf  # when all output files were first seen
+        self._expected: Mapping[str, str] | None = None  # None stands for the word counts
+        self._snapshots = Snapshots(self.folder, n_reduce)
         self.folder.mkdir(exist_ok=True)
         for name, content in files.items():
             path = self.folder / name
@@ -67,8 +84,21 @@ class Job(Workers):
         self.coordinator = await self.cluster.start(
             COORDINATOR, self._name("coordinator"), files=self.inputs, n_reduce=self.n_reduce
         )
+        self.cluster.trace.watchers.append(self._snapshots)
+        self.cluster.trace.diagnoses.append(self._find_cause)
         for _ in range(workers):
             await self.add_worker(wild, **naps)
+
+    def _find_cause(self, error: Exception) -> Exception | None:
+        """Diagnose an error of this job. A test's checks concern the job that it started last."""
+        members = self.cluster.members
+        if isinstance(error, NodeFault):
+            is_own = members.get(error.node) in (self.coordinator, *self.workers)
+        else:
+            coordinators = [m for m in members.values() if m.program.path == COORDINATOR]
+            is_own = coordinators[-1] is self.coordinator
+        evidence = Evidence(self, self.inputs, self.files, self.n_reduce, self._snapshots)
+        return find_cause(evidence, error) if is_own else None
 
     async def start_overlapping(self, kind: str) -> None:
         """Start three workers so that one task completes twice while another is still running.
@@ -143,15 +173,32 @@ class Job(Workers):
         return True
 
     async def done(self, within: float = 60.0) -> None:
-        """Wait until all output files exist."""
+        """Wait until all output files exist. Missing empty ones are left to `check_empty_outputs`."""
         last = str(self.folder / f"mr-out-{self.n_reduce - 1}")  # spares most polls the other files
-        if not await self.poll_until(
-            lambda: os.access(last, os.F_OK) and not self.missing(), within
-        ):
+        await self.poll_until(lambda: os.access(last, os.F_OK) and not self.missing(), within)
+        if not self.is_complete():
             states = "; ".join(map(self._state, (self.coordinator, *self.workers)))
-            raise AssertionError(
-                f"{' and '.join(self.missing())} did not appear within {within:g} s ({states})"
+            is_empty = not (self._expected_output() or self.coordinator.running)
+            raise (req.EMPTY_OUTPUTS if is_empty else req.PROGRESSES).broken(
+                f"{' and '.join(self.missing())} did not appear within {within:g} s ({states})",
+                involved=(self.coordinator.id,),
             )
+        self.done_at = min(self.done_at, self.cluster.now)
+
+    def is_complete(self) -> bool:
+        """Return whether all output files exist, or some exist and contain the whole output."""
+        if not (missing := self.missing()):
+            return True
+        try:
+            check_contents(self.folder, self.n_reduce, self._expected_output())
+        except WrongOutput:
+            return False
+        return len(missing) < self.n_reduce
+
+    def _expected_output(self) -> Mapping[str, str]:
+        if self._expected is not None:
+            return self._expected
+        return count_words(self.files)
 
     def _state(self, member: Member) -> str:
         if member.running:
@@ -163,6 +210,7 @@ class Job(Workers):
 
     async def finish(self, expected: Mapping[str, str] | None = None, within: float = 60.0) -> None:
         """Wait for the job to complete, and check its output as `check` does."""
+        self._expected = expected
         await self.done(within)
         await self.poll_until(lambda: not self.coordinator.running, END_LIMIT)
         self.check(expected)
@@ -191,8 +239,33 @@ class Job(Workers):
 
     def check(self, expected: Mapping[str, str] | None = None) -> None:
         """Raise `AssertionError` unless the output matches `expected`, by default the word counts."""
-        right = count_words(self.files) if expected is None else expected
-        check_output(self.folder, len(self.inputs), self.n_reduce, right)
+        self._expected = expected
+        if not self.is_complete():
+            check_outputs_exist(self.folder, self.n_reduce)
+        check_contents(self.folder, self.n_reduce, self._expected_output())
+
+    def check_empty_outputs(self) -> None:
+        """Raise `AssertionError` if a finished job lacks the file of a reduce task without keys."""
+        check_outputs_exist(self.folder, self.n_reduce, req.EMPTY_OUTPUTS)
+
+    def check_names(self) -> None:
+        """Raise `AssertionError` unless every name that begins with `mr-` belongs to a task."""
+        check_names(self.folder, len(self.inputs), self.n_reduce)
+
+    def check_temporary_names(self) -> None:
+        """Raise `AssertionError` if a killed worker's unfinished file has a name beginning with `mr-`."""
+        invalid = invalid_names(self.folder, len(self.inputs), self.n_reduce)
+        changes = [
+            change for change in file_changes(self.cluster.trace.events) if not change.is_final
+        ]
+        killed = {w.id for w in self.workers if not w.running and exit_time(w) == math.inf}
+        for change in changes:
+            if change.node in killed and change.path.name in invalid:
+                raise req.TEMPORARY_NAMES.broken(
+                    f"{change.node} was killed and left the file {change.path.name!a} behind; "
+                    "expected a temporary name that does not begin with mr-",
+                    at_fault=change.node,
+                )
 
     async def wait_for_all_exits(self, busy: float = 0.0) -> None:
         """Wait for all nodes of a completed job to exit. Workers may be busy for `busy` more seconds."""
@@ -203,9 +276,10 @@ class Job(Workers):
         """Wait for the coordinator of a completed job to exit."""
         left = max(0.0, self.done_at + END_LIMIT - self.cluster.now)
         if not await self.poll_until(lambda: not self.coordinator.running, left):
-            raise AssertionError(
+            raise req.COORDINATOR_EXITS.broken(
                 f"the coordinator was still running {END_LIMIT:g} s after the last output file appeared "
-                f"at {self.done_at:.1f} s; expected it to exit by then"
+                f"at {self.done_at:.1f} s; expected it to exit by then",
+                involved=(self.coordinator.id,),
             )
 
     async def wait_for_worker_exits(self, since: float) -> None:
@@ -214,16 +288,15 @@ class Job(Workers):
         if not await self.poll_until(lambda: not self.running(), left):
             names = [member.id for member in self.running()]
             ended = (self.coordinator.ended_at or 0) / 1e6
-            raise AssertionError(
+            raise req.WORKER_EXITS.broken(
                 f"{' and '.join(names)} {'was' if len(names) == 1 else 'were'} still running at "
                 f"{self.cluster.now:.1f} s, and the coordinator had been down since {ended:.1f} s; "
-                f"expected every worker to exit within {GIVE_UP_LIMIT:g} s"
+                f"expected every worker to exit within {GIVE_UP_LIMIT:g} s",
+                at_fault="" if self.coordinator.running else names[0],
+                involved=names,
             )
 
 
 def _may_have_given_up(worker: Member) -> bool:
     """Return whether a worker was killed, or exited late enough in the run to have obeyed rule 7."""
-    if worker.running:
-        return False
-    has_exited = worker.exit_status is not None and worker.exit_status.code is not None
-    return not has_exited or (worker.ended_at or 0) / 1e6 >= _EARLIEST_GIVE_UP
+    return not worker.running and exit_time(worker) >= req.EARLIEST_GIVE_UP

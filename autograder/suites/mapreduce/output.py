@@ -9,6 +9,10 @@ from itertools import pairwise
 from pathlib import Path
 from typing import NamedTuple
 
+from autograder.cluster.runner.violation import attach_record
+from autograder.suites.mapreduce import requirements as req
+from autograder.testing import Failure, Requirement
+
 _UNESCAPED = {r"\\": "\\", r"\t": "\t", r"\n": "\n", r"\r": "\r"}
 MAX_FILE_BYTES = 1 << 26
 _SEPARATOR = "|"  # joins a key's values in `apps/pairs.py`
@@ -24,35 +28,63 @@ class Line(NamedTuple):
 
 
 class WrongOutput(AssertionError):
-    """An error in a job's output."""
+    """An error in a job's output, by default in its format."""
+
+    def __init__(self, sentence: str, broken: Requirement = req.OUTPUT_FORMAT) -> None:
+        super().__init__(sentence)
+        # A wrong assignment can cause the other errors.
+        files = req.WORKER_FILES if broken in (req.OUTPUT_FORMAT, req.ONE_PARTITION) else ()
+        attach_record(
+            self, Failure(broken.kind, broken.rule, broken.expected, broken.guarantee, files=files)
+        )
 
 
 def check_output(folder: Path, n_map: int, n_reduce: int, expected: Mapping[str, str]) -> None:
     """Raise `WrongOutput` unless the `mr-*` files have valid names and the expected contents."""
     check_names(folder, n_map, n_reduce)
-    lines: dict[str, Line] = {}
-    for y in range(n_reduce):
-        for line in read_output(folder / f"mr-out-{y}"):
-            if line.key in lines:
-                other = lines[line.key].place.partition(",")[0]
-                where = f"{other} and {line.place.partition(',')[0]}"
-                raise WrongOutput(
-                    f"the key {_quote(line.key)} appears in {where}; expected it in only one output file"
-                )
-            lines[line.key] = line
-    check_values({key: line.value for key, line in lines.items()}, expected)
+    check_contents(folder, n_reduce, expected)
+
+
+def check_contents(folder: Path, n_reduce: int, expected: Mapping[str, str]) -> None:
+    """Raise `WrongOutput` unless the output files that exist contain exactly the expected output."""
+    paths = (folder / f"mr-out-{y}" for y in range(n_reduce))
+    lines = [line for path in paths if path.exists() for line in read_output(path)]
+    found = {line.key: line.value for line in lines}
+    first: dict[str, Line] = {}
+    # Altered keys can collide even if the partitioning is right.
+    for line in lines if found.keys() == expected.keys() else ():
+        if (other := first.setdefault(line.key, line)) is not line:
+            where = " and ".join(each.place.partition(",")[0] for each in (other, line))
+            raise WrongOutput(
+                f"the key {_quote(line.key)} appears in {where}; expected it in only one output file",
+                req.ONE_PARTITION,
+            )
+    check_values(found, expected)
 
 
 def check_names(folder: Path, n_map: int, n_reduce: int) -> None:
     """Raise `WrongOutput` if an output file is missing or an `mr-*` file has an invalid name."""
+    check_outputs_exist(folder, n_reduce)
+    if names := invalid_names(folder, n_map, n_reduce):
+        raise WrongOutput(
+            f"found the unexpected file {_quote(names[0])}; expected only mr-X-Y and mr-out-Y "
+            f"for {n_map} map tasks and {n_reduce} reduce tasks",
+            req.FILE_NAMES,
+        )
+
+
+def check_outputs_exist(folder: Path, n_reduce: int, broken: Requirement = req.PROGRESSES) -> None:
+    """Raise `WrongOutput` if an output file is missing."""
     if missing := missing_outputs(folder, n_reduce):
-        raise WrongOutput(f"{' and '.join(missing)} {'is' if len(missing) == 1 else 'are'} missing")
-    for path in sorted(folder.glob("mr-*")):
-        if not _is_valid_name(path.name, n_map, n_reduce):
-            raise WrongOutput(
-                f"found the unexpected file {_quote(path.name)}; expected only mr-X-Y and mr-out-Y "
-                f"for {n_map} map tasks and {n_reduce} reduce tasks"
-            )
+        raise WrongOutput(
+            f"{' and '.join(missing)} {'is' if len(missing) == 1 else 'are'} missing", broken
+        )
+
+
+def invalid_names(folder: Path, n_map: int, n_reduce: int) -> list[str]:
+    """Return the names that begin with `mr-` but belong to no task."""
+    names = sorted(path.name for path in folder.glob("mr-*"))
+    return [name for name in names if not _is_valid_name(name, n_map, n_reduce)]
 
 
 def missing_outputs(folder: Path, n_reduce: int) -> list[str]:
@@ -128,12 +160,16 @@ def check_values(found: Mapping[str, str], expected: Mapping[str, str]) -> None:
     missing = [key for key in expected if key not in found]
     extra = [key for key in found if key not in expected]
     if missing:
+        instead = f", and has the unexpected key {_quote(extra[0])}" if extra else ""
         raise WrongOutput(
             f"the output lacks the key {_quote(missing[0])}{_count_others(missing, 'missing')}"
+            + instead,
+            req.RIGHT_VALUES,
         )
     if extra:
         raise WrongOutput(
-            f"the output has the unexpected key {_quote(extra[0])}{_count_others(extra, 'unexpected')}"
+            f"the output has the unexpected key {_quote(extra[0])}{_count_others(extra, 'unexpected')}",
+            req.RIGHT_VALUES,
         )
     if wrong:
         key = wrong[0]
@@ -141,11 +177,13 @@ def check_values(found: Mapping[str, str], expected: Mapping[str, str]) -> None:
         if sorted(found[key].split(_SEPARATOR)) == sorted(expected[key].split(_SEPARATOR)):
             raise WrongOutput(
                 f"reduce received the values of the key {_quote(key)} in the wrong order: "
-                f"{actual}; expected {wanted}"
+                f"{actual}; expected {wanted}",
+                req.ORDERED_VALUES,
             )
         raise WrongOutput(
             f"the value of the key {_quote(key)} is {actual}; expected {wanted}"
-            f"{_count_others(wrong, 'wrong')}"
+            f"{_count_others(wrong, 'wrong')}",
+            req.RIGHT_VALUES,
         )
 
 

@@ -1,21 +1,167 @@
 """The rules of the `mapreduce` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Rule
+from autograder.failure import INVARIANTS, Kind, Rule
+from autograder.testing import Requirement
 
 TASKS = Rule("mapreduce", "Tasks", 1)
 FILES = Rule("mapreduce", "Files", 2)
 ATOMIC_OUTPUT = Rule("mapreduce", "Atomic output", 3)
 ORDER = Rule("mapreduce", "Order", 4)
 TASK_TIMEOUT = Rule("mapreduce", "Task timeout", 5)
-UNRELIABLE_NETWORK = Rule("mapreduce", "Unreliable network", 6)
+NETWORK = Rule("mapreduce", "Unreliable network", 6)
 SHUTDOWN = Rule("mapreduce", "Shutdown", 7)
 MEMORY = Rule("mapreduce", "Memory", 8)
-PARTITIONING_IS_DETERMINISTIC = Rule(
-    "mapreduce", "Partitioning is deterministic", section=INVARIANTS
+PARTITIONING = Rule("mapreduce", "Partitioning is deterministic", section=INVARIANTS)
+COMPLETION = Rule("mapreduce", "Completed tasks have their files", section=INVARIANTS)
+REPORTS = Rule("mapreduce", "Reports identify their task", section=INVARIANTS)
+
+WORKER_FILES = ("mapreduce/worker.py",)
+EARLIEST_GIVE_UP = 15.0  # seconds without a reply, after which a worker may exit
+
+PROGRESSES = Requirement(
+    None, Kind.PROGRESS, "The workers keep running tasks until every output file exists."
 )
-COMPLETED_TASKS_HAVE_THEIR_FILES = Rule(
-    "mapreduce", "Completed tasks have their files", section=INVARIANTS
+
+VALID_TASKS = Requirement(
+    TASKS,
+    Kind.PROGRESS,
+    "There is one map task per input, in the order of `files`, "
+    "and there are `n_reduce` reduce tasks. Both are numbered from 0.",
 )
-FILES_APPEAR_ATOMICALLY = Rule("mapreduce", "Files appear atomically", section=INVARIANTS)
-REPORTS_IDENTIFY_THEIR_TASK = Rule("mapreduce", "Reports identify their task", section=INVARIANTS)
-WORKERS_SHARE_ONLY_FILES = Rule("mapreduce", "Workers share only files", section=INVARIANTS)
+MAPS_EVERY_INPUT = Requirement(TASKS, Kind.DEVIATION, "The app's `map` is called for every input.")
+RIGHT_VALUES = Requirement(
+    TASKS,
+    Kind.SAFETY,
+    "The output equals that of `sequential.py`: every input, name, key, "
+    "value and result is passed on unchanged, and none is lost or repeated.",
+    "correct output",
+)
+ORDERED_VALUES = Requirement(
+    TASKS,
+    Kind.SAFETY,
+    "`reduce` receives the values of a key in the order of the inputs.",
+    "correct output",
+)
+
+OUTPUT_FORMAT = Requirement(
+    FILES,
+    Kind.SAFETY,
+    "An output file has one line from `format_line` per key, sorted by key.",
+    "correct output",
+)
+WRITES_FILES = Requirement(
+    FILES,
+    Kind.PROGRESS,
+    "Map task X writes mr-X-Y for reduce task Y, which writes mr-out-Y, all in `folder`.",
+)
+FILE_NAMES = Requirement(
+    FILES,
+    Kind.DEVIATION,
+    "Map task X writes mr-X-Y, reduce task Y writes mr-out-Y, and no other name begins with mr-.",
+)
+EMPTY_OUTPUTS = Requirement(
+    FILES, Kind.DEVIATION, "A reduce task with no output still creates an empty file."
+)
+FILES_REMAIN = Requirement(
+    FILES,
+    Kind.SAFETY,
+    "A task's files remain in `folder`, because any task may run again.",
+    "the durability of completed tasks",
+)
+
+ATOMIC_FILES = Requirement(
+    ATOMIC_OUTPUT,
+    Kind.SAFETY,
+    "An intermediate or output file is complete from the moment it exists.",
+    "atomic output",
+)
+OWN_TEMPORARY = Requirement(
+    ATOMIC_OUTPUT,
+    Kind.SAFETY,
+    "A worker's unfinished file is safe from other workers, even if they run the same task.",
+    "atomic output",
+)
+TEMPORARY_NAMES = Requirement(
+    ATOMIC_OUTPUT,
+    Kind.DEVIATION,
+    "A killed worker leaves no temporary file whose name begins with mr-.",
+)
+
+MAPS_FIRST = Requirement(
+    ORDER,
+    Kind.SAFETY,
+    "No reduce task starts until all map tasks have completed.",
+    "the order of the phases",
+)
+PARALLEL = Requirement(
+    ORDER,
+    Kind.PROGRESS,
+    "The tasks of the current phase run on all available workers, including those that join later.",
+)
+
+REASSIGNS = Requirement(
+    TASK_TIMEOUT,
+    Kind.PROGRESS,
+    "If a task is not reported complete within ten seconds, an idle worker receives it within five more.",
+)
+RUNS_ONCE = Requirement(
+    TASK_TIMEOUT,
+    Kind.COST,
+    "A task runs again only if it has not been reported complete, "
+    "and ten seconds have passed since its latest assignment.",
+)
+REPORTS_TASKS = Requirement(
+    TASK_TIMEOUT,
+    Kind.PROGRESS,
+    "A worker reports each task that it completes, so that the task does not run again.",
+)
+
+RETRIES = Requirement(
+    NETWORK, Kind.PROGRESS, "A worker soon tries again if a request gets no reply."
+)
+
+STAYS = Requirement(
+    SHUTDOWN,
+    Kind.PROGRESS,
+    "The coordinator and the workers run until the job is complete. "
+    "A worker may give up earlier only after trying for 15 s without a reply.",
+)
+COMPLETE_AT_EXIT = Requirement(
+    SHUTDOWN,
+    Kind.SAFETY,
+    "The coordinator ends the job only after each of the `n_reduce` reduce tasks has completed.",
+    "complete output",
+)
+COORDINATOR_EXITS = Requirement(
+    SHUTDOWN,
+    Kind.PROGRESS,
+    "The coordinator's `main` returns within 30 s after the job is complete.",
+)
+WORKER_EXITS = Requirement(
+    SHUTDOWN,
+    Kind.PROGRESS,
+    "A worker's `main` returns once the job is complete, or within 60 s if its coordinator does not reply.",
+)
+
+BOUNDED_MEMORY = Requirement(
+    MEMORY, Kind.COST, "For an input of 4 MB, a worker's memory grows by at most 40 MiB."
+)
+
+ONE_PARTITION = Requirement(
+    PARTITIONING,
+    Kind.SAFETY,
+    "Each key reaches exactly one reduce task, whichever worker emits it.",
+    "correct output",
+)
+FILES_BEFORE_REPORT = Requirement(
+    COMPLETION,
+    Kind.SAFETY,
+    "A worker reports a task only after all of the task's files exist.",
+    "complete output",
+)
+REPORTS_OWN_TASK = Requirement(
+    REPORTS,
+    Kind.SAFETY,
+    "A report has the kind and the number of the task that the worker completed.",
+    "complete output",
+)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import END_LIMIT, Job
 from autograder.suites.support.marks import needs_crash_points
@@ -27,13 +28,21 @@ async def test_nobody_exits_early(cluster: Cluster) -> None:
 
 async def check_complete_at_first_exit(cluster: Cluster, job: Job) -> None:
     """Wait for the coordinator or one of three workers to exit, and check the output at that moment."""
-    await cluster.until(lambda: len(job.running()) < 4, 120, "the coordinator or a worker exits")
+    try:
+        await cluster.until(
+            lambda: len(job.running()) < 4, 120, "the coordinator or a worker exits"
+        )
+    except AssertionError as timeout:
+        raise (req.COORDINATOR_EXITS if job.is_complete() else req.PROGRESSES).broken(
+            str(timeout)
+        ) from None
     first = next(m for m in (job.coordinator, *job.workers) if not m.running)
-    missing = job.missing()
-    assert not missing, (
-        f"{first.id} exited at {cluster.now:.1f} s, before {missing[0]} existed; "
-        "expected every process to run until the job is done"
-    )
+    if not job.is_complete():
+        raise req.STAYS.broken(
+            f"{first.id} exited at {cluster.now:.1f} s, before {job.missing()[0]} existed; "
+            "expected every process to run until the job is done",
+            involved=(first.id, job.coordinator.id),
+        )
     job.check()
     await job.finish()
 

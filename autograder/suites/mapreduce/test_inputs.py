@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.inputs import (
     expected_pairs_output,
     expected_records_output,
@@ -76,6 +77,7 @@ async def test_empty_inputs(cluster: Cluster) -> None:
         job = Job(cluster, files, n_reduce=2, folder=f"job-{number}")
         await job.start(1)
         await job.finish({})
+        job.check_empty_outputs()
 
 
 @points(1)
@@ -104,6 +106,7 @@ async def test_more_reduces_than_keys(cluster: Cluster) -> None:
     job = Job(cluster, {"one": "sea whale sea", "two": "whale"}, n_reduce=7)
     await job.start(2)
     await job.finish()
+    job.check_empty_outputs()
 
 
 @points(2)
@@ -119,6 +122,8 @@ async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     await job.start(1)
     await job.finish(expected_records_output(text))
     needed = job.memory(job.workers[0])
-    assert needed <= MEMORY_LIMIT, (
-        f"a worker's peak memory grew by {needed / 2**20:.1f} MiB; the limit is {MEMORY_LIMIT >> 20} MiB"
+    req.BOUNDED_MEMORY.check(
+        needed <= MEMORY_LIMIT,
+        f"a worker's peak memory grew by {needed / 2**20:.1f} MiB; the limit is {MEMORY_LIMIT >> 20} MiB",
+        at_fault=job.workers[0].id,
     )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.inputs import WORDS, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.support.marks import needs_crash_points
@@ -55,10 +56,13 @@ async def test_files_have_their_names(cluster: Cluster) -> None:
     await job.start(2, reduce=0.1)
     await job.begun("reduce")
     absent = [x for x in range(3) if not list(job.folder.glob(f"mr-{x}-*"))]
-    assert not absent, (
-        f"a reduce task began while no file mr-{absent[0]}-Y existed; expected the files of every map task"
-    )
+    if absent:
+        raise req.FILE_NAMES.broken(
+            f"a reduce task began while no file mr-{absent[0]}-Y existed; "
+            "expected the files of every map task"
+        )
     await job.finish()
+    job.check_names()
 
 
 @points(3)

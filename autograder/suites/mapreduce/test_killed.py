@@ -50,6 +50,7 @@ async def test_killed_while_writing(cluster: Cluster) -> None:
         if worker.exit_status and worker.exit_status.code is None:  # it was killed
             await job.add_replacement()
         await job.finish()
+    job.check_temporary_names()
 
 
 @points(2)

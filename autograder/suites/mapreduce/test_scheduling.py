@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import check_no_repeats, first_end, max_concurrency
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
@@ -16,8 +17,9 @@ async def test_maps_run_in_parallel(cluster: Cluster) -> None:
     await job.start(3, map=4)
     await job.finish()
     at_once = max_concurrency(job.runs("map"))
-    assert at_once == 3, (
-        f"at most {at_once} of 3 workers ran a map task at the same time; expected 3"
+    req.PARALLEL.check(
+        at_once == 3,
+        f"at most {at_once} of 3 workers ran a map task at the same time; expected 3",
     )
 
 
@@ -29,8 +31,9 @@ async def test_reduces_run_in_parallel(cluster: Cluster) -> None:
     await job.start(3, reduce=0.1)
     await job.finish()
     at_once = max_concurrency(job.runs("reduce"))
-    assert at_once == 3, (
-        f"at most {at_once} of 3 workers ran a reduce task at the same time; expected 3"
+    req.PARALLEL.check(
+        at_once == 3,
+        f"at most {at_once} of 3 workers ran a reduce task at the same time; expected 3",
     )
 
 
@@ -44,8 +47,9 @@ async def test_each_task_runs_once(cluster: Cluster) -> None:
     await job.finish()
     check_no_repeats(job.runs(), although="nothing failed and no task took ten seconds")
     calls = len(job.runs("map"))
-    assert calls == 4, (
-        f"the app's map was called {calls} times; expected one call for each of 4 inputs"
+    req.MAPS_EVERY_INPUT.check(
+        calls == 4,
+        f"the app's map was called {calls} times; expected one call for each of 4 inputs",
     )
 
 
@@ -58,9 +62,11 @@ async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
     await job.finish()
     last = max((first_end(job.runs("map"), name), name) for name in job.files)
     first = job.runs("reduce")[0]
-    assert first.begin > last[0], (
+    req.MAPS_FIRST.check(
+        first.begin > last[0],
         f"{first.task} started on {first.node} at {first.begin:.1f} s, before the map of {last[1]} "
-        "had finished; expected all map tasks to complete first"
+        "had finished; expected all map tasks to complete first",
+        involved=(job.coordinator.id, first.node),
     )
 
 
@@ -74,7 +80,9 @@ async def test_late_worker_gets_work(cluster: Cluster) -> None:
         await job.begun(kind)
         worker = await job.add_worker(map=2, reduce=0.1)
         run = await job.begun_on(worker)
-        assert run.kind == kind, (
-            f"{worker.id} joined during the {kind} phase, and first ran {run.task}; expected a {kind} task"
+        req.PARALLEL.check(
+            run.kind == kind,
+            f"{worker.id} joined during the {kind} phase, and first ran {run.task}; expected a {kind} task",
+            involved=(job.coordinator.id, worker.id),
         )
     await job.finish()

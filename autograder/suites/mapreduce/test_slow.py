@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from itertools import count
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
@@ -88,9 +89,11 @@ async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
     await job.begun("reduce")
     await asyncio.sleep(8)
     exited = [member.id for member in (job.coordinator, *job.workers) if not member.running]
-    assert not exited, (
+    req.STAYS.check(
+        not exited,
         f"{' and '.join(exited)} had exited by {cluster.now:.1f} s, while a reduce was running; "
-        "expected every process to run until the job is done"
+        "expected every process to run until the job is done",
+        involved=exited,
     )
     await job.finish()
     check_no_repeats(job.runs(), although="it took only 9.5 s")

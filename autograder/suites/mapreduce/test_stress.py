@@ -11,6 +11,7 @@ from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, enforces, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
+EXIT_GRACE = 120.0  # seconds; an exit that is merely late costs points only in `test_end.py`
 
 
 @points(4)
@@ -22,6 +23,7 @@ async def test_workers_crash(cluster: Cluster) -> None:
     await job.start(3, wild=MAX_EXTRA_DELAY)
     await job.kill_at_random(20, workers=3, wild=MAX_EXTRA_DELAY)
     await job.finish(within=90)
+    await job.poll_until(lambda: not job.running(), EXIT_GRACE)
     await job.wait_for_all_exits(busy=2 * MAX_EXTRA_DELAY)
 
 

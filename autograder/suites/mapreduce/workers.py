@@ -5,12 +5,13 @@ from __future__ import annotations
 import asyncio
 import math
 import re
-from collections.abc import AsyncIterator, Awaitable, Collection
+from collections.abc import AsyncIterator, Awaitable, Callable, Collection
 from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
 from autograder.suites.mapreduce import call_log
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import Call
 from autograder.suites.mapreduce.faults import AtFileOperation
 from autograder.testing import DIE, GO, Cluster, CrashDecision, First, Member
@@ -98,7 +99,7 @@ class Workers:
     async def begun(self, kind: str, nth: int = 1) -> Call:
         """Wait for the nth call of `map` or `reduce` to begin, and return it."""
         what = f"a worker calls {kind}" if nth == 1 else f"the workers call {kind} {nth} times"
-        await self.cluster.until(lambda: len(self.runs(kind)) >= nth, 60, what)
+        await self._until(lambda: len(self.runs(kind)) >= nth, what)
         return self.runs(kind)[nth - 1]
 
     async def begun_on(self, worker: Member) -> Call:
@@ -107,7 +108,7 @@ class Workers:
         def own() -> list[Call]:
             return [run for run in self.runs() if run.node == worker.id]
 
-        await self.cluster.until(lambda: bool(own()), 60, f"{worker.id} starts a task")
+        await self._until(lambda: bool(own()), f"{worker.id} starts a task", worker.id)
         return own()[0]
 
     async def begun_again(self, run: Call, within: float) -> Call:
@@ -116,11 +117,12 @@ class Workers:
         def later() -> list[Call]:
             return [r for r in self.runs(run.kind) if r.task == run.task and r.begin > run.begin]
 
-        await self.cluster.until(
-            lambda: bool(later()),
-            within,
-            f"another worker takes over {run.task}, which {run.node} started at {run.begin:.1f} s",
-        )
+        with req.REASSIGNS.checking(involved=(self.coordinator.id, run.node)):
+            await self.cluster.until(
+                lambda: bool(later()),
+                within,
+                f"another worker takes over {run.task}, which {run.node} started at {run.begin:.1f} s",
+            )
         return later()[0]
 
     async def kill(
@@ -192,7 +194,11 @@ class Workers:
 
     async def _ended(self, worker: Member) -> None:
         what = f"{worker.id} reaches the point of a task where the test interrupts it, or exits"
-        await self.cluster.until(lambda: not worker.running, 60, what)
+        await self._until(lambda: not worker.running, what, worker.id)
+
+    async def _until(self, condition: Callable[[], bool], what: str, *workers: str) -> None:
+        with req.PROGRESSES.checking(involved=(self.coordinator.id, *workers)):
+            await self.cluster.until(condition, 60, what)
 
     def _has_done(self, worker: Member, kind: str) -> bool:
         done = [run for run in self.runs(kind) if run.node == worker.id and run.end < math.inf]

@@ -1,0 +1,131 @@
+"""The mistakes that can explain each symptom, and the choice of the program to blame."""
+
+from __future__ import annotations
+
+import dataclasses
+import re
+from collections.abc import Callable, Iterable, Iterator
+
+from msgspec.structs import replace
+
+from autograder.cluster.errors import NodeFault, Unfinished
+from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.failure import Failure, Kind
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.diagnosis import files, liveness, scheduling
+from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
+from autograder.testing import Requirement, Violation
+
+_Search = Callable[[Evidence], Iterator[Mistake]]
+
+# In each list, a mistake precedes those that it can provoke in a correct program.
+_FALSE_MESSAGES = scheduling.invalid_task, files.wrong_report, files.early_report
+_LOST_DATA = *_FALSE_MESSAGES, scheduling.early_reduce, files.deleted_file
+_BAD_DATA = *_LOST_DATA, files.torn_file, files.shared_temporary
+_EXITS = *_FALSE_MESSAGES, scheduling.early_end, liveness.early_worker_exit
+_REPEATS = liveness.unreported_task, scheduling.early_reassignment, scheduling.early_repeat
+_STALLS = (
+    *_EXITS,
+    *_REPEATS,
+    scheduling.withheld_task,
+    liveness.silent_worker,
+    files.unwritten_file,
+    scheduling.early_reduce,
+    files.deleted_file,
+    liveness.slow_polling,
+    scheduling.abandoned_call,
+    liveness.unanswered_request,
+)
+_CAUSES: dict[Requirement, tuple[_Search, ...]] = {
+    req.PROGRESSES: _STALLS,
+    req.REASSIGNS: _STALLS,
+    req.PARALLEL: _STALLS,
+    req.EMPTY_OUTPUTS: _STALLS,
+    req.COORDINATOR_EXITS: (files.wrong_report, liveness.unreported_task),
+    req.STAYS: (*_EXITS, files.unwritten_file),
+    req.RUNS_ONCE: (*_FALSE_MESSAGES, *_REPEATS),
+    req.MAPS_FIRST: _LOST_DATA,
+    req.FILE_NAMES: _LOST_DATA,
+    req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, files.omitted_input),
+    req.ORDERED_VALUES: (scheduling.invalid_task,),
+    req.ONE_PARTITION: (scheduling.invalid_task, files.shared_temporary),
+    req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary),
+    req.ATOMIC_FILES: (*_BAD_DATA, files.written_in_place),
+}
+# If the coordinator's messages were right, only the workers can have broken these.
+_ON_DATA = req.RIGHT_VALUES, req.ORDERED_VALUES, req.ATOMIC_FILES, req.FILE_NAMES
+_NO_EXCEPTION = "The program raises no unexpected exception."
+_EXCEPTION = re.compile(r"\.py:\d+: ([A-Z]\w{0,80})(?:: |$)")
+_NOT_FOUND = re.compile(r"FileNotFoundError: [^']*'(?:[^']*[/\\])?([^'/\\]+)'")
+# Exceptions that no earlier mistake explains.
+_SELF_EVIDENT = "NotImplementedError", "NameError", "ImportError", "UsageError", "SyntaxError"
+
+
+def find_cause(run: Evidence, error: Exception) -> Exception | None:
+    """Return a more precise failure than `error`, if the evidence supports one."""
+    if isinstance(error, NodeFault):
+        return _explain_exception(run, error)
+    record = record_of(error)
+    symptom = next((each for each in _CAUSES if record and each.expected == record.expected), None)
+    if isinstance(error, Unfinished):
+        symptom = req.PROGRESSES
+    if symptom is None:
+        return None
+    if mistake := _first(run, _CAUSES[symptom]):
+        requirement = mistake.requirement
+        if symptom.kind is Kind.SAFETY and requirement.kind is not Kind.SAFETY:
+            requirement = dataclasses.replace(
+                requirement, kind=Kind.SAFETY, guarantee=symptom.guarantee
+            )
+        elif symptom is req.EMPTY_OUTPUTS and requirement in (req.WRITES_FILES, req.PROGRESSES):
+            requirement = symptom
+        return _violation(run, mistake._replace(requirement=requirement), str(error))
+    if record and run.steps:
+        if symptom in _ON_DATA:
+            attach_record(error, replace(record, files=req.WORKER_FILES))
+        elif symptom is req.COORDINATOR_EXITS and not run.unreported("reduce"):
+            attach_record(error, replace(record, at_fault=run.coordinator))
+    return None
+
+
+def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
+    """Find the mistake behind a node's exception, or blame its program if its input was valid."""
+    summary, text = str(fault).partition("\n")[0], f"{fault}\n{fault.traceback}".rstrip()
+    name = match[1] if (match := _EXCEPTION.search(summary)) else ""
+    if not name or name in _SELF_EVIDENT or fault.infinite_loop:
+        return None
+    is_worker = fault.node != run.coordinator
+    record = Failure(Kind.ERROR, expected=_NO_EXCEPTION, involved=(fault.node,), exception=name)
+    searches: tuple[_Search, ...] = _BAD_DATA if is_worker else _FALSE_MESSAGES
+    if is_worker and (match := _NOT_FOUND.search(summary)):
+        run = dataclasses.replace(run, not_found=match[1])
+        searches = *searches, files.unwritten_file
+    if is_worker and name == "CallTimeout":
+        broken = req.RETRIES if run.job.coordinator.running else req.WORKER_EXITS
+        record = replace(record, rule=broken.rule, expected=broken.expected, at_fault=fault.node)
+    elif mistake := _first(run, searches):
+        return _violation(run, mistake._replace(involved=(*mistake.involved, fault.node)), text)
+    elif run.steps and is_worker:  # another worker may have written the file that this one read
+        record = replace(record, files=req.WORKER_FILES)
+    elif (run.steps and run.has_unique_names) or not any(
+        (event.kind, event.node) == ("deliver", fault.node) for event in run.events
+    ):
+        record = replace(record, at_fault=fault.node)
+    else:
+        return None
+    violation = Violation(text)
+    attach_record(violation, record)
+    return violation
+
+
+def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
+    return next((mistake for search in searches for mistake in search(run)), None)
+
+
+def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
+    return mistake.requirement.broken(
+        f"{mistake.sentence}\nThe test then failed with: {symptom}",
+        at_fault=mistake.at_fault,
+        files=req.WORKER_FILES if run.steps and mistake.requirement in _ON_DATA else (),
+        involved=(*mistake.involved, run.coordinator),
+    )

@@ -1,0 +1,159 @@
+"""The observations of one job, from which its mistakes are inferred."""
+
+from __future__ import annotations
+
+import math
+import os
+import re
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+from pathlib import Path, PurePath
+from typing import NamedTuple
+
+from autograder.cluster.trace import Event
+from autograder.suites.mapreduce.call_log import Call
+from autograder.suites.mapreduce.diagnosis.protocol import (
+    REPORTS,
+    Step,
+    Task,
+    read_step,
+    read_steps,
+)
+from autograder.suites.mapreduce.workers import Workers
+from autograder.testing import Member, Requirement
+
+
+class Mistake(NamedTuple):
+    """A broken requirement, its description, the node at fault if it is known, and related nodes."""
+
+    requirement: Requirement
+    sentence: str
+    at_fault: str = ""
+    involved: tuple[str, ...] = ()
+
+
+class FileChange(NamedTuple):
+    """A file operation that a worker attempted. For a rename, `path` is the old name."""
+
+    now: float
+    node: str
+    operation: str
+    path: PurePath
+
+    @property
+    def is_final(self) -> bool:
+        """Whether the name is that of an intermediate or output file."""
+        return re.fullmatch(r"mr-(out|\d+)-\d+", self.path.name) is not None
+
+
+def file_changes(events: Iterable[Event]) -> list[FileChange]:
+    """Return the file operations among some events."""
+    parts = ((event, *event.detail.partition(" ")) for event in events if event.kind == "file")
+    return [FileChange(e.now / 1e6, e.node, verb, PurePath(path)) for e, verb, _, path in parts]
+
+
+def exit_time(member: Member) -> float:
+    """Return the time at which a node exited by itself, or infinity."""
+    has_exited = member.exit_status is not None and member.exit_status.code is not None
+    return (member.ended_at or 0) / 1e6 if has_exited else math.inf
+
+
+class Snapshots:
+    """A trace watcher that records which files exist whenever a node claims that tasks are complete.
+
+    Attributes:
+        unwritten: The missing files of each report's task, by the number of the message.
+        listings: The directory at the first reduce assignment and the first `Exit` from each node.
+    """
+
+    def __init__(self, folder: Path, n_reduce: int) -> None:
+        self._folder, self._n_reduce = str(folder), n_reduce
+        self.unwritten: dict[int, list[str]] = {}
+        self.listings: dict[tuple[str, str], set[str]] = {}
+
+    def __call__(self, event: Event) -> None:
+        if event.kind != "send" or (message := event.message) is None:
+            return
+        claim = message.src, message.type
+        if message.type in REPORTS and (step := read_step(event)):
+            self.unwritten[message.number] = self.absent(step.task)
+        elif message.type in ("reduce_task", "exit") and claim not in self.listings:
+            self.listings[claim] = {path.name for path in Path(self._folder).glob("mr-*")}
+
+    def absent(self, task: Task) -> list[str]:
+        """Return the files of a task that do not exist now."""
+        names = task.files(self._n_reduce)
+        return [name for name in names if not os.access(f"{self._folder}/{name}", os.F_OK)]
+
+
+@dataclass
+class Evidence:
+    """A job at the moment of its failure.
+
+    Attributes:
+        job: The nodes and their calls.
+        inputs: The names of the inputs.
+        contents: The inputs by name.
+        n_reduce: The number of reduce tasks.
+        snapshots: The files at earlier moments.
+        not_found: The name of the file for which a worker raised `FileNotFoundError`, or "".
+    """
+
+    job: Workers
+    inputs: list[str]
+    contents: Mapping[str, str | bytes]
+    n_reduce: int
+    snapshots: Snapshots
+    not_found: str = ""
+
+    @property
+    def coordinator(self) -> str:
+        """The coordinator's ID."""
+        return self.job.coordinator.id
+
+    @cached_property
+    def events(self) -> list[Event]:
+        """The events of this job's nodes."""
+        nodes = {self.coordinator, *(worker.id for worker in self.job.workers)}
+        return [event for event in self.job.cluster.trace.events if event.node in nodes]
+
+    @cached_property
+    def steps(self) -> list[Step]:
+        """The job's messages, or none if their meaning is unknown."""
+        return read_steps(self.events, self.coordinator)
+
+    @cached_property
+    def calls(self) -> list[Call]:
+        """The calls of `map` and `reduce`, if the application logs them."""
+        return self.job.runs()
+
+    @cached_property
+    def changes(self) -> list[FileChange]:
+        """The workers' file operations."""
+        return file_changes(e for e in self.events if e.node != self.coordinator)
+
+    @cached_property
+    def has_unique_names(self) -> bool:
+        """Whether each worker always sent the same name, and no other worker sent it."""
+        pairs = {
+            (s.worker, s.fields["worker"]) for s in self.steps if s.sends("get_task", *REPORTS)
+        }
+        return len(pairs) == len(dict(pairs)) == len({name for _, name in pairs})
+
+    def tasks(self, kind: str) -> list[Task]:
+        """Return the tasks of a phase."""
+        return [Task(kind, n) for n in range(len(self.inputs) if kind == "map" else self.n_reduce)]
+
+    def reports(self, until: float = math.inf) -> list[Step]:
+        """Return the reports that had reached the coordinator by some time."""
+        return [step for step in self.steps if step.delivers(*REPORTS) and step.now <= until]
+
+    def unreported(self, kind: str, until: float = math.inf) -> list[Task]:
+        """Return the tasks of a phase for which no report had reached the coordinator."""
+        reported = {step.task for step in self.reports(until)}
+        return [task for task in self.tasks(kind) if task not in reported]
+
+    def missing(self) -> list[str]:
+        """Return the output files that do not exist."""
+        return [name for task in self.tasks("reduce") for name in self.snapshots.absent(task)]

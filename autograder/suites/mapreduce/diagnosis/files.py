@@ -1,0 +1,176 @@
+"""Mistakes in the workers' file operations, and reports that the files contradict."""
+
+from __future__ import annotations
+
+import math
+import os
+from collections.abc import Iterator
+from pathlib import PurePath
+
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.diagnosis.evidence import Evidence, FileChange, Mistake
+from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, REPORTS, Step, Task
+from autograder.suites.mapreduce.faults import RENAMING, WRITING
+from autograder.suites.mapreduce.inputs import count_words
+from autograder.suites.mapreduce.output import WrongOutput, check_contents
+
+_FEW_INPUTS = 8  # trying each input takes quadratic time
+
+
+def deleted_file(run: Evidence) -> Iterator[Mistake]:
+    """Find the deletion of a file that a worker needed later."""
+    names = [call.name for call in run.calls if call.kind == "reduce"]
+    received = [step for step in run.steps if step.delivers("reduce_task")]
+    for change in run.changes:
+        name = change.path.name
+        if change.operation != "os.remove" or not change.is_final:
+            continue
+        readers = {step.worker for step in received if name.endswith(f"-{step.task.number}")}
+        ran_twice = len(readers) > 1 if run.steps else len(set(names)) < len(names)
+        is_gone = not os.access(run.job.folder / name, os.F_OK)
+        if name in (run.not_found, *run.missing()) or (ran_twice and is_gone):
+            yield Mistake(
+                req.FILES_REMAIN,
+                f"{change.node} deleted {name} at {change.now:.1f} s, while the job still needed it",
+                change.node,
+            )
+
+
+def torn_file(run: Evidence) -> Iterator[Mistake]:
+    """Find a worker that was killed while it wrote a file that already had its final name."""
+    for event in run.events:
+        if (event.kind, event.detail) != ("crash", "while writing a file"):
+            continue
+        killed = f"{event.node} was killed at {event.now / 1e6:.1f} s while writing"
+        own = [change for change in run.changes if change.node == event.node]
+        if own and own[-1].operation in WRITING and own[-1].is_final:
+            yield Mistake(
+                req.ATOMIC_FILES,
+                f"{killed} {own[-1].path.name} directly under its final name",
+                event.node,
+            )
+        elif len(own) > 1 and own[-1].operation in RENAMING and own[-1].path == own[-2].path:
+            yield Mistake(
+                req.ATOMIC_FILES,
+                f"{killed} {own[-1].path.name}, which it had renamed before closing it",
+                event.node,
+            )
+
+
+def written_in_place(run: Evidence) -> Iterator[Mistake]:
+    """Find a file that was opened for writing under its final name."""
+    for change in run.changes:
+        if change.operation in WRITING and change.is_final:
+            yield Mistake(
+                req.ATOMIC_FILES,
+                f"{change.node} opened {change.path.name} for writing under its final name at "
+                f"{change.now:.1f} s",
+                change.node,
+            )
+
+
+def shared_temporary(run: Evidence) -> Iterator[Mistake]:
+    """Find a worker that opened or deleted another worker's unfinished file."""
+    renamed = {(c.node, c.path) for c in run.changes if c.operation in RENAMING}
+    stops = {(e.node, e.now / 1e6) for e in run.events if e.kind in ("crash", "pause")}
+    writers: dict[PurePath, FileChange] = {}
+    for change in run.changes:
+        first = writers.get(change.path)
+        if first and first.node != change.node and not change.is_final:
+            reuses = change.operation in WRITING and (change.node, change.path) in renamed
+            deletes = change.operation == "os.remove" and (first.node, first.path) in renamed
+            if reuses or (deletes and (run.not_found or run.missing())):
+                yield Mistake(
+                    req.OWN_TEMPORARY,
+                    f"{change.node} {'opened' if reuses else 'deleted'} the temporary file "
+                    f"{change.path.name} "
+                    f"at {change.now:.1f} s, "
+                    f"which {first.node} had opened at {first.now:.1f} s and not yet renamed",
+                    change.node,
+                    (first.node,),
+                )
+        if change.operation in WRITING:
+            writers[change.path] = change
+        elif (change.node, change.now) not in stops:
+            writers.pop(change.path, None)
+
+
+def wrong_report(run: Evidence) -> Iterator[Mistake]:
+    """Find a report of a task that its sender never received."""
+    received: dict[str, list[Task]] = {}
+    for step in run.steps:
+        tasks = received.setdefault(step.worker, [])
+        if step.delivers(*ASSIGNMENTS):
+            tasks.append(step.task)
+        elif step.sends(*REPORTS) and step.task not in reversed(tasks):
+            actual = tasks[-1] if tasks else "no task"
+            yield Mistake(
+                req.REPORTS_OWN_TASK,
+                f"{_reported(step)}, but it had received {actual}",
+                step.worker,
+            )
+
+
+def early_report(run: Evidence) -> Iterator[Mistake]:
+    """Find a report of a task whose files the worker wrote only afterward, or not at all."""
+    for step, absent in _reports_without_files(run):
+        asked = [s.now for s in run.steps if s.sends("get_task") and s.worker == step.worker]
+        begin = max((now for now in asked if now < step.now), default=0.0)
+        end = min((now for now in asked if now > step.now), default=math.inf)
+        work = [c.now for c in run.changes if c.node == step.worker and c.operation != "os.remove"]
+        work += [call.begin for call in run.calls if call.node == step.worker]
+        continued = any(step.now < now < end for now in work)
+        # A task without pairs has no data to lose, but only the call log can identify one.
+        skipped = run.job.app is None and not any(begin <= now <= step.now for now in work)
+        if continued or (skipped and step.task.kind == "map"):
+            when = "before it had finished" if continued else "without running"
+            yield Mistake(
+                req.FILES_BEFORE_REPORT,
+                f"{_reported(step)}, {when} the task: {absent[0]} did not exist",
+                step.worker,
+            )
+
+
+def unwritten_file(run: Evidence) -> Iterator[Mistake]:
+    """Find a reported task without a file that the job needs. Empty intermediate files are optional."""
+    needed = [run.not_found] if run.not_found else run.missing()
+    for step, absent in _reports_without_files(run):
+        wrote = any(change.now <= step.now for change in run.changes)
+        keeps_nothing = not (needed or wrote or any(run.job.folder.glob("mr-[0-9]*")))
+        for name in absent:
+            if name in needed or keeps_nothing:
+                yield from shared_temporary(run)
+                yield Mistake(
+                    req.WRITES_FILES,
+                    f"{_reported(step)}, but there was no file {name} in `folder`",
+                    step.worker,
+                )
+
+
+def omitted_input(run: Evidence) -> Iterator[Mistake]:
+    """Find an input without which a word count's output would be right."""
+    for number, name in enumerate(run.inputs if len(run.inputs) <= _FEW_INPUTS else ()):
+        others = count_words({other: text for other, text in run.contents.items() if other != name})
+        try:
+            check_contents(run.job.folder, run.n_reduce, others)
+        except WrongOutput:
+            continue
+        if others and list(run.contents.values()).count(run.contents.get(name, "")) == 1:
+            yield Mistake(
+                req.RIGHT_VALUES,
+                f"the output lacks exactly the pairs of map task {number} ({name})",
+            )
+
+
+def _reports_without_files(run: Evidence) -> Iterator[tuple[Step, list[str]]]:
+    """Yield each task's first report and the files that were missing, if there were any."""
+    tasks = {*run.tasks("map"), *run.tasks("reduce")}
+    for step in run.steps:
+        if step.sends(*REPORTS) and step.task in tasks:
+            tasks.remove(step.task)
+            if absent := run.snapshots.unwritten.get(step.message.number):
+                yield step, absent
+
+
+def _reported(step: Step) -> str:
+    return f"{step.worker} reported {step.task} complete at {step.now:.1f} s"

@@ -1,0 +1,238 @@
+"""Mistakes in the assignment of tasks and in the decision that a phase is complete."""
+
+from __future__ import annotations
+
+import math
+from collections import Counter
+from collections.abc import Iterator
+
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.call_log import Call
+from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
+from autograder.suites.mapreduce.diagnosis.protocol import (
+    ASSIGNMENTS,
+    REPORTS,
+    Step,
+    Task,
+    fields_of,
+)
+
+# Times in seconds, with margins for the coordinator's own delays.
+_TOO_EARLY = 9.9  # for a reassignment
+_OVERDUE = 14.0  # the last chance for a worker that asks once a second
+_REACTION = 1.0  # for a report to take effect
+
+
+def invalid_task(run: Evidence) -> Iterator[Mistake]:
+    """Find an assignment that does not match the job's parameters."""
+    valid: dict[Task, dict[str, object]] = {
+        task: {"n_map": len(run.inputs)} for task in run.tasks("reduce")
+    }
+    for task in run.tasks("map"):
+        valid[task] = {"file": run.inputs[task.number], "n_reduce": run.n_reduce}
+    for step in run.steps:
+        if not step.sends(*ASSIGNMENTS):
+            continue
+        flaws = [
+            f" with {name}={step.fields[name]!a:.100}; expected {name}={value!a}"
+            for name, value in valid.get(step.task, {}).items()
+            if step.fields[name] != value
+        ]
+        for flaw in flaws if step.task in valid else [", but the job has no such task"]:
+            yield Mistake(req.VALID_TASKS, _assigned(step) + flaw, run.coordinator, (step.worker,))
+
+
+def early_reduce(run: Evidence) -> Iterator[Mistake]:
+    """Find a reduce task that began before a map task had completed."""
+    for step, task in _false_claims(run, "reduce_task", "map"):
+        sentence = f"{_assigned(step)}, {_although(run, task, step.now)}"
+        yield Mistake(req.MAPS_FIRST, sentence, run.coordinator, (step.worker,))
+    maps = [call for call in run.calls if call.kind == "map"]
+    if run.steps or not maps or any(call.name not in run.inputs for call in maps):
+        return
+    reduces = [call.begin for call in run.calls if call.kind == "reduce"]
+    begin = min(reduces, default=run.job.cluster.now)
+    finished = {call.name for call in maps if call.end <= begin}
+    begun = {call.name for call in maps}
+    for task, name in zip(run.tasks("map"), run.inputs, strict=True):
+        is_needed = run.not_found in task.files(run.n_reduce) or (reduces and name in begun)
+        if is_needed and name not in finished:
+            yield Mistake(
+                req.MAPS_FIRST,
+                f"a reduce task began at {begin:.1f} s, before the map of {name} had finished",
+            )
+
+
+def early_end(run: Evidence) -> Iterator[Mistake]:
+    """Find a coordinator that exited, or replied `Exit`, before the job was complete."""
+    ended, missing = exit_time(run.job.coordinator), run.missing()
+    exited = f"the coordinator exited at {ended:.1f} s"
+    if ended < math.inf and not any(e.kind == "deliver" for e in run.events):
+        yield Mistake(req.STAYS, f"{exited}, before it had received a message", run.coordinator)
+    if ended < math.inf and run.steps:
+        is_reducing = any(step.sends("reduce_task") for step in run.steps)
+        for task in filter(run.snapshots.absent, run.unreported("reduce")):
+            requirement = req.COMPLETE_AT_EXIT if is_reducing else req.STAYS
+            yield Mistake(requirement, f"{exited}, {_although(run, task, ended)}", run.coordinator)
+    for step, task in _false_claims(run, "exit", "reduce"):
+        pending = (*run.unreported("map", step.now), task)[0]
+        yield Mistake(
+            req.STAYS,
+            f"the coordinator replied Exit to {step.worker} at {step.now:.1f} s, "
+            f"{_although(run, pending, step.now)}",
+            run.coordinator,
+            (step.worker,),
+        )
+    if ended < math.inf and missing and not run.steps:
+        # A worker may have reported a task without writing its file, so the rule is unknown too.
+        yield Mistake(req.PROGRESSES, f"{exited}, although no worker had written {missing[0]}")
+
+
+def early_reassignment(run: Evidence) -> Iterator[Mistake]:
+    """Find a task that was assigned again within ten seconds, or after its report."""
+    holders: dict[Task, Step] = {}
+    reports: dict[Task, Step] = {}
+    asked: dict[tuple[str, int | None], Step] = {}
+    names: dict[str, str] = {}
+    for step in run.steps:
+        if step.delivers("get_task"):
+            asked.setdefault((step.worker, step.message.msg_id), step)
+            names[step.worker] = step.fields["worker"]
+        elif step.delivers(*REPORTS):
+            reports.setdefault(step.task, step)
+        elif step.sends(*ASSIGNMENTS):
+            held = holders.setdefault(step.task, step)
+            request = asked.get((step.worker, step.message.in_reply_to), step)
+            workers = held.worker, step.worker
+            if (report := reports.get(step.task)) and report.now < request.now:
+                yield Mistake(
+                    req.RUNS_ONCE,
+                    f"{_assigned(step)}, although {report.worker}'s report of that task had "
+                    f"arrived at {report.now:.1f} s",
+                    run.coordinator if run.has_unique_names else "",
+                    (report.worker, step.worker),
+                )
+            if held.worker == step.worker:
+                continue
+            holders[step.task] = step
+            if (age := step.now - held.now) < _TOO_EARLY:
+                sentence, culprit = (
+                    f"{_assigned(step)}, only {age:.1f} s after assigning it to {held.worker}",
+                    run.coordinator,
+                )
+                if (name := names.get(step.worker)) == names.get(held.worker):
+                    sentence = (
+                        f"{' and '.join(workers)} both sent the name {name!a:.60}, and {sentence}"
+                    )
+                    culprit = step.worker
+                yield Mistake(req.RUNS_ONCE, sentence, culprit, workers)
+
+
+def early_repeat(run: Evidence) -> Iterator[Mistake]:
+    """Find an input that was sent to two workers within ten seconds, in messages of any design."""
+    if run.steps:
+        return
+    messages = [(e.now / 1e6, e.message) for e in run.events if e.kind == "send" and e.message]
+    greetings = {message.src: message for _, message in reversed(messages)}
+    sent = {
+        (message.dest, value): now
+        for now, message in reversed(messages)
+        for value in fields_of(message).values()
+        if message.src == run.coordinator and isinstance(value, str)
+    }
+    latest: dict[str, Call] = {}
+    for call in run.calls:
+        if call.kind != "map" or (call.node, call.name) not in sent or call.node not in greetings:
+            continue
+        first, latest[call.name] = latest.get(call.name, call), call
+        age = abs(sent[call.node, call.name] - sent[first.node, call.name])
+        if first.node != call.node and age < _TOO_EARLY:
+            are_distinct = fields_of(greetings[first.node]) != fields_of(greetings[call.node])
+            yield Mistake(
+                req.RUNS_ONCE,
+                f"the coordinator sent {call.name} to {first.node} and {call.node} only {age:.1f} "
+                "s apart, and both mapped it",
+                run.coordinator if are_distinct else "",
+                (first.node, call.node),
+            )
+
+
+def withheld_task(run: Evidence) -> Iterator[Mistake]:
+    """Find a `Wait` for an idle worker while a task was unassigned or long overdue."""
+    pending = {kind: dict.fromkeys(run.tasks(kind)) for kind in ("map", "reduce")}
+    holders: dict[Task, Step] = {}
+    opened = run.steps[0].now if run.steps else 0.0  # when the current phase began
+    for step in run.steps if run.has_unique_names else ():
+        if step.sends(*ASSIGNMENTS):
+            holders[step.task] = step
+        elif step.delivers(*REPORTS):
+            if list(pending["map"]) == [step.task]:
+                opened = step.now
+            pending[step.task.kind].pop(step.task, None)
+            holders.pop(step.task, None)
+        elif step.sends("wait") and step.now > opened + _REACTION:
+            current = {
+                t: held.worker for t, held in holders.items() if step.now < held.now + _OVERDUE
+            }
+            if step.worker in current.values():
+                continue  # the request may be a duplicate
+            for task in (
+                task for task in pending["map"] or pending["reduce"] if task not in current
+            ):
+                yield Mistake(
+                    req.REASSIGNS if task in holders else req.PARALLEL,
+                    f"the coordinator replied Wait to {step.worker} at {step.now:.1f} s, "
+                    f"{_although(run, task, step.now, ends_phase=False)}",
+                    run.coordinator,
+                    (step.worker, holders.get(task, step).worker),
+                )
+
+
+def abandoned_call(run: Evidence) -> Iterator[Mistake]:
+    """Find a killed worker's call that no other worker repeated, in a job with unknown messages."""
+    heard = [e for e in run.events if e.kind == "deliver" and e.node == run.coordinator]
+    if run.steps or not heard:
+        return
+    finished = {call.task for call in run.calls if call.end < math.inf}
+    for task, call in {call.task: call for call in run.calls}.items():
+        is_lost = task not in finished and not run.job.worker(call.node).running
+        if is_lost and heard[-1].now / 1e6 > call.begin + _OVERDUE:
+            yield Mistake(
+                req.REASSIGNS,
+                f"{call.node} began {task} at {call.begin:.1f} s and never finished it, "
+                "and no other worker took it over",
+                involved=(call.node,),
+            )
+
+
+def _false_claims(run: Evidence, type: str, kind: str) -> Iterator[tuple[Step, Task]]:
+    """Yield the first message of a type with each task that then lacked both a report and a file."""
+    if step := next((step for step in run.steps if step.sends(type)), None):
+        files = run.snapshots.listings.get((run.coordinator, type), set())
+        for task in run.unreported(kind, step.now):
+            if not files.issuperset(task.files(run.n_reduce)):
+                yield step, task
+
+
+def _although(run: Evidence, task: Task, now: float, ends_phase: bool = True) -> str:
+    """Describe an unreported task, and any report that could have been mistaken for its own."""
+    assigned = [step for step in run.steps if step.sends(*ASSIGNMENTS) and step.now <= now]
+    text = f"although it had never assigned {task}"
+    if own := [step for step in assigned if step.task == task]:
+        text = (
+            f"although it had received no report for {task}, "
+            f"which it had assigned to {own[-1].worker} at {own[-1].now:.1f} s"
+        )
+    reports, clues = run.reports(now), []
+    reducing = min((step.now for step in assigned if step.task.kind == "reduce"), default=now)
+    if late := [s for s in reports if s.task == Task("map", task.number) and s.now > reducing]:
+        clues.append(f"a late report for {late[0].task} had arrived at {late[0].now:.1f} s")
+    counts = Counter(step.task for step in reports if step.task.kind == task.kind)
+    if ends_phase and counts.total() >= len(run.tasks(task.kind)):
+        [(repeated, times)] = counts.most_common(1)
+        clues.append(f"it had received {times} reports for {repeated}")
+    return f"{text} ({', and '.join(clues)})" if clues else text
+
+
+def _assigned(step: Step) -> str:
+    return f"the coordinator assigned {step.task} to {step.worker} at {step.now:.1f} s"

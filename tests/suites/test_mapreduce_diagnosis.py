@@ -1,0 +1,105 @@
+"""The MapReduce suite names the mistake behind a symptom, and charges for a deviation only once."""
+
+from pathlib import Path
+
+import pytest
+
+from autograder.cluster.runner.runs import Outcome
+from autograder.testing import suite_of
+from tests.helpers import run_on
+from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
+
+COORDINATOR, WORKER = "mapreduce/coordinator.py", "mapreduce/worker.py"
+ASSIGN = "        return self.assignment\n"
+OLD_TIMER = """\
+        def expire():
+            if self.state is _State.IN_PROGRESS:
+                self.state = _State.IDLE
+        asyncio.get_running_loop().call_later(TASK_TIMEOUT, expire)
+"""
+REPORT = "await self._call_with_retries(MapDone(self._name, task.number))"
+OVER = "await self._job_is_over.wait()"
+RIDE, PUSH = "mapreduce_reports_ride_along", "mapreduce_pushes_tasks"
+
+
+def run(folder: Path, edit: Edit, test: str, design: str = "") -> Outcome:
+    mutant = Mutant("mapreduce", "edited", Recipe("", [test], [edit], design=design))
+    root = apply(mutant, SOLUTIONS, folder / "root")
+    return run_on(root, suite_of("mapreduce")[f"test_{test}"], host="inline")
+
+
+@pytest.mark.parametrize(
+    ("edit", "test", "cause"),
+    [
+        (
+            Edit(COORDINATOR, ASSIGN, OLD_TIMER + ASSIGN),
+            "tasks_that_take_longer",
+            "after assigning it",
+        ),
+        (Edit(COORDINATOR, "len(files))", "len(files) - 1)"), "word_count", "expected n_map=8"),
+        (
+            Edit(WORKER, "range(task.n_map)", "range(1, task.n_map)"),
+            "word_count",
+            "pairs of map task 0",
+        ),
+        (
+            Edit(WORKER, "MapDone(self._name, task.number)", "MapDone(self._name, 5)"),
+            "one_input",
+            "it had received map task 0",
+        ),
+        (Edit(WORKER, REPORT, "await asyncio.sleep(9)"), "one_input", "without reporting it"),
+        (
+            Edit(WORKER, "GetTask(self._name)", "GetTask('w')"),
+            "maps_run_in_parallel",
+            "both sent the name",
+        ),
+        (Edit(WORKER, "POLL = 0.1", "POLL = 20"), "task_is_reassigned_after_ten_seconds", "Wait"),
+    ],
+)
+def test_the_provided_messages_identify_the_program(
+    edit: Edit, test: str, cause: str, tmp_path: Path
+) -> None:
+    outcome = run(tmp_path, edit, test)
+    assert cause in outcome.seen.partition("\n")[0]
+    assert outcome.failure.files[0] == edit.file
+
+
+@pytest.mark.parametrize(
+    ("design", "edit", "test", "rule", "is_blamed"),
+    [
+        (RIDE, Edit(COORDINATOR, "now + 10.0", "now + 5"), "task_is_kept_for_ten_seconds", 5, True),
+        (RIDE, Edit(WORKER, "str(uuid4())", "'w'"), "task_is_kept_for_ten_seconds", 5, False),
+        (RIDE, Edit(WORKER, '== "exit"', 'in ("exit", "wait")'), "nobody_exits_early", 7, False),
+        (RIDE, Edit(COORDINATOR, '"wait"', '"exit"'), "nobody_exits_early", 7, False),
+        (PUSH, Edit(COORDINATOR, "+ 10]", "+ 999]"), "workers_share_nothing", 5, False),
+        (
+            PUSH,
+            Edit(COORDINATOR, "self.done] or", "self.given] or"),
+            "nobody_exits_early",
+            4,
+            False,
+        ),
+        (PUSH, Edit(WORKER, "< 116", "< 6"), "long_silence", 7, True),
+    ],
+)
+def test_other_messages_are_not_interpreted(
+    design: str, edit: Edit, test: str, rule: int, is_blamed: bool, tmp_path: Path
+) -> None:
+    failure = run(tmp_path, edit, test, design).failure
+    assert failure.rule.number == rule
+    assert failure.files[:1] == ((edit.file,) if is_blamed else ())
+
+
+@pytest.mark.parametrize(
+    ("edit", "test"),
+    [
+        (Edit(WORKER, 'f".{name}', 'f"{name}'), "killed_before_renaming"),
+        (
+            Edit(WORKER, "reduced = (", "if not groups: return\n        reduced = ("),
+            "inputs_as_they_are",
+        ),
+        (Edit(COORDINATOR, OVER, f"{OVER}; await asyncio.sleep(35)"), "workers_crash"),
+    ],
+)
+def test_a_deviation_passes_other_tests(edit: Edit, test: str, tmp_path: Path) -> None:
+    run(tmp_path, edit, test).must_pass()
