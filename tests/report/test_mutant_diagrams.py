@@ -23,7 +23,7 @@ CASES = [
     (
         "mapreduce/done_when_given",
         "test_killed_before_writing",
-        ["book-0.txt', n_reduce=3, lost", "crashes", "reduce_task number=0", "mr-0-0"],
+        ["book-0.txt', n_reduce=3, lost", "crashes", "reduce_task number=0", "no report"],
     ),
     ("mapreduce/renamed_before_closed", "test_killed_while_writing", ["crashes while", "rename"]),
     (

@@ -6,6 +6,7 @@ import pytest
 
 from autograder.cluster.runner.runs import Outcome
 from autograder.testing import suite_of
+from autograder.verdict import Verdict
 from tests.helpers import run_on
 from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
 
@@ -15,7 +16,7 @@ OLD_TIMER = """\
         def expire():
             if self.state is _State.IN_PROGRESS:
                 self.state = _State.IDLE
-        asyncio.get_running_loop().call_later(TASK_TIMEOUT, expire)
+        asyncio.get_running_loop().call_later(TASK_TIMEOUT + 1, expire)
 """
 REPORT = "await self._call_with_retries(MapDone(self._name, task.number))"
 OVER = "await self._job_is_over.wait()"
@@ -50,10 +51,10 @@ def run(folder: Path, edit: Edit, test: str, design: str = "") -> Outcome:
         (Edit(WORKER, REPORT, "await asyncio.sleep(9)"), "one_input", "without reporting it"),
         (
             Edit(WORKER, "GetTask(self._name)", "GetTask('w')"),
-            "maps_run_in_parallel",
+            "each_task_runs_once",
             "both sent the name",
         ),
-        (Edit(WORKER, "POLL = 0.1", "POLL = 20"), "task_is_reassigned_after_ten_seconds", "Wait"),
+        (Edit(WORKER, "POLL = 0.1", "POLL = 20"), "task_is_reassigned_after_ten_seconds", "wait"),
     ],
 )
 def test_the_provided_messages_identify_the_program(
@@ -102,4 +103,4 @@ def test_other_messages_are_not_interpreted(
     ],
 )
 def test_a_deviation_passes_other_tests(edit: Edit, test: str, tmp_path: Path) -> None:
-    run(tmp_path, edit, test).must_pass()
+    assert run(tmp_path, edit, test).verdict is Verdict.PASS

@@ -21,7 +21,7 @@ _Search = Callable[[Evidence], Iterator[Mistake]]
 # In each list, a mistake precedes those that it can provoke in a correct program.
 _FALSE_MESSAGES = scheduling.invalid_task, files.wrong_report, files.early_report
 _LOST_DATA = *_FALSE_MESSAGES, scheduling.early_reduce, files.deleted_file
-_BAD_DATA = *_LOST_DATA, files.torn_file, files.shared_temporary
+_BAD_DATA = *_LOST_DATA, files.torn_file, files.shared_temporary, files.rewritten_in_place
 _EXITS = *_FALSE_MESSAGES, scheduling.early_end, liveness.early_worker_exit
 _REPEATS = liveness.unreported_task, scheduling.early_reassignment, scheduling.early_repeat
 _STALLS = (
@@ -49,7 +49,7 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
     req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, files.omitted_input),
     req.ORDERED_VALUES: (scheduling.invalid_task,),
     req.ONE_PARTITION: (scheduling.invalid_task, files.shared_temporary),
-    req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary),
+    req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary, files.rewritten_in_place),
     req.ATOMIC_FILES: (*_BAD_DATA, files.written_in_place),
 }
 # If the coordinator's messages were right, only the workers can have broken these.
@@ -100,12 +100,9 @@ def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
     if is_worker and (match := _NOT_FOUND.search(summary)):
         run = dataclasses.replace(run, not_found=match[1])
         searches = *searches, files.unwritten_file
-    if is_worker and name == "CallTimeout":
-        broken = req.RETRIES if run.job.coordinator.running else req.WORKER_EXITS
-        record = replace(record, rule=broken.rule, expected=broken.expected, at_fault=fault.node)
-    elif mistake := _first(run, searches):
+    if mistake := _first(run, searches):
         return _violation(run, mistake._replace(involved=(*mistake.involved, fault.node)), text)
-    elif run.steps and is_worker:  # another worker may have written the file that this one read
+    if run.steps and is_worker:  # another worker may have written the file that this one read
         record = replace(record, files=req.WORKER_FILES)
     elif (run.steps and run.has_unique_names) or not any(
         (event.kind, event.node) == ("deliver", fault.node) for event in run.events
@@ -124,7 +121,7 @@ def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
 
 def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
     return mistake.requirement.broken(
-        f"{mistake.sentence}\nThe test then failed with: {symptom}",
+        f"{mistake.sentence}. Then: {symptom}",
         at_fault=mistake.at_fault,
         files=req.WORKER_FILES if run.steps and mistake.requirement in _ON_DATA else (),
         involved=(*mistake.involved, run.coordinator),

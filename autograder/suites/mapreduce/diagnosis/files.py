@@ -69,6 +69,21 @@ def written_in_place(run: Evidence) -> Iterator[Mistake]:
             )
 
 
+def rewritten_in_place(run: Evidence) -> Iterator[Mistake]:
+    """Find a file that a second worker opened under its final name, while others could read it."""
+    writers: dict[PurePath, str] = {}
+    for change in run.changes:
+        is_direct = change.operation in WRITING and change.is_final
+        if is_direct and (first := writers.setdefault(change.path, change.node)) != change.node:
+            yield Mistake(
+                req.ATOMIC_FILES,
+                f"{first} had created {change.path.name}, and {change.node} opened it for writing "
+                f"under that final name at {change.now:.1f} s",
+                change.node,
+                (first,),
+            )
+
+
 def shared_temporary(run: Evidence) -> Iterator[Mistake]:
     """Find a worker that opened or deleted another worker's unfinished file."""
     renamed = {(c.node, c.path) for c in run.changes if c.operation in RENAMING}

@@ -17,11 +17,13 @@ _LONG_PAUSE = 5.0  # seconds within which an idle worker must receive an overdue
 
 def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
     """Find a worker that left an unfinished job, without having tried long enough to get a reply."""
-    for worker in sorted(run.job.workers, key=exit_time) if run.missing() else ():
+    first_calls = {call.task: call.begin for call in reversed(run.calls)}
+    unfinished_until = math.inf if run.missing() else max(first_calls.values(), default=0.0)
+    for worker in sorted(run.job.workers, key=exit_time):
         ended = exit_time(worker)
         sent, heard = _messages(run, worker.id, "send"), _messages(run, worker.id, "deliver")
         is_dismissed = run.steps and any(message.type == "exit" for _, message in heard)
-        if ended >= exit_time(run.job.coordinator) or is_dismissed:
+        if ended >= min(unfinished_until, exit_time(run.job.coordinator)) or is_dismissed:
             continue
         times = {message.msg_id: now for now, message in sent if message.msg_id is not None}
         prompt = [
@@ -32,6 +34,8 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
         if round(trying if times else ended - answered, 1) >= req.EARLIEST_GIVE_UP:
             continue
         sentence = f"{worker.id} left the unfinished job at {ended:.1f} s"
+        if worker.exit_status and worker.exit_status.code:
+            sentence += " with an error"
         if heard and heard[-1][1].type == "error":
             text = fields_of(heard[-1][1]).get("text")
             sentence += f", after the coordinator had replied with the error {text!a:.200}"

@@ -16,6 +16,7 @@ from autograder.suites.mapreduce.diagnosis.protocol import (
     Task,
     fields_of,
 )
+from autograder.suites.mapreduce.inputs import count_words
 
 # Times in seconds, with margins for the coordinator's own delays.
 _TOO_EARLY = 9.9  # for a reassignment
@@ -84,6 +85,12 @@ def early_end(run: Evidence) -> Iterator[Mistake]:
             (step.worker,),
         )
     if ended < math.inf and missing and not run.steps:
+        reduced = {call.name for call in run.calls if call.kind == "reduce" and call.end <= ended}
+        if reduced and (keys := count_words(run.contents).keys() - reduced):
+            yield Mistake(
+                req.COMPLETE_AT_EXIT,
+                f"{exited}, although no worker had reduced the key {min(keys)!a} or written {missing[0]}",
+            )
         # A worker may have reported a task without writing its file, so the rule is unknown too.
         yield Mistake(req.PROGRESSES, f"{exited}, although no worker had written {missing[0]}")
 
