@@ -14,6 +14,7 @@ from autograder.checkers.history import short
 from autograder.suites.support.fake_log import ASK, FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.fake_raft import Server, start_server
 from autograder.suites.support.own_group import OWN_LOG, OwnGroup, start_own_group
+from autograder.suites.support.own_layers import Attribution
 from autograder.suites.support.requests import DEPOSED
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.group import SteeredGroup
@@ -100,7 +101,7 @@ async def start_clerks(
 
 def suspect(cluster: Cluster, sender: str) -> str:
     """Return the sender of a wrong message, or "" if the student's lower layers could have caused it."""
-    return sender if cluster.trace.attribute is None else ""
+    return "" if any(isinstance(each, Attribution) for each in cluster.trace.diagnoses) else sender
 
 
 def field_of(reply: Mapping[str, Any], name: str, type: type[ValueT]) -> ValueT:
