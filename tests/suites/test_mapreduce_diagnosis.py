@@ -97,7 +97,7 @@ def test_other_messages_are_not_interpreted(
         (Edit(WORKER, 'f".{name}', 'f"{name}'), "killed_before_renaming"),
         (
             Edit(WORKER, "reduced = (", "if not groups: return\n        reduced = ("),
-            "inputs_as_they_are",
+            "workers_crash",
         ),
         (Edit(COORDINATOR, OVER, f"{OVER}; await asyncio.sleep(35)"), "workers_crash"),
     ],
