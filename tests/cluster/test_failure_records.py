@@ -150,6 +150,14 @@ def test_only_recent_faults_are_listed(failure_of):
     )
 
 
+def test_a_stall_lists_old_faults(failure_of):
+    async def test(cluster):
+        cluster.injected("the disk is full")
+        await within(240, asyncio.Event().wait(), "a reply")
+
+    assert failure_of(test).faults == ("at 0.000 s, the disk is full",)
+
+
 def test_faults_of_earlier_cases_are_omitted(failure_of):
     async def test(cluster):
         for node in cases(cluster, {"first": "n1", "second": "n2"}):

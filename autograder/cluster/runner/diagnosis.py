@@ -35,12 +35,15 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
     if failure.kind is not Kind.UNCLASSIFIED:
         failure = _with_program(cluster, failure)
     evidence = error.evidence if isinstance(error, Violation) else ()
+    is_stall = failure.kind is Kind.PROGRESS
     involved = (failure.at_fault, *failure.involved, *(operation.client for operation in evidence))
     return replace(
         failure,
         involved=tuple(dict.fromkeys(filter(None, involved))),
         suspects=() if failure.at_fault else _suspects(cluster, failure.files, {*involved}),
-        faults=() if failure.stub else recent_faults(cluster.trace, cluster.engine.now, evidence),
+        faults=()
+        if failure.stub
+        else recent_faults(cluster.trace, cluster.engine.now, evidence, is_stall),
     )
 
 

@@ -46,17 +46,19 @@ class _Fault:
         return f"{f'at {begin}' if begin == end else f'from {begin} to {end}'} s, {self.text}"
 
 
-def recent_faults(trace: Trace, now: int, evidence: Sequence[Operation]) -> tuple[str, ...]:
+def recent_faults(
+    trace: Trace, now: int, evidence: Sequence[Operation], is_stall: bool
+) -> tuple[str, ...]:
     """Describe the last few different faults that could have affected a failure, oldest first.
 
     A fault is omitted if it began after the evidence, or ended long before it or before the current
-    test case.
+    test case. A stall is noticed only at a deadline, so its cause may be of any age.
     """
     end = max((operation.returned or now for operation in evidence), default=now)
     begin = min((operation.invoked for operation in evidence), default=now)
     cases = {event.detail: event.now for event in trace.events if event.kind == "case"}
     case = min((cases[label] for label in trace.labels if label in cases), default=0)
-    since = max(begin - _RECENT, min(begin, case))
+    since = max(0 if is_stall and not evidence else begin - _RECENT, min(begin, case))
     latest = {
         fault.text: fault
         for fault in _faults(trace)
