@@ -72,6 +72,7 @@ def _find_out_of_range_read(
                 f"{counted(len(invoked), 'add')} invoked by then can sum to {bound}",
                 *invoked[-_MAX_LISTED:],
                 read,
+                anomaly="impossible-count",
             )
     return None
 
@@ -103,6 +104,7 @@ def _find_wrong_final_read(
         *unknown[-_MAX_LISTED:],
         *right[:1],
         read,
+        anomaly="wrong-total",
     )
 
 

@@ -95,7 +95,9 @@ def failed_final_read(reads: Iterable[Operation], quiet: int) -> Finding | None:
     for read in reads:
         if read.invoked >= quiet and not succeeded(read):
             problem = no_answer(read, "the final read")
-            return fail(f"{read.node} {problem} after the network had healed", read)
+            return fail(
+                f"{read.node} {problem} after the network had healed", read, anomaly="unanswered"
+            )
     return None
 
 
@@ -122,15 +124,19 @@ def _explain_impossible_read(adds: Adds, read: Read, what: str) -> Finding:
         prefix = f"a read on {read.operation.node} returned {what} {short(element)}"
         if (times := keys.count(key)) > 1:
             how = "twice" if times == 2 else f"{times} times"
-            return fail(f"{prefix} {how}", read.operation)
+            return fail(f"{prefix} {how}", read.operation, anomaly="impossible-element")
         if key not in adds:
-            return fail(f"{prefix}, which no client sent", read.operation)
+            return fail(
+                f"{prefix}, which no client sent", read.operation, anomaly="impossible-element"
+            )
         first = adds[key][0]
         if first.invoked > read.end:
-            return fail(f"{prefix} before it was sent", read.operation, first)
+            return fail(
+                f"{prefix} before it was sent", read.operation, first, anomaly="impossible-element"
+            )
         if all(map(_was_rejected, adds[key])):
             why = f"although {first.node} rejected it with {error_name(first.error or 0)}"
-            return fail(f"{prefix}, {why}", read.operation, *adds[key])
+            return fail(f"{prefix}, {why}", read.operation, *adds[key], anomaly="rejected-update")
     raise AssertionError("the read has no impossible element")
 
 
@@ -152,6 +158,7 @@ def _find_lost_element(
                 f"although {_describe_proof(since)} {at(since.returned)}",
                 *([added, since] if since.name == "read" else [since]),
                 operation,
+                anomaly="missing-element",
             )
     return None
 

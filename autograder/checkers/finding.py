@@ -44,6 +44,8 @@ class Finding:
         cycle: The dependency cycle, if the violation is one. The last edge leads back to the first.
         fewest: False if minimization stopped early, so that a subset of `evidence` may also be a
             counterexample.
+        anomaly: The type of the violation, such as "duplicate-id" or "G1c". The linearizability
+            checker leaves it empty.
     """
 
     verdict: Verdict
@@ -52,6 +54,7 @@ class Finding:
     states: int = 0
     cycle: tuple[Dependency, ...] = ()
     fewest: bool = True
+    anomaly: str = ""
 
 
 class Judgement(NamedTuple):
@@ -66,7 +69,8 @@ class Judgement(NamedTuple):
     figures: Mapping[str, Any] = {}
 
 
-def fail(sentence: str, *evidence: Operation) -> Finding:
+def fail(sentence: str, *evidence: Operation, anomaly: str = "") -> Finding:
     """Build a failed finding that lists each operation of the evidence once, in invocation order."""
     distinct = {id(op): op for op in evidence}.values()
-    return Finding(Verdict.FAIL, sentence, tuple(sorted(distinct, key=lambda op: op.invoked)))
+    ordered = tuple(sorted(distinct, key=lambda op: op.invoked))
+    return Finding(Verdict.FAIL, sentence, ordered, anomaly=anomaly)

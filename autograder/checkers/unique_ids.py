@@ -48,7 +48,9 @@ def _find_null_id(done: Iterable[Operation]) -> Finding | None:
     for op in done:
         if op.result is None:
             return fail(
-                f"{op.node} returned null instead of an ID to {op.client} {at(op.returned)}", op
+                f"{op.node} returned null instead of an ID to {op.client} {at(op.returned)}",
+                op,
+                anomaly="null-id",
             )
     return None
 
@@ -65,4 +67,5 @@ def _find_duplicate(twice: Iterable[list[Operation]]) -> Finding | None:
         f"{one.node} had already returned it to {one.client} {at(one.returned)}",
         one,
         other,
+        anomaly="duplicate-id",
     )

@@ -79,12 +79,13 @@ def _check_was_sent(records: Records, key: str, place: Assignment) -> Finding | 
     send, poll = records.sends.get(place.message), place.witness
     prefix = f"a poll on {poll.node} {at(poll.returned)} returned message {place.message} for key {key!r}"
     if send is None:
-        return fail(f"{prefix}, which no client sent", poll)
+        return fail(f"{prefix}, which no client sent", poll, anomaly="wrong-poll")
     if send.args[0] != key:
         return fail(
             f"{prefix}, but {send.client} had sent it to key {send.args[0]!r} {at(send.invoked)}",
             send,
             poll,
+            anomaly="wrong-poll",
         )
     if send.error is not None:
         return fail(
@@ -92,6 +93,7 @@ def _check_was_sent(records: Records, key: str, place: Assignment) -> Finding | 
             "which guarantees that the send has no effect",
             send,
             poll,
+            anomaly="rejected-update",
         )
     return None
 
@@ -105,6 +107,7 @@ def _check_offset_unique(key: str, before: Assignment | None, place: Assignment)
         f"{describe_witness(before.witness)}) and {place.message} ({describe_witness(place.witness)})",
         before.witness,
         place.witness,
+        anomaly="wrong-offset",
     )
 
 
@@ -118,6 +121,7 @@ def _check_message_unique(key: str, before: Assignment | None, place: Assignment
         f"({describe_witness(place.witness)})",
         before.witness,
         place.witness,
+        anomaly="wrong-offset",
     )
 
 
@@ -131,6 +135,7 @@ def _find_unexpected_message(records: Records) -> Finding | None:
                     f"{poll.client} polled {poll.node} {at(poll.invoked)} for keys "
                     f"{', '.join(sorted(requested))} but got messages for key {key!r}",
                     poll,
+                    anomaly="wrong-poll",
                 )
             for _, message in entries:
                 send = records.sends.get(message)
@@ -140,5 +145,6 @@ def _find_unexpected_message(records: Records) -> Finding | None:
                         f"{key!r}, which {send.client} sent only {at(send.invoked)}",
                         poll,
                         send,
+                        anomaly="wrong-poll",
                     )
     return None

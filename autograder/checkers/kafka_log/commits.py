@@ -46,6 +46,7 @@ def find_forgotten_or_invented_commit(records: Records, quiet: int) -> Finding |
                     _describe_stale_listing(listing, key, newest, newest.args[0][key]),
                     newest,
                     listing,
+                    anomaly="wrong-listing",
                 )
     return _find_uncommitted_offset(records, 0)
 
@@ -90,6 +91,7 @@ def find_stale_listing(records: Records) -> Finding | None:
                     _describe_stale_listing(listing, key, witness, witness.args[0][key]),
                     witness,
                     listing,
+                    anomaly="wrong-listing",
                 )
     return None
 
@@ -114,7 +116,10 @@ def _find_decreasing_listing(records: Records) -> Finding | None:
             offset, witness = known.get(key, (-1, listing))
             if listing.result.get(key, -1) < offset:
                 return fail(
-                    _describe_stale_listing(listing, key, witness, offset), witness, listing
+                    _describe_stale_listing(listing, key, witness, offset),
+                    witness,
+                    listing,
+                    anomaly="wrong-listing",
                 )
     return None
 
@@ -163,5 +168,6 @@ def _find_uncommitted_offset(records: Records, nothing: int) -> Finding | None:
                     f"to {listing.client} {at(listing.returned)}, but no client had tried to commit {most}",
                     witness,
                     listing,
+                    anomaly="wrong-listing",
                 )
     return None

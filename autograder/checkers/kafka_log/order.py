@@ -33,12 +33,20 @@ def _check_increasing(poll: Operation, key: str, start: int, entries: Entries) -
         f"{poll.client} polled key {key!r} on {poll.node} from offset {start} {at(poll.invoked)}"
     )
     if entries[0][0] < start:
-        return fail(f"{prefix} and got offset {entries[0][0]}, which is lower", poll)
+        return fail(
+            f"{prefix} and got offset {entries[0][0]}, which is lower", poll, anomaly="wrong-poll"
+        )
     for (before, _), (after, message) in pairwise(entries):
         if after == before:
-            return fail(f"{prefix} and got message {message} at offset {after} twice", poll)
+            return fail(
+                f"{prefix} and got message {message} at offset {after} twice",
+                poll,
+                anomaly="wrong-poll",
+            )
         if after < before:
-            return fail(f"{prefix} and got offset {after} after offset {before}", poll)
+            return fail(
+                f"{prefix} and got offset {after} after offset {before}", poll, anomaly="wrong-poll"
+            )
     return None
 
 
@@ -62,6 +70,7 @@ def _check_no_skip(
         f"{describe_witness(assignment.witness)}",
         assignment.witness,
         poll,
+        anomaly="wrong-poll",
     )
 
 
@@ -79,6 +88,7 @@ def find_reordered_send(records: Records) -> Finding | None:
                 f"{send.args[1]} {at(send.invoked)}, which got offset {send.result}",
                 before,
                 send,
+                anomaly="wrong-offset",
             )
         last[send.client, send.args[0]] = send
     return None
@@ -106,6 +116,7 @@ def find_lost_message(records: Records, places: Assignments, quiet: int) -> Find
                 send,
                 first.witness,
                 poll,
+                anomaly="missing-message",
             )
     return None
 

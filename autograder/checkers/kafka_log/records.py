@@ -59,7 +59,9 @@ def find_failed_final_request(history: Iterable[Operation], quiet: int) -> Findi
                 else "the final request for committed offsets"
             )
             problem = no_answer(op, request)
-            return fail(f"{op.node} {problem} after the network had healed", op)
+            return fail(
+                f"{op.node} {problem} after the network had healed", op, anomaly="unanswered"
+            )
     return None
 
 

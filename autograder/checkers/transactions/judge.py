@@ -83,7 +83,9 @@ def judge_transactions(
     # Report the anomaly with the fewest transactions. Ties go to the most severe.
     clearest = min(violations, key=lambda anomaly: len(anomaly.evidence))
     sentence = explanations.failure_message(clearest, level)
-    finding = Finding(Verdict.FAIL, sentence, clearest.evidence, cycle=clearest.cycle)
+    finding = Finding(
+        Verdict.FAIL, sentence, clearest.evidence, cycle=clearest.cycle, anomaly=clearest.name
+    )
     return Judgement(finding, figures)
 
 

@@ -47,5 +47,5 @@ class Echo:
         for op in history:
             if succeeded(op) and key_of(op.result) != key_of(op.args[0]):
                 sentence = f"{op.node} echoed {short(op.result)}; expected {short(op.args[0])}"
-                return Judgement(Finding(Verdict.FAIL, sentence, (op,)))
+                return Judgement(Finding(Verdict.FAIL, sentence, (op,), anomaly="wrong-echo"))
         return Judgement(Finding(Verdict.PASS))
