@@ -9,11 +9,15 @@ real directory (`in_process.py`).
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from dataclasses import replace
 from random import Random
 from typing import Any, NamedTuple, Protocol
 
+from autograder.suites.storage import requirements as req
+from autograder.testing import Kind, Requirement
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
+FAILED, DAMAGED = 1002, 1003  # the codes of `StorageFailed` and `StorageDamaged`
 MIB = 1 << 20
 MANY_KEYS = 200
 TEXTS = (
@@ -104,9 +108,10 @@ async def order_of_items(store: Store) -> None:
     await expect_items(store, {key: Entry(key.upper(), 1) for key in keys})
     await put(store, "a", "changed", 1)
     actual = [key for key, _ in await store.items()]
-    assert actual == sorted(keys), (
-        f"after a second put of 'a', items() returned the keys {actual!r:.300}; expected key order"
-    )
+    if actual != sorted(keys):
+        raise req.LISTING.broken(
+            f"after a second put of 'a', items() returned the keys {actual!r:.300}; expected key order"
+        )
 
 
 async def items_by_prefix(store: Store) -> None:
@@ -122,12 +127,15 @@ async def items_by_prefix(store: Store) -> None:
         expected = [(key, Entry("v", 1)) for key in sorted(keys) if key.startswith(prefix)]
         returned = dict(actual)
         for key, _ in expected:
-            assert key in returned, (
-                f"items({short(prefix)}) lacks the key {short(key)}; expected every key with that prefix"
+            if key not in returned:
+                raise req.LISTING.broken(
+                    f"items({short(prefix)}) lacks the key {short(key)}; "
+                    "expected every key with that prefix"
+                )
+        if actual != expected:
+            raise req.LISTING.broken(
+                f"items({short(prefix)}) returned {short(actual)}; expected {short(expected)}"
             )
-        assert actual == expected, (
-            f"items({short(prefix)}) returned {short(actual)}; expected {short(expected)}"
-        )
 
 
 async def large_values(store: Store) -> None:
@@ -158,7 +166,7 @@ async def many_keys(store: Store) -> None:
         await put(store, key, entry.value, 0)
     await expect_items(store, expected)
     await reopen(store)
-    await expect_items(store, expected)
+    await expect_items(store, expected, req.REOPENED)
 
 
 async def reopening(store: Store) -> None:
@@ -169,14 +177,14 @@ async def reopening(store: Store) -> None:
     for key, entry in expected.items():
         await put(store, key, *entry._replace(version=entry.version - 1))
     await reopen(store)
-    await expect_items(store, expected)
+    await expect_items(store, expected, req.REOPENED)
     await expect_error(store.put("k", "wrong", 1), PreconditionFailed, "put('k') with version 1")
     await put(store, "k", "three", 2)
     await reopen(store)
-    await expect_items(store, {**expected, "k": Entry("three", 3)})
+    await expect_items(store, {**expected, "k": Entry("three", 3)}, req.REOPENED)
     await put(store, "k", "three", 3)  # the same value still gets a new version
     await reopen(store)
-    await expect(store, "k", "three", 4)
+    await expect(store, "k", "three", 4, req.REOPENED)
 
 
 async def random_operations(store: Store) -> None:
@@ -194,9 +202,9 @@ async def random_operations(store: Store) -> None:
             await expect_error(
                 store.put(key, "wrong", version), error, f"put({key!r}) with version {version}"
             )
-        if random.random() < 0.1:
+        if reopened := random.random() < 0.1:
             await reopen(store)
-        await expect_items(store, expected)
+        await expect_items(store, expected, req.REOPENED if reopened else req.STORED_ENTRIES)
 
 
 async def exclusive_access(store: Store) -> None:
@@ -204,19 +212,20 @@ async def exclusive_access(store: Store) -> None:
     await store.open()
     await put(store, "k", "one", 0)
     await expect_error(
-        store.open(), Unavailable, "opening a second storage on a disk that is in use"
+        store.open(), Unavailable, "opening a second storage on a disk that is in use", req.ONE_USER
     )
     await put(store, "k", "two", 1)
     await expect_error(
-        store.open(), Unavailable, "opening a second storage on that disk after a put"
+        store.open(), Unavailable, "opening a second storage on that disk after a put", req.ONE_USER
     )
     await expect(store, "k", "two", 2)
     await reopen(store)
-    await expect(store, "k", "two", 2)
+    await expect(store, "k", "two", 2, req.REOPENED)
     await expect_error(
         store.open(),
         Unavailable,
         "opening a second storage on that disk after the first was closed and reopened",
+        req.ONE_USER,
     )
 
 
@@ -241,7 +250,7 @@ async def must_open(store: Store, when: str) -> None:
     """Open the storage, which must succeed. `when` starts the failure message."""
     error = await error_of(store.open())
     if error is not None:
-        raise AssertionError(
+        raise unexpected(error, "open").broken(
             f"{when}, opening the storage {describe_outcome(error)}; expected success"
         )
 
@@ -250,31 +259,37 @@ async def put(store: Store, key: str, value: str, version: int) -> None:
     """Run a put, which must succeed."""
     error = await error_of(store.put(key, value, version))
     if error is not None:
-        raise AssertionError(
+        raise unexpected(error, "put").broken(
             f"put({short(key)}) with version {version} {describe_outcome(error)}; expected success"
         )
 
 
-async def expect(store: Store, key: str, value: str, version: int) -> None:
+async def expect(
+    store: Store, key: str, value: str, version: int, requirement: Requirement = req.STORED_ENTRIES
+) -> None:
     """Check that `get` returns this value and version."""
     expected = f"{short(value)} with version {version}"
     try:
         actual = await store.get(key)
     except KeyDoesNotExist:
-        raise AssertionError(
+        raise requirement.broken(
             f"get({short(key)}) raised KeyDoesNotExist; expected {expected}"
         ) from None
     observed = f"get({short(key)}) returned {short(actual.value)} with version {actual.version}"
-    assert actual == (value, version), f"{observed}; expected {expected}"
+    if actual != (value, version):
+        raise requirement.broken(f"{observed}; expected {expected}")
 
 
-async def expect_items(store: Store, wanted: dict[str, Entry]) -> None:
+async def expect_items(
+    store: Store, wanted: dict[str, Entry], requirement: Requirement = req.STORED_ENTRIES
+) -> None:
     """Check that `items` returns exactly these entries, in key order."""
     actual = await store.items()
     if difference := describe_difference(dict(actual), wanted):
-        raise AssertionError(f"items() {difference}")
+        raise requirement.broken(f"items() {difference}")
     keys = [key for key, _ in actual]
-    assert keys == sorted(wanted), f"items() returned the keys {short(keys)}; expected key order"
+    if keys != sorted(wanted):
+        raise req.LISTING.broken(f"items() returned the keys {short(keys)}; expected key order")
 
 
 def describe_difference(actual: Mapping[str, object], expected: Mapping[str, object]) -> str:
@@ -289,11 +304,28 @@ def describe_difference(actual: Mapping[str, object], expected: Mapping[str, obj
     return ""
 
 
-async def expect_error(operation: Awaitable[Any], error: type[RPCError], what: str) -> None:
+async def expect_error(
+    operation: Awaitable[Any],
+    error: type[RPCError],
+    what: str,
+    requirement: Requirement = req.VERSION_CHECK,
+) -> None:
     """Check that an operation raises `error`. `what` describes the operation."""
     actual = await error_of(operation)
     if actual is None or actual.code != error.code:
-        raise AssertionError(f"{what} {describe_outcome(actual)}; expected {error.__name__}")
+        if actual is not None:  # the wrong exception loses no data
+            requirement = replace(requirement, kind=Kind.ERROR, guarantee="")
+        raise requirement.broken(f"{what} {describe_outcome(actual)}; expected {error.__name__}")
+
+
+def unexpected(error: RPCError, method: str) -> Requirement:
+    """Return the requirement that a method of `Store` or `CrashStore` broke by raising an error."""
+    if error.code == DAMAGED:
+        return req.CRASH_SAFE if method == "recover" else req.VALID_FILE
+    if error.code in (KeyDoesNotExist.code, PreconditionFailed.code):
+        return req.VALID_CALL if method == "put" else req.STORED_ENTRIES
+    is_locked = method in ("open", "recover") and error.code == Unavailable.code
+    return req.RELEASED if is_locked or method == "close" else req.ERROR_TYPE
 
 
 async def error_of(operation: Awaitable[Any]) -> RPCError | None:

@@ -11,6 +11,7 @@ from collections.abc import Callable, Coroutine
 from random import Random
 from typing import Any
 
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import describe_difference
 from autograder.suites.storage.crash_simulation import (
     CrashStore,
@@ -69,11 +70,12 @@ async def reads_are_durable(store: CrashStore, random: Random) -> None:
             recovered = await checker.check_power_loss(
                 disk, point, "the power failed following a kill"
             )
-            assert recovered == read, (
-                f"the process was killed {point.when}, and the storage was reopened and read; "
-                "after a power failure it "
-                f"{describe_difference(recovered, read)}"
-            )
+            if recovered != read:
+                raise req.DURABLE_READ.broken(
+                    f"the process was killed {point.when}, and the storage was reopened and read; "
+                    "after a power failure it "
+                    f"{describe_difference(recovered, read)}"
+                )
 
 
 CRASH_CHECKS: tuple[CrashCheck, ...] = (

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import Entry, describe_difference
 from autograder.suites.storage.in_node import NodeStorage
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, SessionLost
@@ -51,11 +52,12 @@ class CrashLoop:
         self._stored = recovered.get(KEY, Entry("", 0))
         when = f"after {crash} in or after put {self._number}, the storage"
         if self._stored not in (before, new) or recovered.keys() - {KEY}:
-            raise AssertionError(f"{when} {describe_difference(recovered, {KEY: before})}")
+            raise req.CRASH_SAFE.broken(f"{when} {describe_difference(recovered, {KEY: before})}")
 
     def check_leftovers(self) -> None:
         """Check that the kills have not left more than `_MAX_FILES` files."""
         names = Disk(self._store.simulated.perform).names()
-        assert len(names) <= _MAX_FILES, (
-            f"the kills left {len(names)} files ({', '.join(names)}); the limit is {_MAX_FILES}"
-        )
+        if len(names) > _MAX_FILES:
+            raise req.FEW_FILES.broken(
+                f"the kills left {len(names)} files ({', '.join(names)}); the limit is {_MAX_FILES}"
+            )

@@ -14,8 +14,16 @@ from random import Random
 from typing import NamedTuple, Protocol
 
 from autograder.checkers import Operation
-from autograder.suites.storage.conformance import Entry, Store, describe_difference, put, short
-from autograder.testing import SimulatedDisk, Violation
+from autograder.suites.storage import requirements as req
+from autograder.suites.storage.conformance import (
+    Entry,
+    Store,
+    describe_difference,
+    put,
+    short,
+    unexpected,
+)
+from autograder.testing import SimulatedDisk
 from labs.node import Disk, RPCError
 from labs.node.disk import DiskOperation
 
@@ -47,6 +55,9 @@ class CrashStore(Store, Protocol):
 
     def disk_times(self, since: int) -> Sequence[int]:
         """Return the times of the disk operations after `since`, if the store records them."""
+
+    def announce_crash(self, how: str) -> None:
+        """Describe a simulated crash in advance, in case the recovery ends the storage's process."""
 
     def record_crash(self, at: int, how: str, put: int) -> Sequence[Operation]:
         """Record the simulated crash that made a check fail, and return the operations involved.
@@ -199,16 +210,19 @@ class RecoveryChecker:
         """
         self._store.simulated.become(disk)
         crash = f"{how} {point.when}"
+        self._store.announce_crash(crash)
         try:
             recovered = await self._store.recover()
         except RPCError as error:
             evidence = self._store.record_crash(point.at, crash, point.put)
-            raise Violation(
+            raise unexpected(error, "recover").broken(
                 f"when {crash}, the storage failed to open: {error}", evidence
             ) from None
         if recovered not in self._states[point.done : point.done + 2]:
             evidence = self._store.record_crash(point.at, crash, point.put)
-            raise Violation(f"when {crash}, {self._describe_loss(recovered, point.done)}", evidence)
+            raise req.CRASH_SAFE.broken(
+                f"when {crash}, {self._describe_loss(recovered, point.done)}", evidence
+            )
         return recovered
 
     def _describe_loss(self, recovered: Entries, done: int) -> str:
@@ -217,4 +231,6 @@ class RecoveryChecker:
             if recovered == state:
                 key = short(self._puts[n].key)
                 return f"put {n + 1} (of the key {key}) was lost, although it had been acknowledged"
-        return f"the storage {describe_difference(recovered, self._states[done])}"
+        allowed = self._states[done : done + 2]
+        closest = min(allowed, key=lambda state: len(state.items() ^ recovered.items()))
+        return f"the storage {describe_difference(recovered, closest)}"

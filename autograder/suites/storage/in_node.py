@@ -7,11 +7,14 @@ from pathlib import Path
 from typing import Any
 
 from autograder.checkers import Operation
-from autograder.suites.storage.conformance import Entries, Entry
+from autograder.cluster.runner.judgment import failure_message
+from autograder.suites.storage.conformance import DAMAGED as DAMAGED
+from autograder.suites.storage.conformance import FAILED as FAILED
+from autograder.suites.storage.conformance import Entries, Entry, unexpected
 from autograder.testing import Cluster, Session
+from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
-FAILED, DAMAGED = 1002, 1003  # the codes of `StorageFailed` and `StorageDamaged`
 STORAGE = {"$class": "storage/file.py:FileStorage"}
 
 
@@ -28,6 +31,14 @@ class NodeStorage:
         self._session = session
         self.member = session.member
         self.simulated = session.member.disk
+        cluster.trace.diagnoses.append(self._diagnose)
+
+    def _diagnose(self, error: Exception) -> Exception | None:
+        """Cite a requirement for an error of the storage that no check has caught."""
+        own = [op for op in self._cluster.history if op.client == self._session.id]
+        if not (isinstance(error, RPCError) and own and own[-1] == self._cluster.history[-1]):
+            return None
+        return unexpected(error, own[-1].name).broken(failure_message(error))
 
     async def open(self) -> None:
         """Create a new storage object on the disk, without closing an earlier one."""
@@ -73,8 +84,13 @@ class NodeStorage:
         recent = takewhile(lambda event: event.now > since, reversed(self._cluster.trace.events))
         return sorted(event.now for event in recent if event.kind == "disk")
 
+    def announce_crash(self, how: str) -> None:
+        """Make a simulated crash the fault that a failure report lists."""
+        set_fault(self._cluster, how)
+
     def record_crash(self, at: int, how: str, put: int) -> list[Operation]:
         """Add a simulated crash to the trace, and return its put and the most recent operation."""
+        self._cluster.trace.injected.clear()  # the event replaces the announcement
         self._cluster.trace.add(at, "strike", self.member.id, detail=how)
         puts = [operation for operation in self._cluster.history if operation.name == "put"]
         return [puts[put - 1], self._session.last]
@@ -99,3 +115,9 @@ async def start_storage(cluster: Cluster) -> NodeStorage:
     [session] = await cluster.clients(1, f"{APPS}/holder.py:Holder", storage=STORAGE)
     cluster.set_label(session, "storage")
     return NodeStorage(cluster, session)
+
+
+def set_fault(cluster: Cluster, fault: str) -> None:
+    """Record a simulated fault for failure reports, in place of those of the test's earlier cases."""
+    cluster.trace.injected.clear()
+    cluster.injected(fault)

@@ -65,6 +65,9 @@ class OnSimulatedDisk(LocalStorage):
         """Return no times, because this store has no trace."""
         return []
 
+    def announce_crash(self, how: str) -> None:
+        """Do nothing, because there is no report."""
+
     def record_crash(self, at: int, how: str, put: int) -> list[Operation]:
         """Return no evidence, because there is no history or diagram."""
         return []

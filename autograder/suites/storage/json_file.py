@@ -3,9 +3,12 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+
+import msgspec
 
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import Entry, describe_difference, short
 from autograder.testing import SimulatedDisk
 from labs.node import Disk
@@ -37,7 +40,31 @@ def disk_with(content: bytes) -> SimulatedDisk:
     return disk
 
 
-def problem_with(content: bytes, entries: Mapping[str, Entry]) -> str:
+def check_complete(content: bytes, states: Iterable[Mapping[str, Entry]], when: str = "") -> None:
+    """Check that a file holds one of these states, in any layout. `when` starts the message."""
+    problems = [problem_with(content, state, any_layout=True) for state in states]
+    if all(problems):
+        requirement = req.FORMAT if _has_other_format(content) else req.COMPLETE_FILE
+        raise requirement.broken(f"{when}{FILE} {problems[0]}")
+
+
+class _FileEntry(msgspec.Struct, forbid_unknown_fields=True):
+    value: object
+    version: object
+
+
+def _has_other_format(content: bytes) -> bool:
+    """Return whether a file is neither a store in the required schema nor the start of one."""
+    try:
+        msgspec.json.decode(content, type=dict[str, _FileEntry])
+    except msgspec.ValidationError:
+        return True
+    except (msgspec.DecodeError, UnicodeError):
+        return content[:1] not in b"{\0"
+    return False
+
+
+def problem_with(content: bytes, entries: Mapping[str, Entry], any_layout: bool = False) -> str:
     """Describe how `content` differs from a correct file with these entries, or return "".
 
     The description completes the sentence "store.json ...".
@@ -52,7 +79,7 @@ def problem_with(content: bytes, entries: Mapping[str, Entry]) -> str:
     if not isinstance(parsed, dict):
         return f"does not contain a JSON object: {short(content)}"
     plain = {key: entry._asdict() for key, entry in entries.items()}
-    if parsed != plain:
+    if any_layout or parsed != plain:
         return describe_difference(parsed, plain)
     return _first_difference(text.rstrip("\n").split("\n"), text_of(entries).split("\n"))
 

@@ -1,6 +1,6 @@
 """The rules of the `storage` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import Rule
+from autograder.testing import Kind, Requirement, Rule
 
 VERSIONS = Rule("storage", "Versions", 1)
 THE_FILE = Rule("storage", "The file", 2)
@@ -8,3 +8,142 @@ DURABILITY = Rule("storage", "Durability", 3)
 CORRUPTION = Rule("storage", "Corruption", 4)
 EXCLUSIVE_ACCESS = Rule("storage", "Exclusive access", 5)
 ERRORS = Rule("storage", "Errors", 6)
+
+STORED_ENTRIES = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "Each key has the value of its last successful put, and a version that counts its puts.",
+    "correct reads",
+)
+LISTING = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "`items` returns the entries with the prefix, in key order, as of the time of the call.",
+    "correct reads",
+)
+VERSION_CHECK = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "A wrong version raises `PreconditionFailed`, and a missing key raises `KeyDoesNotExist`.",
+    "conditional puts",
+)
+VALID_CALL = Requirement(
+    VERSIONS, Kind.ERROR, "A put succeeds if it has the stored version, or version 0 for a new key."
+)
+LINEARIZABLE = Requirement(
+    VERSIONS,
+    Kind.SAFETY,
+    "A put succeeds only with the stored version, and a get returns the last successful put.",
+    "conditional puts",
+)
+THROUGHPUT = Requirement(
+    VERSIONS,
+    Kind.PROGRESS,
+    "The server handles at least 200 requests per second, so no method of the storage sleeps.",
+)
+
+COMPLETE_FILE = Requirement(
+    THE_FILE,
+    Kind.SAFETY,
+    "At every moment, `store.json` is complete and contains every acknowledged put.",
+    "the file's integrity",
+)
+FORMAT = Requirement(
+    THE_FILE, Kind.DEVIATION, "`store.json` has the format given in the docstring of `FileStorage`."
+)
+FEW_FILES = Requirement(
+    THE_FILE, Kind.COST, "The disk holds at most ten files, even after many kills."
+)
+
+REOPENED = Requirement(
+    DURABILITY,
+    Kind.SAFETY,
+    "A newly opened storage has all stored entries, with their values and versions.",
+    "durability",
+)
+CRASH_SAFE = Requirement(
+    DURABILITY,
+    Kind.SAFETY,
+    "A crash loses no acknowledged put, and an interrupted put takes effect completely or not at "
+    "all.",
+    "durability",
+)
+DURABLE_READ = Requirement(
+    DURABILITY,
+    Kind.SAFETY,
+    "An entry that the storage has returned survives a power failure, even if its put did not "
+    "succeed.",
+    "durability",
+)
+DURABLE_PUT = Requirement(
+    DURABILITY,
+    Kind.SAFETY,
+    "`put` returns only when its entry is durable, whether or not a disk operation has failed.",
+    "durability",
+)
+RESTARTS = Requirement(
+    DURABILITY, Kind.PROGRESS, "After a crash, the storage opens again and serves its entries."
+)
+
+DAMAGE_DETECTED = Requirement(
+    CORRUPTION,
+    Kind.SAFETY,
+    "The storage does not open on a file that no `FileStorage` could have written.",
+    "corruption detection",
+)
+DAMAGE_PRESERVED = Requirement(
+    CORRUPTION,
+    Kind.SAFETY,
+    "A corrupted file stays unchanged, so that someone can repair it.",
+    "the preservation of corrupted files",
+)
+DAMAGE_REPORTED = Requirement(
+    CORRUPTION, Kind.ERROR, "Opening a corrupted file raises `StorageDamaged`."
+)
+DAMAGE_NAMED = Requirement(CORRUPTION, Kind.DEVIATION, "`StorageDamaged` names the corrupted file.")
+VALID_FILE = Requirement(
+    CORRUPTION,
+    Kind.ERROR,
+    "A file that a `FileStorage` wrote opens without an error, with or without a final newline.",
+)
+
+ONE_USER = Requirement(
+    EXCLUSIVE_ACCESS,
+    Kind.SAFETY,
+    "While one storage object uses a disk, creating another raises `Unavailable`.",
+    "exclusive access",
+)
+LOCK_FIRST = Requirement(
+    EXCLUSIVE_ACCESS,
+    Kind.SAFETY,
+    "A storage has every entry that another storage put just before this one locked the disk.",
+    "exclusive access",
+)
+RELEASED = Requirement(
+    EXCLUSIVE_ACCESS,
+    Kind.ERROR,
+    "`close` always releases the disk, and so does the end of the process.",
+)
+
+FULL_DISK = Requirement(
+    ERRORS, Kind.SAFETY, "A put that doesn't fit on the disk raises `Unavailable`.", "durability"
+)
+NO_EFFECT = Requirement(
+    ERRORS,
+    Kind.SAFETY,
+    "A put raises `Unavailable` only if it has changed no entry, in memory or on the disk.",
+    "definite errors",
+)
+READ_ERROR = Requirement(
+    ERRORS,
+    Kind.SAFETY,
+    "If `__init__` cannot read the file, it raises an exception instead of opening without the "
+    "entries.",
+    "durability",
+)
+ERROR_TYPE = Requirement(
+    ERRORS,
+    Kind.ERROR,
+    "A valid call fails only if the disk is full or has failed, with `Unavailable` or "
+    "`StorageFailed`.",
+)

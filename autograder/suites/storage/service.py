@@ -5,8 +5,19 @@ from __future__ import annotations
 import asyncio
 from random import Random
 
+from autograder.checkers import VersionedStore
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.in_node import APPS, STORAGE
-from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member, Session
+from autograder.testing import (
+    DIE,
+    GO,
+    Cluster,
+    CrashDecision,
+    FileAccess,
+    Member,
+    Session,
+    assert_linearizable,
+)
 from labs.node import KeyDoesNotExist, RPCError
 
 _KEYS = ("a", "b")
@@ -62,13 +73,40 @@ class Service:
         crashing.cancel()
         await working
 
+    def check_history(self) -> None:
+        """Check that the clients' operations are linearizable."""
+        is_crash_to_blame = (
+            self._cluster.trace.count("crash") and self._is_correct_between_crashes()
+        )
+        with (req.CRASH_SAFE if is_crash_to_blame else req.LINEARIZABLE).checking():
+            assert_linearizable(self._cluster.history, VersionedStore)
+
+    def _is_correct_between_crashes(self) -> bool:
+        """Return whether the successful replies of each incarnation agree on the keys' versions."""
+        requests, versions = {}, dict[str, int]()
+        for event in self._cluster.trace.events:
+            if event.kind == "crash":
+                versions.clear()
+            if event.kind != "send" or (message := event.message) is None:
+                continue
+            if message.type in ("get", "put"):
+                requests[message.src, message.msg_id] = message.body
+            elif request := requests.get((message.dest, message.in_reply_to)):
+                version = (request | message.body).get("version")
+                if message.type == "error" or not isinstance(version, int):
+                    continue
+                if versions.get(request["key"], version) != version:
+                    return False
+                versions[request["key"]] = version + (message.type == "put_ok")
+        return True
+
     async def _crash(self) -> None:
         cluster, random, server = self._cluster, self._cluster.random, self._server
         while True:
             await asyncio.sleep(random.uniform(_KILL_WINDOW, 0.3))
             if not server.running:
                 advice = "; ".join(server.printed("advice")[-1:])
-                raise AssertionError(f"the server exited unexpectedly: {advice}")
+                raise req.RESTARTS.broken(f"the server exited unexpectedly: {advice}")
             self._countdown = random.randrange(9)
             await asyncio.sleep(_KILL_WINDOW)
             self._countdown = None

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import (
     Entry,
     describe_outcome,
@@ -17,10 +18,16 @@ from autograder.suites.storage.crash_simulation import (
     power_failures,
     record_steps,
 )
-from autograder.suites.storage.in_node import FAILED, NodeStorage, start_storage
-from autograder.suites.storage.json_file import FILE, content_of, disk_with, problem_with, text_of
-from autograder.testing import Cluster, SimulatedDisk, enforces, points
-from labs.node import RPCError, Unavailable
+from autograder.suites.storage.in_node import FAILED, NodeStorage, set_fault, start_storage
+from autograder.suites.storage.json_file import (
+    FILE,
+    check_complete,
+    content_of,
+    disk_with,
+    text_of,
+)
+from autograder.testing import Cluster, Requirement, SimulatedDisk, enforces, points
+from labs.node import KeyDoesNotExist, RPCError, Unavailable
 
 OLD, NEW = {"k": Entry("one", 1)}, {"k": Entry("two", 2)}
 
@@ -34,23 +41,32 @@ async def test_full(cluster: Cluster) -> None:
     await store.open()
     await store.put("k", "one", 0)
     before = content_of(disk)
+    cluster.injected("the disk is almost full")
     for capacity in range(len(before), len(before) + 5000, 163):
         disk.capacity = capacity
         await expect_error(
-            store.put("k", "x" * 5000, 1), Unavailable, "a put that doesn't fit on the disk"
+            store.put("k", "x" * 5000, 1),
+            Unavailable,
+            "a put that doesn't fit on the disk",
+            req.FULL_DISK,
         )
         await expect_error(
-            store.put("new", "x" * 5000, 0), Unavailable, "a put that doesn't fit on the disk"
+            store.put("new", "x" * 5000, 0),
+            Unavailable,
+            "a put that doesn't fit on the disk",
+            req.FULL_DISK,
         )
-        await expect_items(store, OLD)
-        assert content_of(disk) == before, (
-            f"{FILE} was changed by a put that didn't fit on the disk; expected no change"
-        )
+        await expect_items(store, OLD, req.NO_EFFECT)
+        if content_of(disk) != before:
+            raise req.NO_EFFECT.broken(
+                f"{FILE} was changed by a put that didn't fit on the disk; expected no change"
+            )
     await put(store, "k", "two", 1)
     await expect(store, "k", "two", 2)
     await store.kill()
     recovered = await store.recover()
-    assert recovered == NEW, f"after a kill, the storage holds {recovered}; expected {NEW}"
+    if recovered != NEW:
+        raise req.CRASH_SAFE.broken(f"after a kill, the storage holds {recovered}; expected {NEW}")
 
 
 @points(4)
@@ -67,6 +83,7 @@ async def test_failing(cluster: Cluster) -> None:
         await store.open()
         await store.put("k", "one", 0)
         context = f"with a disk on which {' and '.join(map(repr, failing))} operations fail"
+        set_fault(cluster, f"the disk fails at {' and '.join(map(repr, failing))} in a put")
         error = await put_on_failing_disk(store, failing, once=n >= len(always), context=context)
         context = f"{context}, a put {describe_outcome(error)}"
         read = await read_entry(store)
@@ -81,24 +98,30 @@ async def test_failing(cluster: Cluster) -> None:
             expected = " or ".join(map(str, allowed)) or (
                 "the put to raise StorageFailed, or Unavailable with nothing changed"
             )
-            assert recovered in allowed, (
-                f"{context}, then a get found {read}, and after a crash the storage had {recovered}; "
-                f"expected {expected}"
-            )
+            if recovered not in allowed:
+                raise broken_by(recovered, error).broken(
+                    f"{context}, then a get found {read}, and after a crash the storage had {recovered}; "
+                    f"expected {expected}"
+                )
     disk.become(disk_with(text_of(OLD).encode()))
     disk.failing = ("read",)
+    set_fault(cluster, "reading a file raises OSError in __init__")
     opened = await store.opens()
     disk.failing = ()
     if opened:
-        await expect_items(store, OLD)
+        await expect_items(store, OLD, req.READ_ERROR)
         await store.close()
     disk.free_locks()  # a storage that failed to open may hold its lock until its process exits
     disk.failing = ("lock",)
+    set_fault(cluster, "locking a file raises OSError in __init__")
     opened = await store.opens()
     disk.failing = ()
     if opened:
         await expect_error(
-            store.open(), Unavailable, "opening a second storage on a disk that is in use"
+            store.open(),
+            Unavailable,
+            "opening a second storage on a disk that is in use",
+            req.ONE_USER,
         )
 
 
@@ -113,6 +136,7 @@ async def test_after_a_failure(cluster: Cluster) -> None:
         await store.open()
         await store.put("k", "one", 0)
         disk.failing = (verb,)
+        set_fault(cluster, f"the disk fails at {verb!r} in a put")
         await error_of(store.put("k", "two", 1))
         disk.failing = ()
         later = await error_of(store.put("later", "three", 0))
@@ -122,17 +146,19 @@ async def test_after_a_failure(cluster: Cluster) -> None:
         is_new = await read_entry(store) == NEW
         after = [*power_failures(disk, cluster.random, 10)] if is_new else []
         await store.close()
-        assert later is not None or "later" in recovered, (
-            f"the disk failed at {verb!r} and was repaired; the next put succeeded, "
-            "but its entry was missing after the storage was reopened"
-        )
+        if later is None and "later" not in recovered:
+            raise req.DURABLE_PUT.broken(
+                f"the disk failed at {verb!r} and was repaired; the next put succeeded, "
+                "but its entry was missing after the storage was reopened"
+            )
         for crashed in after:
             disk.become(crashed)
             recovered = await store.recover()
-            assert recovered.get("k") == NEW["k"], (
-                f"the disk failed at {verb!r} in a put, the storage was closed and reopened, and a get "
-                f"found {NEW}; after a power failure it had {recovered}; expected that entry to survive"
-            )
+            if recovered.get("k") != NEW["k"]:
+                raise req.DURABLE_READ.broken(
+                    f"the disk failed at {verb!r} in a put, the storage was closed and reopened, and a get "
+                    f"found {NEW}; after a power failure it had {recovered}; expected that entry to survive"
+                )
     disk.become(disk_with(text_of(OLD).encode()))
     await store.open()
     with record_steps(disk) as steps:
@@ -140,16 +166,18 @@ async def test_after_a_failure(cluster: Cluster) -> None:
     for copy, when in steps:
         disk.become(copy)
         disk.failing = ("sync",)
+        set_fault(cluster, "the directory sync raises OSError in __init__")
         read = await read_entry(store) if await store.opens() else {}
         disk.failing = ()
         for crashed in power_failures(disk, cluster.random, 10) if read else ():
             disk.become(crashed)
             recovered = await store.recover()
-            assert recovered == read, (
-                f"the process was killed {when} in a put, the storage was reopened while directory "
-                f"syncs failed, and a get found {read}; after a power failure it had {recovered}; "
-                f"expected {read}"
-            )
+            if recovered != read:
+                raise req.DURABLE_READ.broken(
+                    f"the process was killed {when} in a put, the storage was reopened while directory "
+                    f"syncs failed, and a get found {read}; after a power failure it had {recovered}; "
+                    f"expected {read}"
+                )
 
 
 async def put_on_failing_disk(
@@ -169,8 +197,7 @@ async def put_on_failing_disk(
     with record_steps(disk, repair) as steps:
         error = await error_of(store.put("k", "two", 1))
     for copy, when in steps:
-        problems = [problem_with(content_of(copy), state) for state in (OLD, NEW)]
-        assert "" in problems, f"{context}, {when}, {FILE} {problems[0]}"
+        check_complete(content_of(copy), (OLD, NEW), f"{context}, {when}, ")
     return error
 
 
@@ -178,6 +205,10 @@ async def read_entry(store: NodeStorage) -> dict[str, Entry]:
     """Return the entry of "k", or {} if the storage rejects the get, as it may after a failure."""
     try:
         return {"k": await store.get("k")}
+    except KeyDoesNotExist:
+        raise req.DURABLE_PUT.broken(
+            "get('k') raised KeyDoesNotExist; expected the entry of an acknowledged put"
+        ) from None
     except RPCError as error:
         if error.code in (FAILED, Unavailable.code):
             return {}
@@ -191,3 +222,14 @@ def allowed_states(error: RPCError | None, read: dict[str, Entry]) -> list[dict[
     if error.code == FAILED:
         return [OLD, NEW]
     return [OLD] if error.code == Unavailable.code else []
+
+
+def broken_by(recovered: dict[str, Entry], error: RPCError | None) -> Requirement:
+    """Return the requirement that forbids a recovered state after a put that ended with `error`."""
+    if recovered not in (OLD, NEW):
+        return req.CRASH_SAFE
+    if error is None:
+        return req.DURABLE_PUT
+    return {FAILED: req.DURABLE_READ, Unavailable.code: req.NO_EFFECT}.get(
+        error.code, req.ERROR_TYPE
+    )

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from autograder.suites.storage import conformance
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import Entry
-from autograder.suites.storage.in_node import start_storage
+from autograder.suites.storage.in_node import set_fault, start_storage
 from autograder.suites.storage.json_file import disk_with, text_of
 from autograder.testing import Cluster, enforces, points
 from labs.node import Unavailable
@@ -44,10 +45,11 @@ async def test_items(cluster: Cluster) -> None:
     for key in "ab":
         await conformance.put(store, key, "one", 0)
     actual = await store.items_before("b", "two", 1)
-    assert actual == [(key, Entry("one", 1)) for key in "ab"], (
-        f"items() yielded {actual} when 'b' was put after the call but before the iteration; "
-        "expected the entries as they were at the call"
-    )
+    if actual != [(key, Entry("one", 1)) for key in "ab"]:
+        raise req.LISTING.broken(
+            f"items() yielded {actual} when 'b' was put after the call but before the iteration; "
+            "expected the entries as they were at the call"
+        )
 
 
 @points(3)
@@ -78,13 +80,14 @@ async def test_used_by_one(cluster: Cluster) -> None:
     def put_by_another(operation: DiskOperation) -> None:
         """Simulate another storage that puts and closes just before this one locks the disk."""
         if operation.verb == "lock":
+            cluster.injected("another storage puts 'two' and closes just before this one locks")
             disk.before = None
             disk.become(disk_with(text_of({"k": Entry("two", 2)}).encode()))
 
     disk.before = put_by_another
     await store.open()
     disk.before = None
-    await conformance.expect(store, "k", "two", 2)
+    await conformance.expect(store, "k", "two", 2, req.LOCK_FIRST)
     free, taken = list[str](), list[str]()
 
     def take(operation: DiskOperation) -> None:
@@ -92,6 +95,7 @@ async def test_used_by_one(cluster: Cluster) -> None:
         if operation.verb == "unlock":
             free.append(operation.name)
         elif free and not taken:
+            set_fault(cluster, "another process locks the disk as soon as close unlocks it")
             taken.append(free[0])
             disk.perform(DiskOperation("lock", free[0]))
 
@@ -103,4 +107,5 @@ async def test_used_by_one(cluster: Cluster) -> None:
             store.open(),
             Unavailable,
             "opening a storage on a disk that another process locked while the first one was being closed",
+            req.ONE_USER,
         )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import (
     TEXTS,
     Entry,
@@ -17,9 +18,10 @@ from autograder.suites.storage.crash_simulation import (
     record_steps,
     states_of,
 )
-from autograder.suites.storage.in_node import DAMAGED, start_storage
+from autograder.suites.storage.in_node import DAMAGED, set_fault, start_storage
 from autograder.suites.storage.json_file import (
     FILE,
+    check_complete,
     content_of,
     corrupted_files,
     disk_with,
@@ -27,8 +29,8 @@ from autograder.suites.storage.json_file import (
     text_of,
 )
 from autograder.suites.storage.service import start_server
-from autograder.testing import Cluster, enforces, points
-from labs.node import Disk
+from autograder.testing import Cluster, Member, enforces, points
+from labs.node import Disk, KeyDoesNotExist
 
 
 @points(4)
@@ -40,8 +42,10 @@ async def test_readable(cluster: Cluster) -> None:
     for n, text in enumerate(TEXTS):
         await store.put(text, TEXTS[-n], 0)
         stored = {key: Entry(TEXTS[-m], 1) for m, key in enumerate(TEXTS[: n + 1])}
-        problem = problem_with(content_of(store.simulated), stored)
-        assert not problem, f"{FILE} {problem}"
+        content = content_of(store.simulated)
+        check_complete(content, [stored])
+        if problem := problem_with(content, stored):
+            raise req.FORMAT.broken(f"{FILE} {problem}")
 
 
 @points(4)
@@ -51,9 +55,7 @@ async def test_whole_at_every_moment(cluster: Cluster) -> None:
     store, puts = await start_storage(cluster), random_puts(cluster.random, 10)
     states = states_of(puts)
     for point in await record_crash_points(store, puts):
-        content = content_of(point.disk)
-        problems = [problem_with(content, state) for state in states[point.done :][:2]]
-        assert "" in problems, f"{point.when}, {FILE} {problems[0]}"
+        check_complete(content_of(point.disk), states[point.done :][:2], f"{point.when}, ")
 
 
 @points(3)
@@ -68,11 +70,12 @@ async def test_written_by_others(cluster: Cluster) -> None:
         store.simulated.become(disk_with((text_of(entries) + end).encode()))
         with record_steps(store.simulated) as steps:
             await must_open(store, f"with a {FILE} that another FileStorage wrote")
-        await expect_items(store, entries)
+        await expect_items(store, entries, req.REOPENED)
         for disk, when in steps:
             for crashed in (disk, *power_failures(disk, cluster.random, 2)):
-                problem = problem_with(content_of(crashed), entries)
-                assert not problem, f"after a crash {when} in __init__, {FILE} {problem}"
+                check_complete(
+                    content_of(crashed), [entries], f"after a crash {when} in __init__, "
+                )
 
 
 @points(7)
@@ -83,14 +86,20 @@ async def test_damaged(cluster: Cluster) -> None:
     good = text_of({"a": Entry("one", 1), "b": Entry('"', 2), "ü": Entry("", 3)}).encode()
     for what, content in corrupted_files(good):
         store.simulated.become(disk_with(content))
+        set_fault(cluster, f"{FILE} is corrupted: {what}")
         error = await error_of(store.open())
         observed = f"{FILE} was corrupted ({what}), and opening it {describe_outcome(error)}"
-        assert error is not None, f"{observed}; expected StorageDamaged"
-        assert error.code == DAMAGED, f"{observed}; expected StorageDamaged"
-        assert FILE in error.text, f"{observed}; expected the error to name the file"
-        assert content_of(store.simulated) == content, (
-            f"{observed}, but changed the file; expected it to stay unchanged"
+        if error is None:
+            raise req.DAMAGE_DETECTED.broken(f"{observed}; expected StorageDamaged")
+        if error.code != DAMAGED:
+            raise req.DAMAGE_REPORTED.broken(f"{observed}; expected StorageDamaged")
+        req.DAMAGE_NAMED.check(
+            FILE in error.text, f"{observed}; expected the error to name the file"
         )
+        if content_of(store.simulated) != content:
+            raise req.DAMAGE_PRESERVED.broken(
+                f"{observed}, but changed the file; expected it to stay unchanged"
+            )
     store.simulated.free_locks()  # as when the process that found the damage exits
     with Disk(store.simulated.perform).open(FILE, "wb") as file:
         file.write(good)
@@ -107,11 +116,29 @@ async def test_no_server_over_damage(cluster: Cluster) -> None:
     torn = content_of(server.disk)[:-9]
     with Disk(server.disk.perform).open(FILE, "wb") as file:
         file.write(torn)
+    cluster.injected(f"{FILE} loses its last 9 bytes")
     for _ in range(2):
         await cluster.restart(server)
-        await cluster.until(
-            lambda: not server.running, 1, "the server exits because its file is corrupted"
+        await expect_exit(cluster, server)
+    if content_of(server.disk) != torn:
+        raise req.DAMAGE_PRESERVED.broken(
+            f"the corrupted {FILE} was changed; expected it to stay unchanged"
         )
-    assert content_of(server.disk) == torn, (
-        f"the corrupted {FILE} was changed; expected it to stay unchanged"
+
+
+async def expect_exit(cluster: Cluster, server: Member) -> None:
+    """Check that a server on a corrupted file exits. If it serves a get instead, it is unsafe."""
+    try:
+        with req.DAMAGE_REPORTED.checking():
+            await cluster.until(
+                lambda: not server.running, 1, "the server exits because its file is corrupted"
+            )
+        return
+    except AssertionError:
+        error = await error_of(cluster.call(server, {"type": "get", "key": "k"}))
+        if error is not None and error.code != KeyDoesNotExist.code:
+            raise
+    raise req.DAMAGE_DETECTED.broken(
+        f"the server started although {FILE} was corrupted, and a get {describe_outcome(error)}; "
+        "expected the server to exit"
     )

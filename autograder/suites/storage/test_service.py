@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from autograder.checkers import VersionedStore
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.service import start_service
-from autograder.testing import Cluster, assert_linearizable, enforces, points
+from autograder.testing import Cluster, enforces, points
 
 
 @points(3)
@@ -12,8 +12,9 @@ from autograder.testing import Cluster, assert_linearizable, enforces, points
 async def test_concurrent_clients(cluster: Cluster) -> None:
     """The operations of five clients on the same keys are linearizable, at 200 or more per second."""
     service = await start_service(cluster, clients=5)
-    await service.work(rounds=40, within=2)
-    assert_linearizable(cluster.history, VersionedStore)
+    with req.THROUGHPUT.checking():
+        await service.work(rounds=40, within=2)
+    service.check_history()
 
 
 @points(6)
@@ -22,5 +23,6 @@ async def test_crashes_among_clients(cluster: Cluster) -> None:
     """The clients' operations are linearizable despite kills, power failures and lost messages."""
     cluster.network.unreliable()
     service = await start_service(cluster, clients=4)
-    await service.work_with_crashes(rounds=25, within=120)
-    assert_linearizable(cluster.history, VersionedStore)
+    with req.RESTARTS.checking():
+        await service.work_with_crashes(rounds=25, within=120)
+    service.check_history()
