@@ -6,7 +6,9 @@ from collections import Counter
 
 from autograder.checkers import Operation
 from autograder.maelstrom.latency import between_servers
-from autograder.testing import Cluster, Run, Violation
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
+from autograder.testing import Cluster, Run
 
 
 def check_performance(run: Run, messages: float, median: float, longest: float) -> None:
@@ -16,18 +18,20 @@ def check_performance(run: Run, messages: float, median: float, longest: float) 
     when a message is first known to the last read that lacks it. No single operation may take longer
     than `longest` either.
     """
-    stats = run.check()
+    stats = check_history(run)
     run.cluster.count_rounds()
     sent = messages_per_operation(run, stats["acknowledged-count"])
-    assert sent <= messages, (
-        f"nodes sent each other {sent:.2f} messages per operation; expected at most {messages:g}"
-    )
+    if sent > messages:
+        raise req.FEW_MESSAGES.broken(
+            f"nodes sent each other {sent:.2f} messages per operation; expected at most {messages:g}"
+        )
     latencies = stats["stable-latencies"]
     for which, quantile, limit in (("median", 0.5, median), ("maximum", 1.0, longest)):
-        assert latencies[quantile] <= limit, (
-            f"the {which} broadcast latency was {latencies[quantile]:.1f} ms; "
-            f"expected at most {limit:g} ms"
-        )
+        if latencies[quantile] > limit:
+            raise req.LOW_LATENCY.broken(
+                f"the {which} broadcast latency was {latencies[quantile]:.1f} ms; "
+                f"expected at most {limit:g} ms"
+            )
     _check_response_times(run, longest)
 
 
@@ -46,10 +50,11 @@ def _check_response_times(run: Run, limit: float) -> None:
     """Check that every operation got a reply within `limit` milliseconds."""
     for op in run.operations:
         if op.returned is None or op.returned - op.invoked > 1000 * limit:
-            raise Violation(
+            raise req.FAST_REPLIES.broken(
                 f"{op.node} received {op} at {op.invoked / 1e6:.3f} s and {_describe_response(op)}; "
                 f"expected a reply within {limit:g} ms without faults",
                 [op],
+                involved=[op.node],
             )
 
 

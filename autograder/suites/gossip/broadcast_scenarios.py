@@ -10,10 +10,12 @@ from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.broadcast_faults import EVENT_TIMEOUT, UNUSED_MESSAGE, others, servers
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point
-from autograder.testing import Cluster, Member, Run, Violation
+from autograder.testing import Cluster, Member, Run
 from labs.node import RPCError
 
 _EXTREME_MESSAGES = (2**32, -1)
@@ -28,18 +30,26 @@ _SURVIVOR_DEADLINE = 60.0  # seconds to converge after a permanent crash
 
 async def read(cluster: Cluster, node: Member | str) -> set[int]:
     """Return the messages that a node knows."""
-    return set((await cluster.call(node, {"type": "read"}))["messages"])
+    return set((await call(cluster, node, {"type": "read"}))["messages"])
 
 
-async def _check_all_know(cluster: Cluster, messages: Collection[int], story: str) -> None:
-    """Wait ten seconds, and check that every node knows these acknowledged messages."""
+async def _check_all_know(
+    cluster: Cluster, messages: Collection[int], story: str, crashed: Member | None = None
+) -> None:
+    """Wait ten seconds, and check that every node knows these acknowledged messages.
+
+    `crashed` is the node that lost power while no other node could know them.
+    """
     await asyncio.sleep(10.0)
     for member in servers(cluster):
         missing = sorted({*messages} - await read(cluster, member))
-        assert not missing, (
-            f"a read of {member.id} lacked message {missing[0]} ten seconds after the last fault; "
-            f"expected every acknowledged message ({len(missing)} of {len(messages)} missing). {story}"
-        )
+        if missing:
+            requirement = req.MESSAGE_SURVIVES if member is crashed else req.DELIVERED
+            raise requirement.broken(
+                f"a read of {member.id} lacked message {missing[0]} ten seconds after the last fault; "
+                f"expected every acknowledged message ({len(missing)} of {len(messages)} missing). {story}",
+                involved=[member.id],
+            )
 
 
 async def check_resends_after_restart(cluster: Cluster, outage: float = _PARTITION_TIME) -> None:
@@ -54,7 +64,7 @@ async def check_resends_after_restart(cluster: Cluster, outage: float = _PARTITI
         await cluster.lose_power(node)
         await cluster.restart(node)
     story = f"{node.id} acknowledged it during a long partition, and then lost power."
-    await _check_all_know(cluster, acknowledged, story)
+    await _check_all_know(cluster, acknowledged, story, node)
 
 
 async def check_crash_points(cluster: Cluster) -> None:
@@ -71,10 +81,12 @@ async def check_crash_points(cluster: Cluster) -> None:
                 cluster, node, {"type": "broadcast", "message": torn}
             ):
                 invented = await read(cluster, node) - sent - {following}
-                assert not invented, (
-                    f"a read of {node.id} returned message {min(invented)}, which no client sent. "
-                    f"It had crashed {when} while it was handling the broadcast of {torn}"
-                )
+                if invented:
+                    raise req.VALID_READ.broken(
+                        f"a read of {node.id} returned message {min(invented)}, which no client sent. "
+                        f"It had crashed {when} while it was handling the broadcast of {torn}",
+                        involved=[node.id],
+                    )
                 if not await try_broadcast(cluster, node.id, following):
                     continue
                 for _ in range(2):
@@ -87,7 +99,7 @@ async def check_crash_points(cluster: Cluster) -> None:
         except RPCError:
             return  # it may reject requests during the partition
     story = f"During a partition, {node.id} crashed {when}, acknowledged it, and lost power twice."
-    await _check_all_know(cluster, [following], story)
+    await _check_all_know(cluster, [following], story, node)
 
 
 async def check_broadcast_after_crash(cluster: Cluster) -> None:
@@ -176,12 +188,14 @@ async def check_catch_up_under_load(cluster: Cluster) -> None:
             if message in await read(cluster, lacking[0]):
                 del lacking[0]
                 continue
-            assert not late, (
-                f"a read of {lacking[0]} lacked message {message} ten seconds after the last fault; "
-                f"expected every acknowledged message. {origin} acknowledged it while {isolated} "
-                "was partitioned, and clients have broadcast a new message every "
-                f"{_BROADCAST_INTERVAL:g} s since"
-            )
+            if late:
+                raise req.DELIVERED.broken(
+                    f"a read of {lacking[0]} lacked message {message} ten seconds after the last fault; "
+                    f"expected every acknowledged message. {origin} acknowledged it while {isolated} "
+                    "was partitioned, and clients have broadcast a new message every "
+                    f"{_BROADCAST_INTERVAL:g} s since",
+                    involved=[lacking[0], origin],
+                )
             await broadcast_next()
 
     with cluster.network.cut([isolated], rest):
@@ -229,11 +243,12 @@ async def check_survivors(run: Run) -> None:
                 break
             if late:
                 observed = f"lacked message {missing.args[0]}" if succeeded(last) else "failed"
-                raise Violation(
+                raise req.SURVIVORS_LEARN.broken(
                     f"a read of {node} {observed} {_SURVIVOR_DEADLINE:g} s after the last broadcast "
                     f"and crash; expected message {missing.args[0]}, which {missing.node} "
                     f"acknowledged at {(missing.returned or 0) / 1e6:.3f} s. Neither node has crashed",
                     [missing, last],
+                    involved=[node, missing.node],
                 )
             await asyncio.sleep(5.0)
 

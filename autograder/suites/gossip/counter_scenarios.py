@@ -15,14 +15,17 @@ from autograder.maelstrom.partitions import drop_links, links_between, links_fro
 from autograder.maelstrom.services import SERVICES
 from autograder.maelstrom.stores import Sequential
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit, long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.testing import Cluster, First, Member, Message, Run, rules, within
+from autograder.testing import Cluster, First, Member, Message, Requirement, Run, rules, within
 from labs.node import RPCError
 
 CALM = 10.0  # recovery time in seconds, as in Maelstrom
 # exceeds the sum of the unacknowledged additions, so they cannot mask its loss
 _LARGE_DELTA = 1_000
+_CONFIRMING_READS = 5  # at each node
 
 
 async def add_at(run: Run, number: int, times: int) -> None:
@@ -112,16 +115,32 @@ async def _try_add(cluster: Cluster, node: Member, delta: int) -> tuple[str, set
     return f"{delta} (acknowledged)", {delta}
 
 
+async def diagnose_count(
+    cluster: Cluster, value: object, least: int, crashed: bool = True
+) -> Requirement:
+    """Return the requirement that a wrong total breaks. It may be stale unless more reads confirm it."""
+    nodes = [node for node in cluster.members.values() if node.running]
+    try:
+        for node in nodes * _CONFIRMING_READS:
+            if (await cluster.call(node, {"type": "read"})).get("value") != value:
+                return req.CURRENT_TOTAL
+    except RPCError:
+        return req.CURRENT_TOTAL
+    return req.ADDITION_SURVIVES if crashed and value in range(least) else req.COUNTED_ONCE
+
+
 async def _check_sum(
     cluster: Cluster, node: Member, additions: Sequence[tuple[str, set[int]]], fault: str
 ) -> None:
     await asyncio.sleep(CALM)
-    value = (await cluster.call(node, {"type": "read"}))["value"]
+    value = (await call(cluster, node, {"type": "read"}))["value"]
     sums = sorted({*map(sum, itertools.product(*(amounts for _, amounts in additions)))})
-    assert value in sums, (
-        f"{node.id} read {value}; expected {' or '.join(map(str, sums))}. In a new group of one node, it "
-        f"was asked to add {', '.join(outcome for outcome, _ in additions)}. {fault}"
-    )
+    if value not in sums:
+        requirement = await diagnose_count(cluster, value, sums[0])
+        raise requirement.broken(
+            f"{node.id} read {value}; expected {' or '.join(map(str, sums))}. In a new group of one "
+            f"node, it was asked to add {', '.join(outcome for outcome, _ in additions)}. {fault}"
+        )
 
 
 async def check_count_recovered(cluster: Cluster, program: str) -> None:
@@ -156,7 +175,8 @@ async def check_delayed_store_writes(cluster: Cluster, program: str) -> None:
 
     with cluster.network.rule(late, what=f"{node.id}'s writes to the store are delayed"):
         first = asyncio.create_task(_try_add(cluster, node, 5))
-        await within(CALM, sent.wait(), f"{node.id} sends a write or a cas for an addition")
+        with req.USES_STORE.checking():
+            await within(CALM, sent.wait(), f"{node.id} sends a write or a cas for an addition")
         await cluster.lose_power(node)
         await cluster.restart(node)
         later = [await _try_add(cluster, node, 7)]
@@ -176,7 +196,7 @@ async def check_read_after_restart(cluster: Cluster, program: str) -> None:
     store = Sequential(seeds.stream(cluster.seed, "seq-kv"))
     reader, adder = await new_group(cluster, program, 2, seq_kv=store)
     with suppress(RPCError):
-        await cluster.call(reader, {"type": "read"})
+        await call(cluster, reader, {"type": "read"})
     least = most = 0
     for _ in range(3):
         await cluster.restart(reader)
@@ -185,12 +205,15 @@ async def check_read_after_restart(cluster: Cluster, program: str) -> None:
             least, most = least + min(amounts), most + max(amounts)
         await asyncio.sleep(CALM)
         store.stale_requests = 3  # as often happens by chance: for a write and a read of each key
-        value = (await cluster.call(reader, {"type": "read"}))["value"]
-        assert value in range(least, most + 1), (
-            f"{reader.id} read {value} ten seconds after the last addition; expected {least}"
-            f"{f' to {most}' if most > least else ''}. In a new group of two nodes, {reader.id} "
-            f"served a read and restarted, and then clients added at {adder.id}"
-        )
+        value = (await call(cluster, reader, {"type": "read"}))["value"]
+        if value not in range(least, most + 1):
+            requirement = req.CURRENT_TOTAL if value in range(least) else req.COUNTED_ONCE
+            raise requirement.broken(
+                f"{reader.id} read {value} ten seconds after the last addition; expected {least}"
+                f"{f' to {most}' if most > least else ''}. In a new group of two nodes, {reader.id} "
+                f"served a read and restarted, and then clients added at {adder.id}",
+                involved=[reader.id, adder.id],
+            )
 
 
 async def check_long_outage(run: Run, program: str) -> None:
@@ -200,29 +223,34 @@ async def check_long_outage(run: Run, program: str) -> None:
     nodes = await new_group(cluster, program, 2)
     async with long_outage(cluster, nodes[0]):
         for node in nodes:
-            await cluster.call(node, {"type": "add", "delta": 5})
+            await call(cluster, node, {"type": "add", "delta": 5})
     await asyncio.sleep(CALM)
     for node in nodes:
-        value = (await cluster.call(node, {"type": "read"}))["value"]
-        assert value == 10, (
-            f"{node.id} read {value} ten seconds after a long partition; expected 10. In a new group "
-            "of two nodes, each had added 5 during the partition"
-        )
+        value = (await call(cluster, node, {"type": "read"}))["value"]
+        if value != 10:
+            requirement = req.CURRENT_TOTAL if value in (0, 5) else req.COUNTED_ONCE
+            raise requirement.broken(
+                f"{node.id} read {value} ten seconds after a long partition; expected 10. In a new group "
+                "of two nodes, each had added 5 during the partition",
+                involved=[node.id],
+            )
 
 
 async def check_crash_points(cluster: Cluster, program: str) -> None:
     """Check that an acknowledged addition survives a crash at each disk operation of the next one."""
     [node] = await new_group(cluster, program, 1)
-    await cluster.call(node, {"type": "add", "delta": 5})
+    await call(cluster, node, {"type": "add", "delta": 5})
     async for when in each_crash_point(cluster, node, {"type": "add", "delta": 2}):
-        if (await cluster.call(node, {"type": "read"}))["value"] in (5, 7):
+        if (await call(cluster, node, {"type": "read"}))["value"] in (5, 7):
             continue
         await asyncio.sleep(CALM)  # until then, a read may be stale
-        value = (await cluster.call(node, {"type": "read"}))["value"]
-        assert value in (5, 7), (
-            f"{node.id} read {value}; expected 5 or 7. In a new group of one node, it had acknowledged "
-            f"an addition of 5, and crashed {when} while it was adding 2"
-        )
+        value = (await call(cluster, node, {"type": "read"}))["value"]
+        if value not in (5, 7):
+            requirement = await diagnose_count(cluster, value, 5)
+            raise requirement.broken(
+                f"{node.id} read {value}; expected 5 or 7. In a new group of one node, it had acknowledged "
+                f"an addition of 5, and crashed {when} while it was adding 2"
+            )
 
 
 async def check_additions_during_gossip(cluster: Cluster, program: str, kill: bool = False) -> None:
@@ -239,17 +267,20 @@ async def check_additions_during_gossip(cluster: Cluster, program: str, kill: bo
         with cluster.network.partition([node.id], others) if kill else nullcontext():
             if kill:
                 await cluster.restart(node)
-            await cluster.call(node, {"type": "add", "delta": 3})
+            await call(cluster, node, {"type": "add", "delta": 3})
         least, most = least + 5 * acknowledged + 3, most + 5 * attempted + 3
     await asyncio.sleep(CALM)
     for node in nodes:
-        value = (await cluster.call(node, {"type": "read"}))["value"]
+        value = (await call(cluster, node, {"type": "read"}))["value"]
         expected = f"{least}" if least == most else f"{least} to {most}, in steps of 5"
-        assert value in range(least, most + 1, 5), (
-            f"{node.id} read {value} ten seconds after the last addition; expected {expected}. In a new "
-            f"group, each node was asked to add 5 until it sent a message to a peer"
-            f"{', was killed,' if kill else ''} and then added 3"
-        )
+        if value not in range(least, most + 1, 5):
+            requirement = await diagnose_count(cluster, value, least, kill)
+            raise requirement.broken(
+                f"{node.id} read {value} ten seconds after the last addition; expected {expected}. In "
+                "a new group, each node was asked to add 5 until it sent a message to a "
+                f"peer{', was killed,' if kill else ''} and then added 3",
+                involved=[node.id],
+            )
 
 
 async def _add_until_gossip(
@@ -266,7 +297,7 @@ async def _add_until_gossip(
         nonlocal acknowledged, attempted
         while not gossip.reached.is_set():
             attempted += 1
-            await cluster.call(node, {"type": "add", "delta": 5})
+            await call(cluster, node, {"type": "add", "delta": 5})
             acknowledged += 1
             await asyncio.sleep(0.01)
 

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.gossip.log_scenarios import RECOVERY_TIME, check_accepts_sends, poll_all
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.log_polls import diagnose_missing, poll_all
+from autograder.suites.gossip.log_scenarios import RECOVERY_TIME, check_accepts_sends
 from autograder.suites.gossip.outages import long_outage
 from autograder.testing import Run
 
@@ -25,7 +27,12 @@ async def check_long_outage(run: Run) -> None:
         await asyncio.sleep(_POLL_LAG - RECOVERY_TIME)
     for key in acknowledged:
         polled = await poll_all(cluster, other, key)
-        assert polled == [1], (
-            f"polls of {other.id} returned {polled} for the key {key!r} ten seconds after a long "
-            f"partition; expected [1], which {isolated.id} had acknowledged during the partition"
-        )
+        if polled != [1]:
+            requirement = (
+                req.OWN_OFFSET if polled else await diagnose_missing(cluster, other, key, 1)
+            )
+            raise requirement.broken(
+                f"polls of {other.id} returned {polled} for the key {key!r} ten seconds after a long "
+                f"partition; expected [1], which {isolated.id} had acknowledged during the partition",
+                involved=[other.id, isolated.id],
+            )

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
+from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.log_scenarios import RECOVERY_TIME
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member
 from labs.node import RPCError
@@ -40,11 +41,14 @@ async def _retry_commit(cluster: Cluster, key: str) -> None:
     await cluster.lose_power(*nodes)
     await _recover(cluster, nodes)
     listed = await cluster.call(node, {"type": "list_committed_offsets", "keys": [key]})
-    assert listed["offsets"].get(key) == offset, (
-        f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offset} for {key!r}. "
-        f"{killed[0].id} was killed just before an fsync during that commit, and {node.id} acknowledged "
-        "the client's retry. Data that a killed process wrote is readable, but not durable until synced"
-    )
+    if listed["offsets"].get(key) != offset:
+        raise req.LOG_SURVIVES.broken(
+            f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offset} for "
+            f"{key!r}. {killed[0].id} was killed just before an fsync during that commit, and "
+            f"{node.id} acknowledged the client's retry. Data that a killed process wrote is "
+            "readable, but not durable until synced",
+            involved=[node.id, killed[0].id],
+        )
 
 
 async def _recover(cluster: Cluster, nodes: list[Member]) -> None:

@@ -13,9 +13,17 @@ from autograder.checkers.history import no_answer
 from autograder.maelstrom import driver
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Client, Request
-from autograder.maelstrom.workloads.kafka import SEND_RPC
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.broadcast_faults import FaultScript
 from autograder.suites.gossip.log_faults import other_servers, wait_briefly
+from autograder.suites.gossip.log_polls import (
+    POLL_LAG_AFTER_FAULT,
+    check_lone_message,
+    check_outcome,
+    poll_all,
+)
 from autograder.suites.gossip.restarts import each_crash_point, new_group
 from autograder.testing import (
     Cluster,
@@ -25,7 +33,6 @@ from autograder.testing import (
     Member,
     Message,
     Run,
-    Violation,
     rules,
     within,
 )
@@ -37,7 +44,6 @@ _MIN_SUCCESS_RATE = 0.99  # without faults
 # messages for one key, and how many are sent concurrently
 _MANY_MESSAGES, _BATCH_SIZE = (500, 50)
 _POLL_LAG = 3.0  # seconds until polls must return every message
-_POLL_LAG_AFTER_FAULT = 10.0  # seconds
 RECOVERY_TIME = 5.0  # seconds after a fault until every node must accept messages
 _IDENTICAL_ROUNDS = 10
 _SLOW_LINK_DELAY = 0.02  # seconds
@@ -68,11 +74,12 @@ def check_availability(run: Run) -> None:
     if len(failed) > (1 - _MIN_SUCCESS_RATE) * len(run.operations):
         first = failed[0]
         request = f"{first.client}'s {first} (sent at {first.invoked / 1e6:.3f} s)"
-        raise Violation(
+        raise req.LOG_AVAILABLE.broken(
             f"{len(failed)} of {len(run.operations)} operations failed without any fault; expected "
             f"at least {_MIN_SUCCESS_RATE:.0%} to succeed. First failure: {first.node} "
             f"{no_answer(first, request)}",
             [first],
+            involved=[first.node],
         )
 
 
@@ -84,11 +91,15 @@ async def check_accepts_sends(run: Run) -> None:
             body = {"type": "send", "key": key, "msg": 0}
             what = f"{node.id} acknowledges a send for the key {key!r} after the last fault"
             try:
-                await within(_REPLY_TIMEOUT, run.cluster.call(node, body, 2 * _REPLY_TIMEOUT), what)
+                with req.LOG_AVAILABLE.checking(involved=[node.id]):
+                    await within(
+                        _REPLY_TIMEOUT, run.cluster.call(node, body, 2 * _REPLY_TIMEOUT), what
+                    )
             except RPCError as error:
-                raise AssertionError(
+                raise req.LOG_AVAILABLE.broken(
                     f"{node.id} replied to a send for the key {key!r} with error {error.code} ({error}) "
-                    "after the last fault; expected send_ok"
+                    "after the last fault; expected send_ok",
+                    involved=[node.id],
                 ) from None
 
 
@@ -97,14 +108,15 @@ def check_message_limit(run: Run, most: float) -> None:
 
     Every poll counts as a request, including those of a client that drains the logs.
     """
-    run.check()
+    check_history(run)
     check_availability(run)
     requests = sum(count() for count in run.names.asked.values())
     sent = run.net()["servers"]["send-count"] / requests
-    assert sent <= most, (
-        f"nodes and services sent each other {sent:.2f} messages per operation; "
-        f"expected at most {most:g}"
-    )
+    if sent > most:
+        raise req.CHEAP_LOG.broken(
+            f"nodes and services sent each other {sent:.2f} messages per operation; "
+            f"expected at most {most:g}"
+        )
 
 
 # --- scripted clients and scenarios ---
@@ -129,7 +141,9 @@ class Script:
         op = await self.attempt(client, name, *args)
         if op.returned is None or op.error is not None:
             observed = no_answer(op, f"{client_id}'s {op}")
-            raise Violation(f"{op.node} {observed}; expected success without a fault", [op])
+            raise req.LOG_AVAILABLE.broken(
+                f"{op.node} {observed}; expected success without a fault", [op], involved=[op.node]
+            )
         return op.result
 
     def any(self) -> Client:
@@ -176,16 +190,19 @@ async def check_unusual_messages(script: Script) -> None:
         [*_UNUSUAL_MESSAGES, *range(2, 300)] if len(script.run.nodes) == 1 else _UNUSUAL_MESSAGES
     )
     for message in messages:
-        await cluster.call(node, {"type": "send", "key": "odd", "msg": message})
+        await call(cluster, node, {"type": "send", "key": "odd", "msg": message})
     await asyncio.sleep(_POLL_LAG)
     for each in script.run.nodes:
         found = await poll_all(cluster, each, "odd")
         pairs = zip_longest(map(repr, found), map(repr, messages), fillvalue="nothing")
         for number, (polled, sent) in enumerate(pairs, 1):
-            assert polled == sent, (
-                f"polls of {each.id} returned {polled:.80} as message {number} of the key 'odd'; "
-                f"expected {sent}, according to the {len(messages)} sends that {node.id} acknowledged"
-            )
+            if polled != sent:
+                requirement = req.COMPLETE_POLLS if number > len(found) else req.POLL_ORDER
+                raise requirement.broken(
+                    f"polls of {each.id} returned {polled:.80} as message {number} of the key 'odd'; "
+                    f"expected {sent}, according to the {len(messages)} sends that {node.id} acknowledged",
+                    involved=[each.id],
+                )
 
 
 async def check_identical_messages(run: Run) -> None:
@@ -196,10 +213,11 @@ async def check_identical_messages(run: Run) -> None:
         sending = (cluster.call(node, body) for node in run.nodes)
         replies = await asyncio.gather(*sending, return_exceptions=True)
         offsets += [int(reply["offset"]) for reply in replies if isinstance(reply, dict)]
-    assert len({*offsets}) == len(offsets), (
-        f"sends of equal messages to one key got the offsets {offsets}; "
-        "expected a distinct offset for each send"
-    )
+    if len({*offsets}) != len(offsets):
+        raise req.OWN_OFFSET.broken(
+            f"sends of equal messages to one key got the offsets {offsets}; "
+            "expected a distinct offset for each send"
+        )
 
 
 async def check_appended_once(run: Run) -> None:
@@ -227,9 +245,9 @@ async def check_appended_once(run: Run) -> None:
             )
             sends.append((sender, key, sending.exception() or sending.result(), story))
             await asyncio.sleep(RECOVERY_TIME)
-    await asyncio.sleep(_POLL_LAG_AFTER_FAULT - RECOVERY_TIME)
+    await asyncio.sleep(POLL_LAG_AFTER_FAULT - RECOVERY_TIME)
     for sender, key, outcome, story in sends:
-        await _check_outcome(cluster, sender, key, sender.id, outcome, story)
+        await check_outcome(cluster, sender, key, sender.id, outcome, story)
 
 
 async def check_replies_match_log(run: Run) -> None:
@@ -244,10 +262,10 @@ async def check_replies_match_log(run: Run) -> None:
                 for key in keys
             )
             outcomes = await asyncio.gather(*sent, return_exceptions=True)
-        await asyncio.sleep(_POLL_LAG_AFTER_FAULT)
+        await asyncio.sleep(POLL_LAG_AFTER_FAULT)
         for key, outcome in zip(keys, outcomes, strict=True):
             story = f"During the send, all messages from servers to {deaf.id} were lost"
-            await _check_outcome(cluster, deaf, key, 1, outcome, story)
+            await check_outcome(cluster, deaf, key, 1, outcome, story)
 
 
 async def check_overtaken_send(run: Run) -> None:
@@ -260,42 +278,12 @@ async def check_overtaken_send(run: Run) -> None:
             sends.append(asyncio.ensure_future(cluster.call(node, body, _REPLY_TIMEOUT)))
             await asyncio.sleep(0.01)
     outcome, *_ = await asyncio.gather(*sends, return_exceptions=True)
-    await asyncio.sleep(_POLL_LAG_AFTER_FAULT)
+    await asyncio.sleep(POLL_LAG_AFTER_FAULT)
     story = (
         f"During the send, messages from servers to {deaf.id} were briefly lost, and {other.id} "
         f"received {_BATCH_SIZE} more sends for that key"
     )
-    await _check_outcome(cluster, deaf, "overtaken", 0, outcome, story)
-
-
-async def _check_outcome(
-    cluster: Cluster,
-    node: Member,
-    key: str,
-    message: Any,
-    outcome: dict[str, Any] | BaseException,
-    story: str,
-) -> None:
-    """Check that a key's log agrees with the `outcome` (reply or error) of sending `message` once.
-
-    The message must be at the acknowledged offset, absent after a definite error, and otherwise
-    present at most once. `story` describes the faults for the failure message.
-    """
-    offsets = [offset for offset, each in await _entries_of(cluster, node, key) if each == message]
-    if isinstance(outcome, dict):
-        offset = SEND_RPC.read(node.id, outcome).offset
-        holds, expected = offsets == [offset], f"[{offset}], which it had acknowledged"
-    elif not isinstance(outcome, RPCError):
-        raise outcome
-    elif outcome.definite:
-        holds = not offsets
-        expected = f"none, because it had rejected the send with error {outcome.code} ({outcome})"
-    else:
-        holds, expected = len(offsets) <= 1, "at most one, because it was sent once"
-    assert holds, (
-        f"polls of {node.id} returned the message {message!r} of the key {key!r} at the offsets "
-        f"{offsets}; expected {expected}. {story}"
-    )
+    await check_outcome(cluster, deaf, "overtaken", 0, outcome, story)
 
 
 async def check_isolated_commits(run: Run) -> None:
@@ -312,7 +300,7 @@ async def check_isolated_commits(run: Run) -> None:
         return reply
 
     sends = ({"type": "send", "key": key, "msg": 1} for key in ("near", "near", "far"))
-    old, new, own = [(await cluster.call(near, body))["offset"] for body in sends]
+    old, new, own = [(await call(cluster, near, body))["offset"] for body in sends]
     await ask(near, "commit_offsets", offsets={"near": old})
     await ask(far, "list_committed_offsets", keys=["near"])
     with cluster.network.partition([far.id], other_servers(cluster, far.id)):
@@ -321,35 +309,26 @@ async def check_isolated_commits(run: Run) -> None:
             ask(far, "list_committed_offsets", keys=["near"]),
             ask(far, "commit_offsets", offsets={"far": own}),
         )
-    if committed and listed:
-        assert listed["offsets"] == {"near": new}, (
+    if committed and listed and listed["offsets"] != {"near": new}:
+        raise req.LATEST_COMMIT.broken(
             f"{far.id} listed {listed['offsets']} while it was isolated; expected offset {new}, "
-            f"whose commit {near.id} had already acknowledged"
+            f"whose commit {near.id} had already acknowledged",
+            involved=[near.id, far.id],
         )
-    if kept and (listed := await ask(near, "list_committed_offsets", keys=["far"])):
-        assert listed["offsets"] == {"far": own}, (
+    if (
+        kept
+        and (listed := await ask(near, "list_committed_offsets", keys=["far"]))
+        and listed["offsets"] != {"far": own}
+    ):
+        raise req.LATEST_COMMIT.broken(
             f"{near.id} listed {listed['offsets']}; expected offset {own}, whose commit {far.id} "
-            "had acknowledged while it was isolated"
+            "had acknowledged while it was isolated",
+            involved=[near.id, far.id],
         )
 
 
 def _on_link(source: str, target: str) -> Callable[[Message], bool]:
     return lambda message: (message.src, message.dest) == (source, target)
-
-
-async def poll_all(cluster: Cluster, node: Member, key: str) -> list[Any]:
-    """Return all messages of a key, polling until there are no more."""
-    return [message for _, message in await _entries_of(cluster, node, key)]
-
-
-async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[int, Any]]:
-    entries: list[tuple[int, Any]] = []
-    while True:
-        offset = entries[-1][0] + 1 if entries else 0
-        reply = await cluster.call(node, {"type": "poll", "offsets": {key: offset}})
-        if not (more := reply["msgs"].get(key)):
-            return entries
-        entries += more
 
 
 async def check_many_messages(run: Run) -> None:
@@ -371,55 +350,68 @@ async def check_many_messages(run: Run) -> None:
     for first in range(0, _MANY_MESSAGES, _BATCH_SIZE):
         sending = (send("often", number) for number in range(first, first + _BATCH_SIZE))
         offsets = [each for each in await asyncio.gather(*sending) if each is not None]
-        assert len({*offsets}) == len(offsets), (
-            f"{node.id} assigned the offsets {sorted(offsets)} for one key; expected no duplicates"
-        )
-        assert not offsets or min(offsets) > last, (
-            f"{node.id} assigned offset {min(offsets)}; expected one greater than {last}, which it "
-            "had already acknowledged for the same key"
-        )
+        if len({*offsets}) != len(offsets):
+            raise req.OWN_OFFSET.broken(
+                f"{node.id} assigned the offsets {sorted(offsets)} for one key; expected no duplicates",
+                involved=[node.id],
+            )
+        if offsets and min(offsets) <= last:
+            raise req.OWN_OFFSET.broken(
+                f"{node.id} assigned offset {min(offsets)}; expected one greater than {last}, which it "
+                "had already acknowledged for the same key",
+                involved=[node.id],
+            )
         last = max(offsets, default=last)
     await send("seldom", 2)
     total = sum(map(len, acknowledged.values()))
-    assert total >= _MIN_SUCCESS_RATE * _MANY_MESSAGES, (
-        f"{node.id} acknowledged {total} of {_MANY_MESSAGES + 2} sends without any fault; "
-        f"expected at least {_MIN_SUCCESS_RATE:.0%}"
-    )
+    if total < _MIN_SUCCESS_RATE * _MANY_MESSAGES:
+        raise req.LOG_AVAILABLE.broken(
+            f"{node.id} acknowledged {total} of {_MANY_MESSAGES + 2} sends without any fault; "
+            f"expected at least {_MIN_SUCCESS_RATE:.0%}",
+            involved=[node.id],
+        )
     await asyncio.sleep(_POLL_LAG)
     for key, messages in acknowledged.items():
         polled = await poll_all(cluster, node, key)
-        assert len({*polled}) == len(polled), (
-            f"polls of {node.id} returned a message of the key {key!r} twice; expected each one once"
-        )
-        assert messages <= {*polled}, (
-            f"polls of {node.id} lacked {len(messages - {*polled})} messages of the key {key!r}; "
-            f"expected all {len(messages)} that it had acknowledged"
-        )
+        if len({*polled}) != len(polled):
+            raise req.OWN_OFFSET.broken(
+                f"polls of {node.id} returned a message of the key {key!r} twice; expected each one once",
+                involved=[node.id],
+            )
+        if not (messages <= {*polled}):
+            raise req.COMPLETE_POLLS.broken(
+                f"polls of {node.id} lacked {len(messages - {*polled})} messages of the key {key!r}; "
+                f"expected all {len(messages)} that it had acknowledged",
+                involved=[node.id],
+            )
 
 
 async def check_crash_points(cluster: Cluster, program: str) -> None:
     """Check that acknowledged sends and commits survive a crash at each disk operation."""
     [node] = await new_group(cluster, program, 1)
-    await cluster.call(node, {"type": "send", "key": "k", "msg": 1})
-    await cluster.call(node, {"type": "commit_offsets", "offsets": {"k": 7}})
+    await call(cluster, node, {"type": "send", "key": "k", "msg": 1})
+    await call(cluster, node, {"type": "commit_offsets", "offsets": {"k": 7}})
     for request in (
         {"type": "send", "key": "k", "msg": 2},
         {"type": "commit_offsets", "offsets": {"k": 8}},
     ):
         async for when in each_crash_point(cluster, node, request):
             if (polled := await poll_all(cluster, node, "k")) not in ([1], [1, 2]):
-                await asyncio.sleep(_POLL_LAG_AFTER_FAULT)  # until then, polls may lag
+                await asyncio.sleep(POLL_LAG_AFTER_FAULT)  # until then, polls may lag
                 polled = await poll_all(cluster, node, "k")
             crash = f"and crashed {when} while it was handling a {request['type']}"
-            assert polled in ([1], [1, 2]), (
-                f"polls of {node.id} returned {polled}; expected [1] or [1, 2]. In a new group of one "
-                f"node, it had acknowledged message 1, {crash}"
-            )
-            reply = await cluster.call(node, {"type": "list_committed_offsets", "keys": ["k"]})
-            assert reply["offsets"].get("k") in (7, 8), (
-                f"{node.id} listed {reply['offsets']}; expected offset 7 or 8. In a new group of one "
-                f"node, it had acknowledged the commit of offset 7, {crash}"
-            )
+            if polled not in ([1], [1, 2]):
+                await check_lone_message(cluster, node)
+                raise req.LOG_SURVIVES.broken(
+                    f"polls of {node.id} returned {polled}; expected [1] or [1, 2]. In a new group of one "
+                    f"node, it had acknowledged message 1, {crash}"
+                )
+            reply = await call(cluster, node, {"type": "list_committed_offsets", "keys": ["k"]})
+            if reply["offsets"].get("k") not in (7, 8):
+                raise req.LOG_SURVIVES.broken(
+                    f"{node.id} listed {reply['offsets']}; expected offset 7 or 8. In a new group of one "
+                    f"node, it had acknowledged the commit of offset 7, {crash}"
+                )
 
 
 async def check_commit_visible(run: Run) -> None:
@@ -432,20 +424,22 @@ async def check_commit_visible(run: Run) -> None:
 
     body = {"type": "list_committed_offsets", "keys": ["late"]}
     for number in range(3):
-        sending = cluster.call(first, {"type": "send", "key": "late", "msg": number})
+        sending = call(cluster, first, {"type": "send", "key": "late", "msg": number})
         offset = (await sending)["offset"]
         with cluster.network.rule(
             slow, what=f"messages between {second.id} and other servers are delayed"
         ):
-            listing = asyncio.create_task(cluster.call(second, body))
+            listing = asyncio.create_task(call(cluster, second, body))
             await asyncio.sleep(1.2 * _SLOW_LINK_DELAY)
-            await cluster.call(first, {"type": "commit_offsets", "offsets": {"late": offset}})
-            listed = (await cluster.call(second, body))["offsets"]
+            await call(cluster, first, {"type": "commit_offsets", "offsets": {"late": offset}})
+            listed = (await call(cluster, second, body))["offsets"]
             await listing
-        assert listed == {"late": offset}, (
-            f"{second.id} listed {listed}; expected offset {offset}, whose commit {first.id} had "
-            "already acknowledged"
-        )
+        if listed != {"late": offset}:
+            raise req.LATEST_COMMIT.broken(
+                f"{second.id} listed {listed}; expected offset {offset}, whose commit {first.id} had "
+                "already acknowledged",
+                involved=[second.id, first.id],
+            )
 
 
 async def _list_at_every_client(script: Script, keys: list[str]) -> None:
@@ -457,16 +451,18 @@ async def check_commit_never_decreases(script: Script) -> None:
     """Check that a lower commit does not replace a higher one after a power loss."""
     cluster, [node, *_] = script.run.cluster, script.run.nodes
     offsets = [
-        (await cluster.call(node, {"type": "send", "key": "c", "msg": n}))["offset"]
+        (await call(cluster, node, {"type": "send", "key": "c", "msg": n}))["offset"]
         for n in range(6)
     ]
-    other = (await cluster.call(node, {"type": "send", "key": "d", "msg": 0}))["offset"]
+    other = (await call(cluster, node, {"type": "send", "key": "d", "msg": 0}))["offset"]
     for committed in ({"c": offsets[4]}, {"c": offsets[1], "d": other}):
-        await cluster.call(node, {"type": "commit_offsets", "offsets": committed})
+        await call(cluster, node, {"type": "commit_offsets", "offsets": committed})
     await cluster.lose_power(node)
     await cluster.restart(node)
-    listed = await cluster.call(node, {"type": "list_committed_offsets", "keys": ["c"]})
-    assert listed["offsets"] == {"c": offsets[4]}, (
-        f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offsets[4]}. That "
-        f"offset was committed first, and then offset {offsets[1]} together with another key's"
-    )
+    listed = await call(cluster, node, {"type": "list_committed_offsets", "keys": ["c"]})
+    if listed["offsets"] != {"c": offsets[4]}:
+        raise req.LOG_SURVIVES.broken(
+            f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offsets[4]}. That "
+            f"offset was committed first, and then offset {offsets[1]} together with another key's",
+            involved=[node.id],
+        )

@@ -7,6 +7,7 @@ from collections.abc import AsyncIterator
 from typing import Any
 
 from autograder.maelstrom.stores import Sequential
+from autograder.suites.gossip.availability import call
 from autograder.suites.storage.crash_simulation import files_of, power_failures, record_steps
 from autograder.testing import Cluster, Member, Services, SimulatedDisk
 
@@ -43,7 +44,7 @@ async def each_crash_point(
     already tried. After each restart, this yields a description of the crash point.
     """
     with record_steps(node.disk) as steps:
-        await cluster.call(node, body)
+        await call(cluster, node, body)
     tried = set()
     for after_kill, when in steps:
         [after_power_loss] = power_failures(after_kill, cluster.random, 1)

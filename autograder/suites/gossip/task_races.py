@@ -9,6 +9,9 @@ from typing import Any
 from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import isolation
+from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.broadcast_faults import UNUSED_MESSAGE
 from autograder.suites.gossip.broadcast_scenarios import read, try_broadcast
 from autograder.suites.gossip.log_scenarios import Script
@@ -65,12 +68,14 @@ async def check_racing_transactions(cluster: Cluster, node: Member, serializable
     for gap in cases(cluster, GAPS):
         key = _UNUSED_KEY + gap
         txns = [[["r", key, None], ["w", key, -value], ["w", key, value]] for value in (1, 2)]
-        calls = (cluster.call(node, {"type": "txn", "txn": txn}) for txn in txns)
+        calls = (call(cluster, node, {"type": "txn", "txn": txn}) for txn in txns)
         seen = [reply["txn"][0][2] for reply in await race(cluster, node, gap, *calls)]
-        assert seen in allowed, (
-            f"{node.id} received the transactions {txns[0]} and {txns[1]} together, and their reads "
-            f"of the new key returned {seen}; expected {' or '.join(map(str, allowed))}"
-        )
+        if seen not in allowed:
+            raise isolation(cluster).broken(
+                f"{node.id} received the transactions {txns[0]} and {txns[1]} together, and their reads "
+                f"of the new key returned {seen}; expected {' or '.join(map(str, allowed))}",
+                involved=[node.id],
+            )
 
 
 async def _race_with_reply(
@@ -101,11 +106,14 @@ async def check_broadcast_as_sender_ends(cluster: Cluster) -> None:
                 late = cluster.now >= end
                 if messages[1] in await read(cluster, other):
                     break
-                assert not late, (
-                    f"a read of {other.id} lacked message {messages[1]} ten seconds after {node.id} had "
-                    f"acknowledged it; expected every acknowledged message. {node.id} received it right "
-                    f"after forwarding {messages[0]}, together with any replies from its peers"
-                )
+                if late:
+                    raise req.DELIVERED.broken(
+                        f"a read of {other.id} lacked message {messages[1]} ten seconds after "
+                        f"{node.id} had acknowledged it; expected every acknowledged message. "
+                        f"{node.id} received it right after forwarding {messages[0]}, together with "
+                        "any replies from its peers",
+                        involved=[other.id, node.id],
+                    )
                 await asyncio.sleep(0.1)
 
 
@@ -114,7 +122,7 @@ async def check_write_as_sender_ends(cluster: Cluster) -> None:
     node = cluster.members["n1"]
     for gap in cases(cluster, GAPS):
         key = 2 * _UNUSED_KEY + 2 * gap
-        first = cluster.call(node, {"type": "txn", "txn": [["w", key, 1]]})
+        first = call(cluster, node, {"type": "txn", "txn": [["w", key, 1]]})
         await _race_with_reply(
             cluster, node, gap, first, run_txn(cluster, node.id, ["w", key + 1, 2])
         )

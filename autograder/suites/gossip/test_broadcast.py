@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.maelstrom.nemesis import only_between_servers
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.broadcast_faults import (
     UNUSED_MESSAGE,
     crash_each,
@@ -39,7 +41,7 @@ RECOVERY_TIME = 10.0  # seconds to converge after the network heals
 async def test_broadcast_on_one_node(cluster: Cluster) -> None:
     """A single node returns every message that was broadcast to it, each once."""
     run = await run_broadcast(cluster, NODE, Load(rate=50, time_limit=4, calm=1))
-    run.check()
+    check_history(run)
 
 
 @points(2)
@@ -48,7 +50,7 @@ async def test_broadcast_reaches_every_node(cluster: Cluster) -> None:
     """Every message reaches every node, even if the topology is a line."""
     load = Load(nodes=7, rate=20, time_limit=4, topology="line", latency=0.02, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load)
-    run.check()
+    check_history(run)
     await check_broadcast_as_sender_ends(cluster)
 
 
@@ -58,7 +60,7 @@ async def test_broadcast_through_cuts(cluster: Cluster) -> None:
     """Nodes exchange the messages that they missed during two-way and one-way partitions."""
     load = Load(nodes=5, rate=20, time_limit=9, timeout=1, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, isolate_each, isolate_each_one_way)
-    run.check()
+    check_history(run)
     await check_catch_up_under_load(cluster)
 
 
@@ -73,7 +75,7 @@ async def test_broadcast_after_a_long_partition(cluster: Cluster) -> None:
 
     load = Load(nodes=5, rate=5, time_limit=20.4, timeout=1, latency=0.1, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, split)
-    run.check()
+    check_history(run)
 
 
 @points(2)
@@ -84,7 +86,7 @@ async def test_broadcast_on_a_poor_network(cluster: Cluster) -> None:
     load = Load(nodes=5, rate=20, time_limit=4, latency=0.05, latency_dist="exponential")
     what = "many messages between servers are lost or duplicated"
     run = await run_broadcast(cluster, NODE, load, with_rule(unreliable, what, load, pause_each))
-    run.check()
+    check_history(run)
 
 
 @points(2)
@@ -93,7 +95,7 @@ async def test_broadcast_when_nodes_crash(cluster: Cluster) -> None:
     """Nodes that crash and restart eventually know every message that any node acknowledged."""
     load = Load(nodes=5, rate=20, time_limit=4.5, timeout=0.5, latency=0.05, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, crash_each)
-    run.check()
+    check_history(run)
 
 
 @points(3)
@@ -102,7 +104,7 @@ async def test_broadcast_keeps_what_it_acknowledged(cluster: Cluster) -> None:
     """A message survives even if its node loses power at the moment of the acknowledgment."""
     load = Load(nodes=5, rate=40, time_limit=5, timeout=0.5, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, lose_power_when_acknowledged)
-    run.check()
+    check_history(run)
     await check_resends_after_restart(cluster)
 
 
@@ -112,7 +114,7 @@ async def test_broadcast_with_torn_writes(cluster: Cluster) -> None:
     """A node that loses power during a write restarts, and returns no message that was never sent."""
     load = Load(nodes=3, rate=60, time_limit=3, timeout=0.5, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, lose_power_in_writes)
-    run.check()
+    check_history(run)
     await check_crash_points(cluster)
 
 
@@ -128,7 +130,7 @@ async def test_broadcast_makes_no_storm(cluster: Cluster) -> None:
 
     load = Load(nodes=5, rate=20, time_limit=1, topology="total", timeout=1, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, isolate_n5)
-    run.check()
+    check_history(run)
     check_no_storm(cluster, "every node knew every message")
     with cluster.network.partition(["n5"], others(cluster, "n5")):
         await asyncio.gather(
@@ -141,7 +143,9 @@ async def test_broadcast_makes_no_storm(cluster: Cluster) -> None:
 def check_no_storm(cluster: Cluster, situation: str) -> None:
     """Check that no node exceeded `MAX_RATE` messages per second in the last `WINDOW` idle seconds."""
     node, sent = busiest_since(cluster, cluster.now - WINDOW)
-    assert sent <= MAX_RATE * WINDOW, (
-        f"{node} sent {sent} messages in {WINDOW:g} s without a new broadcast, while {situation}; "
-        f"expected at most {MAX_RATE} per second"
-    )
+    if sent > MAX_RATE * WINDOW:
+        raise req.QUIET.broken(
+            f"{node} sent {sent} messages in {WINDOW:g} s without a new broadcast, while {situation}; "
+            f"expected at most {MAX_RATE} per second",
+            involved=[node],
+        )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from autograder.maelstrom.nemesis import only_between_servers
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.broadcast_faults import (
     crash_each,
     isolate_each,
@@ -52,7 +53,7 @@ async def test_fast_broadcast_through_cuts(cluster: Cluster) -> None:
     lossy, what = only_between_servers(rules.lose(0.1)), "10 % of messages between servers are lost"
     plan = with_rule(lossy, what, FAULT_LOAD, isolate_each, isolate_each_one_way)
     run = await run_broadcast(cluster, NODE, FAULT_LOAD, plan)
-    run.check()
+    check_history(run)
     await check_merge_after_isolation(cluster)
     await check_catch_up_under_load(cluster)
     await check_broadcast_as_sender_ends(cluster)
@@ -63,7 +64,7 @@ async def test_fast_broadcast_through_cuts(cluster: Cluster) -> None:
 async def test_fast_broadcast_when_nodes_crash(cluster: Cluster) -> None:
     """Nodes that lost power or were killed eventually know every acknowledged message."""
     run = await run_broadcast(cluster, NODE, FAULT_LOAD, lose_power_when_acknowledged, crash_each)
-    run.check()
+    check_history(run)
     await check_broadcast_after_crash(cluster)
     await check_resends_after_restart(cluster, OUTAGE)
     await check_crash_points(cluster)

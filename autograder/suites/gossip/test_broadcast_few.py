@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from autograder.maelstrom.nemesis import only_between_servers
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.broadcast_faults import (
     crash_busiest,
     crash_busiest_while_it_forwards,
@@ -59,7 +60,7 @@ async def test_few_messages_through_cuts(cluster: Cluster) -> None:
     lossy, what = only_between_servers(rules.lose(0.1)), "10 % of messages between servers are lost"
     plan = with_rule(lossy, what, FAULT_LOAD, isolate_each, isolate_each_one_way)
     run = await run_broadcast(cluster, NODE, FAULT_LOAD, plan)
-    run.check()
+    check_history(run)
     await check_merge_after_split(cluster)
     await check_catch_up_under_load(cluster)
     await check_broadcast_as_sender_ends(cluster)
@@ -73,7 +74,7 @@ async def test_few_messages_when_nodes_crash(cluster: Cluster) -> None:
     run = await run_broadcast(
         cluster, NODE, FAULT_LOAD, pause_each, lose_power_when_acknowledged, crash_each
     )
-    run.check()
+    check_history(run)
     await check_broadcast_after_crash(cluster)
     await check_resends_after_restart(cluster, OUTAGE)
     await check_crash_points(cluster)

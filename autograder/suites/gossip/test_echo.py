@@ -6,6 +6,8 @@ from random import Random
 from typing import Any
 
 from autograder.maelstrom.workload import Client, Request
+from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.availability import check_all_succeeded
 from autograder.testing import Cluster, Echo, Load, drive, enforces, points
 
 NODE = "gossip/echo.py:EchoNode"
@@ -28,8 +30,8 @@ class ArbitraryJsonEcho(Echo):
 async def test_echo(cluster: Cluster) -> None:
     """A node replies to every request with the unchanged payload."""
     run = await drive(cluster, Echo(), NODE, Load(rate=20, time_limit=5, calm=0))
-    run.check()
-    run.check_all_succeeded()
+    check_history(run)
+    check_all_succeeded(run)
 
 
 @points(1)
@@ -38,5 +40,5 @@ async def test_echo_of_anything(cluster: Cluster) -> None:
     """Any JSON payload (nested, long or non-ASCII) is returned unchanged to many concurrent clients."""
     load = Load(nodes=2, concurrency=20, rate=500, time_limit=1, calm=0)
     run = await drive(cluster, ArbitraryJsonEcho(), NODE, load)
-    run.check()
-    run.check_all_succeeded()
+    check_history(run)
+    check_all_succeeded(run)

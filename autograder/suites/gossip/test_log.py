@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.log_faults import crash_each, lose_power_at
 from autograder.suites.gossip.log_retries import check_retried_commit
 from autograder.suites.gossip.log_scenarios import (
@@ -27,7 +28,7 @@ NODE = "gossip/log.py:LogNode"
 async def test_log_under_load(cluster: Cluster) -> None:
     """Every message gets its own offset, and polls return all messages in order, each once."""
     run = await run_kafka(cluster, NODE, Load(concurrency=4, rate=400, time_limit=1.5, calm=3))
-    run.check()
+    check_history(run)
     check_availability(run)
     await check_many_messages(run)
     await check_identical_messages(run)
@@ -41,7 +42,7 @@ async def test_log_committed_offsets(cluster: Cluster) -> None:
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
     await race_log_updates(script)
-    script.run.check()
+    check_history(script.run)
     await check_unusual_messages(script)
     await check_commit_never_decreases(script)
 
@@ -53,6 +54,6 @@ async def test_log_after_crashes(cluster: Cluster) -> None:
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")] * 2
     load = Load(concurrency=4, rate=200, time_limit=4.5, timeout=0.5, calm=10)
     run = await run_kafka(cluster, NODE, load, *plans)
-    run.check()
+    check_history(run)
     await check_crash_points(cluster, NODE)
     await check_retried_commit(cluster)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.log_faults import (
     crash_each,
     isolate_each,
@@ -40,7 +41,7 @@ async def test_efficient_log_on_two_nodes(cluster: Cluster) -> None:
     run = await run_kafka(
         cluster, NODE, Load(nodes=2, concurrency=8, rate=300, time_limit=1.5, calm=5), keys=3
     )
-    run.check()
+    check_history(run)
     check_availability(run)
     await check_many_messages(run)
     await check_identical_messages(run)
@@ -54,7 +55,7 @@ async def test_efficient_log_committed_offsets(cluster: Cluster) -> None:
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
     await race_log_updates(script)
-    script.run.check()
+    check_history(script.run)
     await check_commit_visible(script.run)
     await check_unusual_messages(script)
 
@@ -65,7 +66,7 @@ async def test_efficient_log_on_a_poor_network(cluster: Cluster) -> None:
     """No log entry is lost or duplicated when messages between nodes are lost, delayed or duplicated."""
     load = Load(nodes=3, concurrency=9, rate=150, time_limit=4, timeout=2)
     run = await run_kafka(cluster, NODE, load, unreliable_network)
-    run.check()
+    check_history(run)
 
 
 @points(1)
@@ -75,7 +76,7 @@ async def test_efficient_log_through_cuts(cluster: Cluster) -> None:
     """A partitioned node assigns no conflicting offset, and returns all messages after the partition."""
     load = Load(nodes=2, concurrency=6, rate=120, time_limit=4, timeout=1)
     run = await run_kafka(cluster, NODE, load, isolate_each)
-    run.check()
+    check_history(run)
     await check_accepts_sends(run)
     await check_long_outage(run)
     await check_replies_match_log(run)
@@ -88,7 +89,7 @@ async def test_efficient_log_when_nodes_crash(cluster: Cluster) -> None:
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")]
     load = Load(nodes=2, concurrency=6, rate=120, time_limit=4.5, timeout=0.5)
     run = await run_kafka(cluster, NODE, load, *plans)
-    run.check()
+    check_history(run)
     await check_accepts_sends(run)
     await lose_power_in_a_write(cluster)  # later records must survive the next crashes
     await check_appended_once(run)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.log_faults import (
     crash_each,
     isolate_each,
@@ -39,7 +40,7 @@ async def test_lin_kv_log_on_two_nodes(cluster: Cluster) -> None:
     run = await run_kafka(
         cluster, NODE, Load(nodes=2, concurrency=8, rate=300, time_limit=1.5, calm=5), keys=3
     )
-    run.check()
+    check_history(run)
     check_availability(run)
     await check_many_messages(run)
     await check_identical_messages(run)
@@ -53,7 +54,7 @@ async def test_lin_kv_log_committed_offsets(cluster: Cluster) -> None:
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
     await race_log_updates(script)
-    script.run.check()
+    check_history(script.run)
     await check_commit_visible(script.run)
     await check_unusual_messages(script)
 
@@ -64,7 +65,7 @@ async def test_lin_kv_log_on_a_poor_network(cluster: Cluster) -> None:
     """A message is appended at most once, even if store requests are lost, delayed or duplicated."""
     load = Load(nodes=2, concurrency=8, rate=150, time_limit=4, timeout=2)
     run = await run_kafka(cluster, NODE, load, unreliable_network, keys=3)
-    run.check()
+    check_history(run)
 
 
 @points(1)
@@ -74,7 +75,7 @@ async def test_lin_kv_log_through_cuts(cluster: Cluster) -> None:
     """A node that cannot reach the store sends no incorrect reply, and recovers after the partition."""
     load = Load(nodes=2, concurrency=8, rate=150, time_limit=4, timeout=1)
     run = await run_kafka(cluster, NODE, load, isolate_each, keys=3)
-    run.check()
+    check_history(run)
     await check_accepts_sends(run)
     await check_long_outage(run)
     await check_replies_match_log(run)
@@ -95,7 +96,7 @@ async def test_lin_kv_log_when_nodes_crash(cluster: Cluster) -> None:
     ]
     load = Load(nodes=2, concurrency=6, rate=120, time_limit=5, timeout=0.5)
     run = await run_kafka(cluster, NODE, load, *plans, keys=3)
-    run.check()
+    check_history(run)
     await check_accepts_sends(run)
 
 

@@ -6,6 +6,8 @@ import asyncio
 from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.availability import call, check_all_succeeded
 from autograder.suites.gossip.counter_scenarios import (
     CALM,
     add_while_gossip_is_late,
@@ -13,6 +15,7 @@ from autograder.suites.gossip.counter_scenarios import (
     check_additions_during_gossip,
     check_crash_points,
     check_long_outage,
+    diagnose_count,
     run_final_reads,
 )
 from autograder.suites.gossip.restarts import new_group
@@ -34,8 +37,8 @@ async def test_up_and_down_while_cut_off(cluster: Cluster) -> None:
     await add_while_isolated(run)
     await race_requests(run, Request("add", (3,)))
     await run_final_reads(run)
-    run.check_all_succeeded()
-    run.check()
+    check_all_succeeded(run)
+    check_history(run)
     await check_additions_during_gossip(cluster, PROGRAM)
     await check_long_outage(run, PROGRAM)
 
@@ -47,8 +50,8 @@ async def test_up_and_down_with_copies(cluster: Cluster) -> None:
     run = await drive(cluster, PNCounter(), PROGRAM, FAULT_LOAD, [FAULTS["duplicate"]])
     await add_while_gossip_is_late(run)
     await run_final_reads(run)
-    run.check_all_succeeded()
-    run.check()
+    check_all_succeeded(run)
+    check_history(run)
 
 
 @points(2)
@@ -58,7 +61,7 @@ async def test_up_and_down_through_crashes(cluster: Cluster) -> None:
     run = await drive(cluster, PNCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)
-    run.check()
+    check_history(run)
     await check_additions_during_gossip(cluster, PROGRAM, kill=True)
     await check_both_totals_survive(cluster)
     await check_crash_points(cluster, PROGRAM)
@@ -68,16 +71,20 @@ async def check_both_totals_survive(cluster: Cluster) -> None:
     """Check that a node recovers its increments and decrements without help from its peer."""
     node, other = await new_group(cluster, PROGRAM, 2)
     for delta in (10, -4):
-        await cluster.call(node, {"type": "add", "delta": delta})
+        await call(cluster, node, {"type": "add", "delta": delta})
     await asyncio.sleep(CALM)
     with cluster.network.partition([node.id], [other.id]):
         await cluster.lose_power(node)
         await cluster.restart(node)
-        await cluster.call(node, {"type": "add", "delta": 5})
+        await call(cluster, node, {"type": "add", "delta": 5})
     await asyncio.sleep(CALM)
     for each in (node, other):
-        value = (await cluster.call(each, {"type": "read"}))["value"]
-        assert value == 11, (
-            f"{each.id} read {value} ten seconds after the last addition; expected 11. In a new group, "
-            f"{node.id} added 10 and -4, lost power, and added 5 while it was partitioned from {other.id}"
-        )
+        value = (await call(cluster, each, {"type": "read"}))["value"]
+        if value != 11:
+            requirement = await diagnose_count(cluster, value, 11)
+            raise requirement.broken(
+                f"{each.id} read {value} ten seconds after the last addition; expected 11. In a new "
+                f"group, {node.id} added 10 and -4, lost power, and added 5 while it was partitioned "
+                f"from {other.id}",
+                involved=[node.id, other.id],
+            )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.task_races import (
     check_racing_transactions,
     check_write_as_sender_ends,
@@ -31,7 +33,7 @@ async def test_dirty_reads(cluster: Cluster) -> None:
     """A transaction reads its own writes, and never the uncommitted writes of another."""
     load = Load(nodes=2, concurrency=8, rate=400, time_limit=1, calm=0)
     run = await drive(cluster, TxnRwRegister(MODEL, keys=3), STORE, load)
-    run.check()
+    check_history(run)
     await check_reads_own_write(cluster, "n1")
     await check_racing_transactions(cluster, run.nodes[0], serializable=False)
 
@@ -43,7 +45,7 @@ async def test_committed_reads(cluster: Cluster) -> None:
     load = Load(nodes=3, rate=60, time_limit=3, interval=1.5, timeout=0.5)
     workload = TxnRwRegister(MODEL, keys=4, writes=8, converging=True)
     run = await drive(cluster, workload, STORE, load, [PARTITION])
-    run.check()
+    check_history(run)
     check_all_committed(run)
 
 
@@ -92,7 +94,9 @@ async def test_refused_writes(cluster: Cluster) -> None:
     await wait_for_value(cluster, "n2", 3, 5)
     for node in nodes:
         await wait_for_value(cluster, node.id, 1, 1, refused=2)
-        await check_read(cluster, node.id, 2, None, "n1 rejected the only write to that key")
+        await check_read(
+            cluster, node.id, 2, None, "n1 rejected the only write to that key", req.NEVER_COMMITS
+        )
 
 
 @points(1)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import asyncio
 from contextlib import nullcontext
 
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.task_races import check_write_as_sender_ends
 from autograder.suites.gossip.transaction_scenarios import (
     DUPLICATION,
@@ -35,7 +37,7 @@ async def test_always_answers(cluster: Cluster) -> None:
     """A partitioned node commits every transaction, and a transaction reads its own writes."""
     load = Load(nodes=2, rate=30, time_limit=5, calm=0, interval=3, timeout=1)
     run = await drive(cluster, TxnRwRegister(MODEL), STORE, load, [PARTITION])
-    run.check()
+    check_history(run)
     check_all_committed(run)
     await check_reads_own_write(cluster, "n1")
 
@@ -74,7 +76,9 @@ async def test_refused_operations(cluster: Cluster) -> None:
     await run_txn(cluster, "n1", ["w", 3, 5])
     await wait_for_value(cluster, "n2", 3, 5)
     for node in nodes:
-        await check_read(cluster, node.id, 1, None, "n1 rejected the only write to that key")
+        await check_read(
+            cluster, node.id, 1, None, "n1 rejected the only write to that key", req.NEVER_COMMITS
+        )
 
 
 @points(1)
@@ -84,7 +88,7 @@ async def test_agreement(cluster: Cluster) -> None:
     load = Load(nodes=3, rate=60, time_limit=2, interval=0.5, timeout=1)
     workload = TxnRwRegister(MODEL, keys=4, writes=6, converging=True)
     run = await drive(cluster, workload, STORE, load, [PARTITION, LOSS, DUPLICATION])
-    run.check()
+    check_history(run)
 
 
 @points(1)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.task_races import check_racing_transactions
 from autograder.suites.gossip.transaction_scenarios import (
     KILL,
@@ -25,7 +27,7 @@ async def test_registers(cluster: Cluster) -> None:
     """Every transaction commits, and reads its own writes and those of earlier transactions."""
     load = Load(concurrency=4, rate=100, time_limit=2, calm=0)
     run = await drive(cluster, TxnRwRegister(keys=4), STORE, load)
-    run.check()
+    check_history(run)
     check_all_committed(run)
     await check_reads_own_write(cluster, "n1")
     await check_equal_appends(cluster, "n1")
@@ -37,7 +39,7 @@ async def test_one_after_the_other(cluster: Cluster) -> None:
     """Concurrent transactions appear to execute one at a time."""
     load = Load(concurrency=8, rate=400, time_limit=1, calm=0)
     run = await drive(cluster, TxnListAppend(keys=4), STORE, load)
-    run.check()
+    check_history(run)
     await check_racing_transactions(cluster, run.nodes[0], serializable=True)
 
 
@@ -56,11 +58,20 @@ async def test_refused_transaction(cluster: Cluster) -> None:
     for non_list in ("text", 0, "", False):
         await check_rejected(cluster, store.id, ["w", 3, non_list], ["append", 3, 9])
     for key, value in ((1, [1]), (2, 2), (3, None)):
-        await check_read(cluster, store.id, key, value, "it rejected all later transactions")
+        await check_read(
+            cluster, store.id, key, value, "it rejected all later transactions", req.NEVER_COMMITS
+        )
     await cluster.crash(store)
     await cluster.restart(store)
     for key, value in ((1, [1]), (2, 2), (3, None)):
-        await check_read(cluster, store.id, key, value, "it read that before it was killed")
+        await check_read(
+            cluster,
+            store.id,
+            key,
+            value,
+            "it read that before it was killed",
+            req.TRANSACTION_SURVIVES,
+        )
 
 
 @points(1)
@@ -69,6 +80,6 @@ async def test_crashes(cluster: Cluster) -> None:
     """Acknowledged transactions survive a crash, and others are applied completely or not at all."""
     load = Load(concurrency=4, rate=100, time_limit=3, calm=1, interval=0.4, timeout=0.5)
     run = await drive(cluster, TxnListAppend(keys=4, converging=True), STORE, load, [KILL])
-    run.check()
+    check_history(run)
     await check_read_value_survives(cluster, run.nodes[0])
     await check_crash_points(cluster, STORE)

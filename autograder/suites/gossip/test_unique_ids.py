@@ -10,6 +10,9 @@ from itertools import zip_longest
 from pathlib import Path
 
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.availability import call, check_all_succeeded
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
 from autograder.testing import FAULTS, Cluster, Load, Member, UniqueIds, drive, enforces, points
@@ -32,19 +35,20 @@ async def test_ids_differ(cluster: Cluster) -> None:
     load = Load(nodes=3, concurrency=24, rate=1000, time_limit=0.5, calm=0)
     run = await drive(cluster, UniqueIds(), PROGRAM, load)
     await race_requests(run, Request("generate"))
-    run.check_all_succeeded()
-    run.check()
+    check_all_succeeded(run)
+    check_history(run)
     cluster.same_pids = True
     nodes = await new_group(cluster, PROGRAM, LARGE_GROUP)
     for _ in range(5):
         replies = await asyncio.gather(
-            *(cluster.call(node, {"type": "generate"}) for node in nodes)
+            *(call(cluster, node, {"type": "generate"}) for node in nodes)
         )
         [(new_id, times)] = Counter(reply["id"] for reply in replies).most_common(1)
-        assert times == 1, (
-            f"{times} nodes of a new group of {LARGE_GROUP} returned the id {new_id!r}; "
-            "expected all ids to differ"
-        )
+        if times != 1:
+            raise req.DISTINCT_IDS.broken(
+                f"{times} nodes of a new group of {LARGE_GROUP} returned the id {new_id!r}; "
+                "expected all ids to differ"
+            )
 
 
 @points(2)
@@ -54,8 +58,8 @@ async def test_ids_without_others(cluster: Cluster) -> None:
     faults = [FAULTS["partition"], FAULTS["services"]]
     load = Load(nodes=3, rate=60, time_limit=3, interval=0.5, timeout=1.0, calm=0)
     run = await drive(cluster, UniqueIds(), PROGRAM, load, faults)
-    run.check_all_succeeded()
-    run.check()
+    check_all_succeeded(run)
+    check_history(run)
 
 
 @points(2)
@@ -64,9 +68,9 @@ async def test_ids_after_a_crash(cluster: Cluster) -> None:
     """A node never repeats an id, even from before it was killed or lost power."""
     load = Load(nodes=3, concurrency=12, rate=60, time_limit=3, interval=0.4, timeout=0.5, calm=0)
     run = await drive(cluster, UniqueIds(), PROGRAM, load, [FAULTS["kill"], FAULTS["power"]])
-    run.check()
+    check_history(run)
     [node] = await new_group(cluster, PROGRAM, 1)
-    requests = (cluster.call(node, {"type": "generate"}) for _ in range(INITIAL_IDS))
+    requests = (call(cluster, node, {"type": "generate"}) for _ in range(INITIAL_IDS))
     seen = {reply["id"] for reply in await asyncio.gather(*requests)}
     is_short = SHORT_BITS[0] < varying_bits(seen) < SHORT_BITS[1]
     # Catch ids that concatenate the incarnation and a counter: 1 and 11 collide with 11 and 1.
@@ -74,11 +78,12 @@ async def test_ids_after_a_crash(cluster: Cluster) -> None:
         for _ in range(
             IDS_PER_INCARNATION if incarnation == 1 or incarnation >= INCARNATIONS // 2 else 1
         ):
-            new_id = (await cluster.call(node, {"type": "generate"}))["id"]
-            assert new_id not in seen, (
-                f"{node.id} returned the id {new_id!r} a second time; expected a new id. In a new group "
-                f"of one node, it had lost power {incarnation - 1} times"
-            )
+            new_id = (await call(cluster, node, {"type": "generate"}))["id"]
+            if new_id in seen:
+                raise req.DISTINCT_IDS.broken(
+                    f"{node.id} returned the id {new_id!r} a second time; expected a new id. In a new "
+                    f"group of one node, it had lost power {incarnation - 1} times"
+                )
             seen.add(new_id)
         await cluster.lose_power(node)
         await cluster.restart(node)
@@ -100,10 +105,11 @@ async def check_many_ids(cluster: Cluster, node: Member, seen: set[str]) -> None
             await cluster.restart(node)
         began = cluster.now
         for new_id in await cluster.ask(node, "generate_in_bulk", BATCH_SIZE, type=list[str]):
-            assert new_id not in seen, (
-                f"{node.id} returned the id {new_id!r} a second time, after {len(seen):,} different "
-                "ids; expected a new id"
-            )
+            if new_id in seen:
+                raise req.DISTINCT_IDS.broken(
+                    f"{node.id} returned the id {new_id!r} a second time, after {len(seen):,} different "
+                    "ids; expected a new id"
+                )
             seen.add(new_id)
         if cluster.now - began > 0.001:  # it uses a disk or a clock, not chance alone
             return

@@ -9,9 +9,12 @@ from typing import Any
 
 from autograder.checkers import judge_transactions
 from autograder.checkers.history import no_answer
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import crashes, requirement_for
+from autograder.suites.gossip.availability import availability, call
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.testing import FAULTS, Cluster, Member, Run, Verdict, Violation
+from autograder.testing import FAULTS, Cluster, Member, Requirement, Run, Verdict
 from labs.node import CallTimeout
 from labs.node.errors import RPCError
 
@@ -48,7 +51,9 @@ async def check_convergence(
             await run_txn(cluster, node, ["r", key, None])
     finding, _ = judge_transactions(cluster.history, model, appends=False, quiet=quiet)
     if finding.verdict is Verdict.FAIL:
-        raise Violation(finding.sentence, finding.evidence, finding.cycle)
+        raise requirement_for(cluster, finding.anomaly).broken(
+            finding.sentence, finding.evidence, finding.cycle, involved=nodes
+        )
 
 
 async def run_txn(cluster: Cluster, node: str, *micros: MicroOp) -> list[list[Any]]:
@@ -59,15 +64,17 @@ async def run_txn(cluster: Cluster, node: str, *micros: MicroOp) -> list[list[An
     history = cluster.history
     number = history.begin(client_of(node), "txn", micros, cluster.engine.now, node)
     try:
-        reply = await cluster.call(node, {"type": "txn", "txn": micros})
+        reply = await call(cluster, node, {"type": "txn", "txn": micros})
     except RPCError as error:
         history.end(number, cluster.engine.now, error=error.code)
         raise
     results: list[list[Any]] = reply["txn"]
     history.end(number, cluster.engine.now, results)
-    assert len(results) == len(micros), (
-        f"{node} replied {results} to {list(micros)}; expected the same {len(micros)} operations"
-    )
+    if len(results) != len(micros):
+        raise req.SAME_OPERATIONS.broken(
+            f"{node} replied {results} to {list(micros)}; expected the same {len(micros)} operations",
+            involved=[node],
+        )
     return results
 
 
@@ -82,16 +89,43 @@ async def wait_for_value(
             return
         if seen is not None and seen == refused:
             last = cluster.history.last(client_of(node))
-            raise Violation(
+            raise req.NEVER_COMMITS.broken(
                 f"{node} read {seen} under key {key}; expected {value}, "
                 f"because the write of {seen} was rejected",
                 [last],
+                involved=[node],
             )
         await asyncio.sleep(0.1)
     last = cluster.history.last(client_of(node))
-    raise Violation(
-        f"{node} still read {seen} under key {key} after 10 s; expected {value}", [last]
+    requirement = _diagnose_read(cluster, key, seen) or await _diagnose_missing(cluster, key, value)
+    raise requirement.broken(
+        f"{node} still read {seen} under key {key} after 10 s; expected {value}",
+        [last],
+        involved=[node],
     )
+
+
+def _diagnose_read(cluster: Cluster, key: int, seen: Any) -> Requirement | None:
+    """Return the broken requirement if a wrong read shows a write of a rejected transaction."""
+    values = seen if isinstance(seen, list) else [seen]
+    rejected = (micro for op in cluster.history if op.error for micro in op.args)
+    is_shown = any(
+        verb != "r" and each == key and value in values for verb, each, value in rejected
+    )
+    return req.NEVER_COMMITS if is_shown else None
+
+
+async def _diagnose_missing(cluster: Cluster, key: int, value: Any) -> Requirement:
+    """Return the requirement that a missing write breaks. It is lost only if its own node lacks it."""
+    write = next((op for op in cluster.history if ["w", key, value] in map(list, op.args)), None)
+    if write is None:
+        return req.REPLICATED if len(cluster.members) > 1 else req.VALID_COMMITS
+    [[_, _, seen]] = await run_txn(cluster, write.node, ["r", key, None])
+    if seen == value:
+        return req.REPLICATED
+    if crashes(cluster, write.invoked, write.node):
+        return req.TRANSACTION_SURVIVES
+    return req.WRITTEN_VALUES if seen is None else requirement_for(cluster, "G0")
 
 
 async def check_durable_replication(cluster: Cluster, program: str) -> None:
@@ -99,7 +133,7 @@ async def check_durable_replication(cluster: Cluster, program: str) -> None:
     nodes = [await cluster.start(program, name, ("n1", "n2")) for name in ("n1", "n2")]
     async with long_outage(cluster, nodes[0], _PARTITION_TIME):
         for key in range(_BACKLOG):
-            await cluster.call("n1", {"type": "txn", "txn": [["w", 100 + key, key]]})
+            await call(cluster, "n1", {"type": "txn", "txn": [["w", 100 + key, key]]})
         for value in range(11, 16):
             await run_txn(cluster, "n1", ["w", 1, value], ["w", 2, 10 * value])
         await cluster.lose_power(nodes[0])
@@ -133,10 +167,11 @@ async def check_same_value_writes(cluster: Cluster) -> None:
         reads = await run_txn(cluster, node, ["r", first, None], ["r", second, None])
         values = [value for _, _, value in reads]
         if values not in ([1, 2], [3, 1]):
-            raise Violation(
+            raise requirement_for(cluster, "G0").broken(
                 f"{node} read {values} from two keys ten seconds after a partition; expected [1, 2] or "
                 "[3, 1]. Both keys were 1, then n1 wrote [1, 2] and n2 wrote [3, 1] during the partition",
                 [cluster.history.last(client_of(node))],
+                involved=[node],
             )
 
 
@@ -158,11 +193,12 @@ async def check_tied_writes(cluster: Cluster, program: str) -> None:
     for key in range(2):
         seen = {name: (await run_txn(cluster, name, ["r", key, None]))[0][2] for name in names}
         if [*seen.values()] not in ([1, 1, 1], [2, 2, 2], [3, 3, 3]):
-            raise Violation(
+            raise req.SAME_VALUES.broken(
                 f"the nodes read {seen} under key {key} ten seconds after a partition; expected the same "
                 "one of the written values at all nodes. In a new group, n1, n2 and n3 wrote 1, 2 and 3 "
                 "at the same time, and their links healed one after another",
                 [cluster.history.last(client_of(name)) for name in names],
+                involved=names,
             )
 
 
@@ -175,9 +211,9 @@ async def check_crash_points(cluster: Cluster, program: str, lag: float = 0.0) -
 
     async def read() -> list[Any]:
         reads = {"type": "txn", "txn": [["r", 1, None], ["r", 2, None]]}
-        return [value for _, _, value in (await cluster.call(node, reads))["txn"]]
+        return [value for _, _, value in (await call(cluster, node, reads))["txn"]]
 
-    await cluster.call(node, {"type": "txn", "txn": [["w", 1, 5], ["w", 2, 5]]})
+    await call(cluster, node, {"type": "txn", "txn": [["w", 1, 5], ["w", 2, 5]]})
     async for when in each_crash_point(
         cluster, node, {"type": "txn", "txn": [["w", 1, 6], ["w", 2, 6]]}
     ):
@@ -185,10 +221,11 @@ async def check_crash_points(cluster: Cluster, program: str, lag: float = 0.0) -
         if lag and values == [None, None]:
             await asyncio.sleep(lag)
             values = await read()
-        assert values in ([5, 5], [6, 6]), (
-            f"{node.id} read {values}; expected [5, 5] or [6, 6]. In a new group of one node, it had "
-            f"written 5 under two keys, and crashed {when} while it was writing 6 under both"
-        )
+        if values not in ([5, 5], [6, 6]):
+            raise req.TRANSACTION_SURVIVES.broken(
+                f"{node.id} read {values}; expected [5, 5] or [6, 6]. In a new group of one node, it had "
+                f"written 5 under two keys, and crashed {when} while it was writing 6 under both"
+            )
 
 
 async def check_read_value_survives(cluster: Cluster, node: Member) -> None:
@@ -200,22 +237,32 @@ async def check_read_value_survives(cluster: Cluster, node: Member) -> None:
     await cluster.crash(node)
     await cluster.restart(node)
     await asyncio.wait([writing])
-    await check_read(cluster, node.id, _EXPOSED_KEY, 7, "it read that before it was killed")
+    await check_read(
+        cluster,
+        node.id,
+        _EXPOSED_KEY,
+        7,
+        "it read that before it was killed",
+        req.TRANSACTION_SURVIVES,
+    )
 
 
 async def check_rejected(cluster: Cluster, node: str, *micros: MicroOp) -> None:
     """Check that a transaction is rejected with a definite error, one that means it had no effect."""
+    requirement = req.DEFINITE_ERROR
     try:
         observed = f"replied {await run_txn(cluster, node, *micros)}"
+        requirement = req.NEVER_COMMITS
     except CallTimeout:
         observed = "sent a timeout error or no reply"
     except RPCError as error:
         if error.definite:
             return
         observed = f"replied with the indefinite error {error.code}"
-    raise Violation(
+    raise requirement.broken(
         f"{node} {observed} to {list(micros)}; expected a definite error",
         [cluster.history.last(client_of(node))],
+        involved=[node],
     )
 
 
@@ -225,10 +272,11 @@ async def check_reads_own_write(cluster: Cluster, node: str, key: int = 10**6) -
     for value in (0, 6):
         [_, [_, _, seen]] = await run_txn(cluster, node, ["w", key, value], ["r", key, None])
         if seen != value:
-            raise Violation(
+            raise req.OWN_WRITES.broken(
                 f"{node} read {seen} under key {key}; expected {value}, "
                 "which the same transaction had just written",
                 [cluster.history.last(client_of(node))],
+                involved=[node],
             )
 
 
@@ -239,13 +287,22 @@ async def check_equal_appends(cluster: Cluster, node: str, key: int = 10**6 + 4)
     await check_read(cluster, node, key, [7] * 4, "two transactions had each appended 7 twice")
 
 
-async def check_read(cluster: Cluster, node: str, key: int, value: Any, why: str) -> None:
+async def check_read(
+    cluster: Cluster,
+    node: str,
+    key: int,
+    value: Any,
+    why: str,
+    requirement: Requirement = req.WRITTEN_VALUES,
+) -> None:
     """Check that a node reads `value`. The failure message gives `why` as the reason."""
     [[_, _, seen]] = await run_txn(cluster, node, ["r", key, None])
     if (seen or None) != value:
-        raise Violation(
+        requirement = _diagnose_read(cluster, key, seen) or requirement
+        raise requirement.broken(
             f"{node} read {seen} under key {key}; expected {value}, because {why}",
             [cluster.history.last(client_of(node))],
+            involved=[node],
         )
 
 
@@ -254,7 +311,8 @@ def check_all_committed(run: Run) -> None:
     failed = next((each for each in run.operations if each.result is None), None)
     if failed is not None:
         request = f"{failed.client}'s {failed} (sent at {failed.invoked / 1e6:.3f} s)"
-        raise Violation(
+        raise availability(run.cluster).broken(
             f"{failed.node} {no_answer(failed, request)}; expected every transaction to commit",
             [failed],
+            involved=[failed.node],
         )

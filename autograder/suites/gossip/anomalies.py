@@ -1,0 +1,148 @@
+"""The choice of the requirement that an anomaly in a workload's history breaks.
+
+An update that some node still lacks may only be late, which is a failure of progress. It counts as
+lost only if no node has it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from autograder.checkers import Finding, judge_transactions
+from autograder.checkers.calls import is_open, succeeded
+from autograder.checkers.explanations import at
+from autograder.checkers.finding import fail
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.availability import availability, program_of
+from autograder.testing import Cluster, Requirement, Run, TxnListAppend, Violation
+
+_DELIVERY_TIME = 10.0  # seconds; only the performance limits demand less
+_ANOMALIES = {
+    "wrong-echo": req.SAME_PAYLOAD,
+    "null-id": req.STRING_ID,
+    "duplicate-id": req.DISTINCT_IDS,
+    "impossible-element": req.VALID_READ,
+    "lost-element": req.MESSAGE_SURVIVES,
+    "impossible-count": req.COUNTED_ONCE,
+    "rejected-update": req.REJECTED_UPDATE,
+    "wrong-offset": req.OWN_OFFSET,
+    "wrong-poll": req.POLL_ORDER,
+    "missing-message": req.COMPLETE_POLLS,
+    "wrong-listing": req.LATEST_COMMIT,
+    "malformed-reply": req.SAME_OPERATIONS,
+    "own-write-unseen": req.OWN_WRITES,
+    "garbage-read": req.WRITTEN_VALUES,
+    "duplicate-elements": req.WRITTEN_VALUES,
+    "divergence": req.SAME_VALUES,
+}
+_ISOLATION = {"transactions": req.ONE_AT_A_TIME, "read_committed": req.NO_DIRTY_READS}
+
+
+def check_history(run: Run) -> dict[str, Any]:
+    """Check a history like `Run.check`, and cite a requirement if it fails."""
+    try:
+        return run.check()
+    except Violation:
+        finding, figures = run.judge()
+    if finding.anomaly == "missing-element":
+        finding = _find_crash_loss(run) or finding
+    elif program_of(run.cluster) == "transactions":
+        finding = _earliest_anomaly(run, finding)
+    requirement = _requirement(run, finding, figures.get("anomaly-types", ()))
+    nodes = [op.node for op in finding.evidence]
+    raise requirement.broken(finding.sentence, finding.evidence, finding.cycle, involved=nodes)
+
+
+def _requirement(run: Run, finding: Finding, all_anomalies: Sequence[str]) -> Requirement:
+    if finding.anomaly == "missing-element":
+        is_early = len(run.nodes) > 1 and run.load.calm < _DELIVERY_TIME
+        return req.LOW_LATENCY if is_early else req.DELIVERED
+    if finding.anomaly == "wrong-total":
+        return _for_wrong_total(run)
+    if finding.anomaly == "own-write-unseen" and {"G0", "G1b", "G1c"} & {*all_anomalies}:
+        return isolation(run.cluster)  # another transaction may have overwritten the write
+    if len(run.nodes) == 1 and _crashes_within(run, finding):
+        if finding.anomaly in ("wrong-offset", "wrong-listing"):
+            return req.LOG_SURVIVES
+        if program_of(run.cluster) == "transactions":
+            return req.TRANSACTION_SURVIVES
+    return requirement_for(run.cluster, finding.anomaly)
+
+
+def requirement_for(cluster: Cluster, anomaly: str) -> Requirement:
+    """Return the requirement that forbids an anomaly, regardless of the run's faults."""
+    if anomaly == "unanswered":
+        return availability(cluster)
+    if anomaly == "lost-write" and len(cluster.members) > 1:
+        return req.REPLICATED
+    if anomaly in ("G0", "cyclic-versions") and program_of(cluster) == "read_committed":
+        return req.COMMITTED_WRITE_ORDER
+    return _ANOMALIES.get(anomaly) or isolation(cluster)
+
+
+def isolation(cluster: Cluster) -> Requirement:
+    """Return the isolation level that the nodes' program must provide."""
+    return _ISOLATION.get(program_of(cluster), req.WRITE_ORDER)
+
+
+def crashes(cluster: Cluster, since: int = 0, node: str = "") -> list[int]:
+    """Return the times of the crashes of one node, or of all, from `since` on, in microseconds."""
+    events = (event for event in cluster.trace.events if event.kind == "crash")
+    return [event.now for event in events if event.now >= since and node in ("", event.node)]
+
+
+def _crashes_within(run: Run, finding: Finding) -> list[int]:
+    times = [op.invoked for op in finding.evidence]
+    return [time for time in crashes(run.cluster, min(times)) if time <= max(times)]
+
+
+def _earliest_anomaly(run: Run, finding: Finding) -> Finding:
+    """Replace an anomaly that spans a crash with one from before that crash, if there is any."""
+    while times := _crashes_within(run, finding):
+        before = [op for op in run.operations if op.invoked < times[0]]
+        appends = isinstance(run.workload, TxnListAppend)
+        earlier, _ = judge_transactions(before, "strict-serializable", appends)
+        if not earlier.anomaly:
+            break
+        finding = earlier
+    return finding
+
+
+def _find_crash_loss(run: Run) -> Finding | None:
+    """Find an acknowledged broadcast that no node has at the end, if crashes explain every such loss."""
+    done = [*filter(succeeded, run.operations)]
+    reads = [op for op in done if op.name == "read"]
+    kept = {message for op in reads if op.invoked >= run.quiet for message in op.result}
+    first = None
+    for add in (op for op in done if op.name == "broadcast" and op.args[0] not in kept):
+        later = (op for op in reads if op.node == add.node and op.invoked > (add.returned or 0))
+        miss = next((op for op in later if add.args[0] not in op.result), None)
+        times = crashes(run.cluster, add.invoked, add.node)
+        if miss is None or not times or miss.invoked < times[0]:
+            return None
+        first = first or fail(
+            f"the final reads on all nodes are missing message {add.args[0]}, although {add.node} "
+            f"acknowledged it {at(add.returned)}, before it crashed {at(times[0])}",
+            add,
+            miss,
+            anomaly="lost-element",
+        )
+    return first
+
+
+def _for_wrong_total(run: Run) -> Requirement:
+    adds = [op for op in run.operations if op.name == "add"]
+    deltas = [op.args[0] for op in adds if succeeded(op) or is_open(op)]
+    final = [op for op in run.operations if op.name == "read" and op.invoked >= run.quiet]
+    values = {op.result for op in final}
+    lowest, highest = sum(min(delta, 0) for delta in deltas), sum(max(delta, 0) for delta in deltas)
+    if min(values) < lowest or max(values) > highest:
+        return req.COUNTED_ONCE
+    own = dict.fromkeys(run.load.node_names, 0)
+    for add in filter(succeeded, adds):
+        own[add.node] += add.args[0]
+    if len(values) > 1 or all(read.result == own[read.node] for read in final):
+        return req.CURRENT_TOTAL
+    is_low = max(values) < sum(own.values())
+    return req.ADDITION_SURVIVES if is_low and crashes(run.cluster) else req.COUNTED_ONCE

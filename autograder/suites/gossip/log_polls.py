@@ -1,0 +1,98 @@
+"""Polls of a whole log, and checks of the messages that they return."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from typing import Any
+
+from autograder.maelstrom.workloads.kafka import SEND_RPC
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.anomalies import crashes
+from autograder.suites.gossip.availability import call
+from autograder.testing import Cluster, Member, Requirement
+from labs.node import RPCError
+
+POLL_LAG_AFTER_FAULT = 10.0  # seconds
+
+
+async def poll_all(cluster: Cluster, node: Member, key: str) -> list[Any]:
+    """Return all messages of a key, polling until there are no more."""
+    return [message for _, message in await _entries_of(cluster, node, key)]
+
+
+async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[int, Any]]:
+    entries: list[tuple[int, Any]] = []
+    while True:
+        offset = entries[-1][0] + 1 if entries else 0
+        reply = await call(cluster, node, {"type": "poll", "offsets": {key: offset}})
+        if not (more := reply["msgs"].get(key)):
+            return entries
+        entries += more
+
+
+async def check_outcome(
+    cluster: Cluster,
+    node: Member,
+    key: str,
+    message: Any,
+    outcome: dict[str, Any] | BaseException,
+    story: str,
+) -> None:
+    """Check that a key's log agrees with the `outcome` (reply or error) of sending `message` once.
+
+    The message must be at the acknowledged offset, absent after a definite error, and otherwise
+    present at most once. `story` describes the faults for the failure message.
+    """
+    offsets = [offset for offset, each in await _entries_of(cluster, node, key) if each == message]
+    if isinstance(outcome, dict):
+        offset = SEND_RPC.read(node.id, outcome).offset
+        holds, expected = offsets == [offset], f"[{offset}], which it had acknowledged"
+    elif not isinstance(outcome, RPCError):
+        raise outcome
+    elif outcome.definite:
+        holds = not offsets
+        expected = f"none, because it had rejected the send with error {outcome.code} ({outcome})"
+    else:
+        holds, expected = len(offsets) <= 1, "at most one, because it was sent once"
+    if not holds:
+        if not offsets:
+            requirement = await diagnose_missing(cluster, node, key, message)
+        elif isinstance(outcome, RPCError) and outcome.definite:
+            requirement = req.REJECTED_UPDATE
+        else:
+            requirement = req.OWN_OFFSET
+        raise requirement.broken(
+            f"polls of {node.id} returned the message {message!r} of the key {key!r} at the offsets "
+            f"{offsets}; expected {expected}. {story}",
+            involved=[node.id],
+        )
+
+
+async def diagnose_missing(cluster: Cluster, node: Member, key: str, message: Any) -> Requirement:
+    """Return the requirement that a missing message breaks. It is lost only if no node returns it."""
+    for each in cluster.members.values():
+        if message in await poll_all(cluster, each, key):
+            return req.COMPLETE_POLLS
+    await check_lone_message(cluster, node)
+    return req.LOG_SURVIVES if crashes(cluster) else req.TRUE_ACKNOWLEDGMENT
+
+
+async def check_lone_message(cluster: Cluster, node: Member) -> None:
+    """Check that some node returns a new key's only message, before a failed check blames a fault."""
+    key = "lone"
+    with suppress(RPCError):
+        reply = await cluster.call(node, {"type": "send", "key": key, "msg": 1})
+        for lag in (0.0, POLL_LAG_AFTER_FAULT):
+            await asyncio.sleep(lag)
+            for each in cluster.members.values():
+                if each.running and await poll_all(cluster, each, key):
+                    return
+        # A report omits the faults from before a case.
+        cluster.trace.labels.append("no faults")
+        cluster.trace.add(cluster.engine.now, "case", "", detail="no faults")
+        raise req.COMPLETE_POLLS.broken(
+            f"a poll of {node.id} from offset 0 returned nothing for the key {key!r}; expected its only "
+            f"message, which {node.id} had acknowledged with offset {reply.get('offset')} 10 s earlier",
+            involved=[node.id],
+        )
