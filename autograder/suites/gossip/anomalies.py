@@ -7,6 +7,7 @@ lost only if no node has it.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import pairwise
 from typing import Any
 
 from autograder.checkers import Finding, judge_transactions
@@ -113,6 +114,13 @@ def _find_crash_loss(run: Run) -> Finding | None:
     """Find an acknowledged broadcast that no node has at the end, if crashes explain every such loss."""
     done = [*filter(succeeded, run.operations)]
     reads = [op for op in done if op.name == "read"]
+    for node in run.load.node_names:
+        times = crashes(run.cluster, node=node)
+        for one, two in pairwise(op for op in reads if op.node == node):
+            has_crashed = any(one.invoked <= time <= (two.returned or 0) for time in times)
+            is_later = (one.returned or 0) < two.invoked
+            if is_later and not has_crashed and {*one.result} - {*two.result}:
+                return None
     kept = {message for op in reads if op.invoked >= run.quiet for message in op.result}
     first = None
     for add in (op for op in done if op.name == "broadcast" and op.args[0] not in kept):

@@ -286,10 +286,18 @@ async def expect_items(
     """Check that `items` returns exactly these entries, in key order."""
     actual = await store.items()
     if difference := describe_difference(dict(actual), wanted):
+        if has_inflated_version(dict(actual), wanted):
+            requirement = req.STORED_ENTRIES
         raise requirement.broken(f"items() {difference}")
     keys = [key for key, _ in actual]
     if keys != sorted(wanted):
         raise req.LISTING.broken(f"items() returned the keys {short(keys)}; expected key order")
+
+
+def has_inflated_version(actual: Mapping[str, Entry], expected: Mapping[str, Entry]) -> bool:
+    """Return whether a correct value has too high a version, which no loss of data explains."""
+    pairs = ((actual[key], expected[key]) for key in actual.keys() & expected.keys())
+    return any(has.value == wanted.value and has.version > wanted.version for has, wanted in pairs)
 
 
 def describe_difference(actual: Mapping[str, object], expected: Mapping[str, object]) -> str:

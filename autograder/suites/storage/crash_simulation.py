@@ -19,6 +19,7 @@ from autograder.suites.storage.conformance import (
     Entry,
     Store,
     describe_difference,
+    has_inflated_version,
     put,
     short,
     unexpected,
@@ -218,9 +219,11 @@ class RecoveryChecker:
             raise unexpected(error, "recover").broken(
                 f"when {crash}, the storage failed to open: {error}", evidence
             ) from None
-        if recovered not in self._states[point.done : point.done + 2]:
+        if recovered not in (allowed := self._states[point.done : point.done + 2]):
+            is_miscounted = any(has_inflated_version(recovered, state) for state in allowed)
+            requirement = req.STORED_ENTRIES if is_miscounted else req.CRASH_SAFE
             evidence = self._store.record_crash(point.at, crash, point.put)
-            raise req.CRASH_SAFE.broken(
+            raise requirement.broken(
                 f"when {crash}, {self._describe_loss(recovered, point.done)}", evidence
             )
         return recovered
@@ -232,5 +235,11 @@ class RecoveryChecker:
                 key = short(self._puts[n].key)
                 return f"put {n + 1} (of the key {key}) was lost, although it had been acknowledged"
         allowed = self._states[done : done + 2]
-        closest = min(allowed, key=lambda state: len(state.items() ^ recovered.items()))
+        closest = min(
+            allowed,
+            key=lambda state: (
+                len(recovered.keys() - state),
+                len(state.items() ^ recovered.items()),
+            ),
+        )
         return f"the storage {describe_difference(recovered, closest)}"

@@ -93,7 +93,15 @@ async def test_failing(cluster: Cluster) -> None:
         await must_open(store, f"{context}; after the storage was closed and the disk was repaired")
         for copy in after:
             disk.become(copy)
+            crash = "the process was killed" if copy is after[0] else "the power failed"
+            set_fault(cluster, f"{crash} after a put on a failing disk")
             recovered = await store.recover()
+            if "k" not in recovered:
+                set_fault(cluster, crash)
+                raise req.CRASH_SAFE.broken(
+                    f"when {crash}, the first put of 'k' was lost, although it had been "
+                    "acknowledged while the disk was working"
+                )
             allowed = allowed_states(error, read)
             expected = " or ".join(map(str, allowed)) or (
                 "the put to raise StorageFailed, or Unavailable with nothing changed"
@@ -153,6 +161,7 @@ async def test_after_a_failure(cluster: Cluster) -> None:
             )
         for crashed in after:
             disk.become(crashed)
+            cluster.injected("the power fails")
             recovered = await store.recover()
             if recovered.get("k") != NEW["k"]:
                 raise req.DURABLE_READ.broken(
@@ -171,6 +180,7 @@ async def test_after_a_failure(cluster: Cluster) -> None:
         disk.failing = ()
         for crashed in power_failures(disk, cluster.random, 10) if read else ():
             disk.become(crashed)
+            cluster.injected("the power fails")
             recovered = await store.recover()
             if recovered != read:
                 raise req.DURABLE_READ.broken(

@@ -43,8 +43,9 @@ async def test_readable(cluster: Cluster) -> None:
         await store.put(text, TEXTS[-n], 0)
         stored = {key: Entry(TEXTS[-m], 1) for m, key in enumerate(TEXTS[: n + 1])}
         content = content_of(store.simulated)
-        check_complete(content, [stored])
         if problem := problem_with(content, stored):
+            await expect_items(store, stored)  # the file may be a faithful copy of wrong entries
+            check_complete(content, [stored])
             raise req.FORMAT.broken(f"{FILE} {problem}")
 
 
