@@ -111,32 +111,31 @@ def _earliest_anomaly(run: Run, finding: Finding) -> Finding:
 
 
 def _find_crash_loss(run: Run) -> Finding | None:
-    """Find an acknowledged broadcast that no node has at the end, if crashes explain every such loss."""
+    """Find an acknowledged broadcast that its node forgot in a crash, and that no node has at the end.
+
+    Most lost messages must have vanished in this way, because a few may do so by coincidence.
+    """
     done = [*filter(succeeded, run.operations)]
     reads = [op for op in done if op.name == "read"]
-    for node in run.load.node_names:
-        times = crashes(run.cluster, node=node)
-        for one, two in pairwise(op for op in reads if op.node == node):
-            has_crashed = any(one.invoked <= time <= (two.returned or 0) for time in times)
-            is_later = (one.returned or 0) < two.invoked
-            if is_later and not has_crashed and {*one.result} - {*two.result}:
-                return None
     kept = {message for op in reads if op.invoked >= run.quiet for message in op.result}
-    first = None
-    for add in (op for op in done if op.name == "broadcast" and op.args[0] not in kept):
+    lost = [op for op in done if op.name == "broadcast" and op.args[0] not in kept]
+    forgotten = []
+    for add in lost:
         later = (op for op in reads if op.node == add.node and op.invoked > (add.returned or 0))
-        miss = next((op for op in later if add.args[0] not in op.result), None)
-        times = crashes(run.cluster, add.invoked, add.node)
-        if miss is None or not times or miss.invoked < times[0]:
-            return None
-        first = first or fail(
-            f"the final reads on all nodes are missing message {add.args[0]}, although {add.node} "
-            f"acknowledged it {at(add.returned)}, before it crashed {at(times[0])}",
-            add,
-            miss,
-            anomaly="lost-element",
-        )
-    return first
+        for before, read in pairwise([add, *later]):
+            if add.args[0] not in read.result:
+                times = crashes(run.cluster, before.invoked, add.node)
+                if times and times[0] <= (read.returned or 0):
+                    forgotten.append((add, read, times[0]))
+                break
+    if 2 * len(forgotten) <= len(lost):
+        return None
+    add, read, time = forgotten[0]
+    sentence = (
+        f"the final reads on all nodes are missing message {add.args[0]}, although {add.node} "
+        f"acknowledged it {at(add.returned)}, before it crashed {at(time)}"
+    )
+    return fail(sentence, add, read, anomaly="lost-element")
 
 
 def _for_wrong_total(run: Run) -> Requirement:

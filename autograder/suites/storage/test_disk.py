@@ -111,6 +111,12 @@ async def test_failing(cluster: Cluster) -> None:
                     f"{context}, then a get found {read}, and after a crash the storage had {recovered}; "
                     f"expected {expected}"
                 )
+    await open_on_failing_disk(cluster, store)
+
+
+async def open_on_failing_disk(cluster: Cluster, store: NodeStorage) -> None:
+    """Check that a storage that opens despite a failed read or lock has its entries and its lock."""
+    disk = store.simulated
     disk.become(disk_with(text_of(OLD).encode()))
     disk.failing = ("read",)
     set_fault(cluster, "reading a file raises OSError in __init__")
