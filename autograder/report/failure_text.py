@@ -13,8 +13,8 @@ import textwrap
 from pathlib import Path
 
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
-from autograder.cluster.runner.recent_faults import MAX_FAULTS
 from autograder.cluster.runner.task_report import FAILED_HEADING, without_tasks
+from autograder.report.diagram_input import cause_fields
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import TestVerdict
 
@@ -42,7 +42,7 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
     fields = {
         "expected": line(verdict.expected, MAX_SENTENCE),
         "observed": observed,
-        **_cause_fields(verdict),
+        **cause_fields(verdict.failure),
         "handout": line(verdict.citation, MAX_SENTENCE),
         "test": line(verdict.name + context, MAX_SENTENCE),
         "details": details,
@@ -50,6 +50,8 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
         "repeat": line(verdict.command, MAX_EVIDENCE),
         "minimized": line(verdict.smaller, MAX_SENTENCE),
     }
+    if not verdict.command:  # the test is hidden, and its faults would reveal its script
+        fields["faults"] = ""
     return {label: text for label, text in fields.items() if text}
 
 
@@ -57,19 +59,6 @@ def essential_fields(verdict: TestVerdict) -> dict[str, str]:
     """Return the fields for a summary, in a report that has the whole failure elsewhere."""
     fields = failure_fields(verdict)
     return dict(list(fields.items())[: list(fields).index("test") + 1])
-
-
-def _cause_fields(verdict: TestVerdict) -> dict[str, str]:
-    """Return the fields with the program at fault and the injected faults, which may be empty."""
-    if (failure := verdict.failure) is None or failure.stub:
-        return {}
-    # A hidden test has no command, and its faults would reveal its script.
-    faults = failure.faults[-MAX_FAULTS:] if verdict.command else ()
-    node, files = failure.at_fault, ", ".join(failure.files)
-    return {
-        "at fault": line(f"{node} ({files})" if node and files else node or files, MAX_SENTENCE),
-        "faults": "\n".join(line(fault, MAX_SENTENCE) for fault in faults),
-    }
 
 
 def split_evidence(evidence: str) -> tuple[str, str]:

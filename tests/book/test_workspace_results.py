@@ -15,6 +15,7 @@ LOCK = "lock/lock.py"
 # The messages of book/browser/testing.py. A test passes unless `verdicts` has an entry for it.
 SCRIPTED_WORKER = """
 window.verdicts = {};
+window.records = {};
 window.Worker = class {
   constructor() { queueMicrotask(() => this.onmessage({ data: { kind: "ready" } })); }
   async postMessage({ name, args }) {
@@ -22,6 +23,7 @@ window.Worker = class {
     await window.pause;
     for (const name of JSON.parse(args[0]).names) {
       const result = { name, verdict: verdicts[name] ?? "PASS", attempted: true, seed: "1" };
+      Object.assign(result, records[name]);
       this.onmessage({ data: { kind: "result", text: JSON.stringify(result) } });
     }
     this.onmessage({ data: { kind: "ended", ok: true } });
@@ -78,6 +80,24 @@ def test_only_code_that_a_test_can_run_makes_its_pass_old(tab):
         tab.page.get_by_text("0 of 24 tests passed, 24 to rerun").wait_for()
         ticks = ".score, .mark, .live-passed, .page-progress, .live-progress, #lab-progress"
         assert tab.page.locator(ticks, has_text="✓").count() == 0
+
+
+def test_the_gravest_problem_is_shown_with_its_own_rule(tab):
+    def failure(title, rank, events):
+        problem = {"title": title, "gravity": [0, rank], "preference": [0, rank, events]}
+        problem |= {"atFault": f"<c{events}>", "rule": {"lab": "lock", "key": "6"}}
+        overview = {"total": "breaks safety", "counts": "", "rules": {"Broken": "6"}}
+        return {"verdict": "FAIL", "problem": problem, "overview": overview}
+
+    names = tab.page.locator("#test-list code").all_text_contents()[-3:]
+    failures = failure("Stall", 2, 1), failure("Unsafe", 0, 9), failure("Unsafe", 0, 5)
+    tab.page.evaluate("(each) => (records = each)", dict(zip(names, failures, strict=True)))
+    tab.run()
+    assert "breaks safety" in tab.text("#overview")
+    assert tab.page.locator("#test-list .problem").all_inner_texts()[:2] == ["Unsafe", "Stall"]
+    assert "<c5>" in tab.text("#details")
+    tab.click("Rule 6")
+    assert "Polling" in tab.text("#step .revealed")
 
 
 def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):

@@ -11,7 +11,6 @@ from collections.abc import Iterable, Mapping
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.grading.tests import sum_up
-from autograder.report.failure_text import essential_fields, format_fields, wrap_fields
 from autograder.report.page import (
     NAME,
     failures,
@@ -22,7 +21,7 @@ from autograder.report.page import (
 )
 from autograder.report.render.html import CSS, render_heading
 from autograder.report.rule_status import rule_lines
-from autograder.report.summary import confinement, describe_others, describe_total, list_problems
+from autograder.report.summary import confinement, describe_total, list_problems
 from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
@@ -40,7 +39,6 @@ summary {{ display: list-item; cursor: pointer }}
 .run-folded {{ border-left: 3px solid var(--lost); margin: 6px 0; padding-left: 8px }}
 </style>"""
 _MAX_TEXT_LENGTH = 50_000  # about as much as a syntax highlighter processes in a second
-_FAILURE_WIDTH = 100  # columns
 _TAB = "&#32;" * 4
 
 
@@ -108,19 +106,18 @@ def render_summary(result: GradingResult, scored: LabVerdict | None = None) -> s
         ("Grading environment", list(filter(None, environment))),
     ]
     body = "".join(_render_section(title, items) for title, items in sections if items)
-    return f"<div>{_render_overview(scored) if scored else ''}<h2>Your submission</h2>{body}</div>"
+    overview = f"{_render_overview(scored)}\n\n" if scored else ""
+    return f"{overview}<div><h2>Your submission</h2>{body}</div>"
 
 
 def _render_overview(lab: LabVerdict) -> str:
-    """Render a lab's total, rules and problems. The graded cells have the details and diagrams."""
-    rules = "".join(f"<li>{escape_all(text)}</li>" for text in rule_lines(lab.lab, lab.reported))
-    parts = [f"<h2>Tests: {escape_all(describe_total(lab))}</h2>", rules and f"<ul>{rules}</ul>"]
-    for heading, group in list_problems(lab.lab, lab.reported):
-        if group[0].failure:
-            fields = *essential_fields(group[0]).items(), ("also", describe_others(group))
-            text = wrap_fields(format_fields(*fields), _FAILURE_WIDTH)
-            parts.append(f"<h3>{escape_all(heading)}</h3>{preformatted(text)}")
-    return "".join(parts)
+    """Render a lab's total, rules and problems on one line. The graded cells have the failures."""
+    problems = [
+        heading + (f"; see {line(first.name, NAME)}" if first.failure else "")
+        for heading, (first, *_) in list_problems(lab.lab, lab.reported)
+    ]
+    items = [*rule_lines(lab.lab, lab.reported), *problems]
+    return f"<div>{_render_section(f'Tests: {describe_total(lab)}', items)}</div>"
 
 
 def _render_section(title: str, items: Iterable[str]) -> str:

@@ -25,8 +25,11 @@ from autograder.course.nbgrader.converter import LabConverter, without
 from autograder.course.nbgrader.feedback_html import escape_all
 from autograder.course.nbgrader.paths import LiteralNameConverter
 from autograder.course.nbgrader.policy import refresh_policy
-from autograder.course.nbgrader.preprocessors import Processed, Resources
-from autograder.sanitize import escaped
+from autograder.course.nbgrader.preprocessors import FIRST_FAILURE, Processed, Resources
+from autograder.report.page import NAME
+from autograder.report.render.html import render_heading
+from autograder.sanitize import escaped, line
+from autograder.verdict import Verdict
 
 # A failure in a graded cell's output. Student text in it is escaped, so it contains no such tag.
 _FAILURE = re.compile(r"<section id=[^>]*>(.*?)</section>", re.DOTALL)
@@ -109,7 +112,7 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
 
 
 class NameStudent(FeedbackPreprocessor):
-    """A preprocessor that opens the page with the student's name, score and first failure.
+    """A preprocessor that opens the page with the student's name, score, rules and first failure.
 
     The name is needed because all pages have the same file name. It runs after `GetGrades`.
     """
@@ -122,10 +125,14 @@ class NameStudent(FeedbackPreprocessor):
             opening += f"<h2>{score:g} of {most:g} points</h2>"
         if "explanation" in info:  # nbgrader would call a check-off or adjustment a late penalty
             info["late_penalty"] = 0
-        if failure := _first_failure(nb):
+        place = int("explanation" in info)  # see `ExplainGrade`
+        summary = next((cell for cell in nb.cells if FIRST_FAILURE in cell.metadata), None)
+        if failure := _first_failure(nb, summary.metadata[FIRST_FAILURE] if summary else ""):
             failure = f"<p>This is the first failure. All results follow your code.</p>{failure}"
-            after_explanation = int("explanation" in info)  # see `ExplainGrade`
-            nb.cells.insert(after_explanation, _html_cell(failure))
+            nb.cells.insert(place, _html_cell(failure))
+        if summary:
+            overview, _, summary.source = summary.source.rpartition("\n\n")
+            nb.cells.insert(place, new_markdown_cell(overview))
         nb.cells.insert(0, _html_cell(opening))
         return nb, resources
 
@@ -141,12 +148,13 @@ def _html_cell(html: str) -> NotebookNode:
     return cell
 
 
-def _first_failure(nb: NotebookNode) -> str:
-    """Return the HTML of the first failed test in a lab's graded cells, or "" if there is none."""
+def _first_failure(nb: NotebookNode, name: str = "") -> str:
+    """Return the HTML of a failed test in a lab's graded cells, by default the first, or else ""."""
+    heading = render_heading(Verdict.FAIL, line(name, NAME)) if name else 'class="run-verdict fail"'
     for cell in nb.cells:
         if utils.is_grade(cell) and not utils.is_solution(cell):
             for output in cell.get("outputs", []):
                 for failure in _FAILURE.findall(output.get("data", {}).get("text/html", "")):
-                    if 'class="run-verdict fail"' in failure:
+                    if heading in failure:
                         return str(failure)
     return ""

@@ -40,9 +40,11 @@ from autograder.course.nbgrader.points import (
 from autograder.course.nbgrader.staging import file_written_by, read_secret
 from autograder.course.runner.grade_one import DISPLAY_DIR, GradingResult
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
+from autograder.report.summary import group_failures
 from autograder.verdict import LabVerdict, TestVerdict
 
 JOB, _UNDECIDED = "suite", "undecided"  # in resources["nbgrader"]
+FIRST_FAILURE = "first_failure"  # in the summary cell's metadata: the name of a test
 Resources = dict[str, Any]
 Processed = tuple[NotebookNode, Resources]
 _MANUAL_GRADES = "decided"  # in resources["nbgrader"]
@@ -124,6 +126,8 @@ def _summary_cell(result: GradingResult, scored: LabVerdict | None = None) -> No
     """Create the locked cell that describes the submission at the top of the notebook."""
     locked = {"deletable": False, "editable": False}
     cell: NotebookNode = new_markdown_cell(render_summary(result, scored), metadata=locked)
+    if scored and (groups := group_failures(scored.reported)):
+        cell.metadata[FIRST_FAILURE] = groups[0][0].name
     return cell
 
 

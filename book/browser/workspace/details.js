@@ -57,8 +57,9 @@ function helpLinks(name, failure, step) {
   if (isOfLowerLab) return [note(`See ${failure.rule}.`)]; // such as Raft's handout, which this page lacks
   const cited = rule && lab.rules[rule.key], ids = cited ? [cited] : hasCitation ? lab.tests[name].rules : [];
   const links = ids.map((id) => actionLink(ruleLabel(id), () => revealRule(id))), home = stepForRule(cited, step);
-  if (failure && step.hints) links.push(actionLink("Hint", revealHint));
-  return home === step ? links : [...links, link(`This rule's step: ${home.title}`, `#${home.id}`)];
+  if (home !== step) links.push(link(`Hints in ${home.title}`, `#${home.id}`));
+  else if (failure && step.hints) links.push(actionLink("Hint", revealHint));
+  return links;
 }
 
 // Show a test and its result, if it has one. `run` takes the names of tests and an optional seed.
@@ -82,9 +83,9 @@ export function showDetails(name, result, step, run) {
   const parts = [
     element("p", "age", "This result is old: your code or the tests have changed since."),
     field("Expected", element("p", "", ...withCode(expected))),
+    atFault && field("At fault", element("p", "", atFault)), // early, because the pane is low
     result?.observed && field(failed && result.verdict === "FAIL" ? `Observed (seed ${result.seed})` : "Observed", block(result.observed, "observed")),
-    atFault && field("At fault", element("p", "", atFault)),
-    faults && field("Faults", element("p", "", faults)),
+    faults && field("Faults", element("p", "", faults.replaceAll("\n", "; "))),
     !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
     help.length && element("p", "help", ...help),
     expected !== guarantee && field("Test", element("p", "", ...withCode(guarantee))),

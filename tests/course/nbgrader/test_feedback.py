@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import argparse
+import html
 from pathlib import Path
 
 import pytest
 
 from autograder.grading.selection import substitute_suites
+from autograder.grading.tests import sum_up
 from autograder.verdict import Verdict
-from tests.course.classes import make_grade
+from tests.course.classes import make_grade, result
 from tests.helpers import write_root
+from tests.report.test_summary import STALLED, UNSAFE, verdict
 
 
 def opening(*verdicts: Verdict) -> str:
@@ -34,6 +37,28 @@ def test_the_page_opens_with_the_score_and_the_first_failure() -> None:
     assert first.index("66.5 of 100 points") < first.index(f"pytest labs/lock::{names[1]} --seed")
     assert names[2] not in first
     assert "failure" not in opening(Verdict.UNKNOWN)
+
+
+def test_the_page_opens_with_the_rules_and_the_gravest_failure() -> None:
+    from nbformat.v4 import new_code_cell, new_notebook
+
+    from autograder.course.nbgrader.generate_feedback import NameStudent
+    from autograder.course.nbgrader.preprocessors import _summary_cell, fill_graded_cell
+
+    tests = [verdict("stall", STALLED), verdict("unsafe", UNSAFE)]
+    cells = [_summary_cell(result(), sum_up("lock", tests, []))]
+    for test in tests:
+        cells += [
+            new_code_cell(metadata={"nbgrader": {"grade": True, "grade_id": "a", "points": 1}})
+        ]
+        fill_graded_cell(cells[-1], {"a": [test]}, {})
+    notebook, _ = NameStudent().preprocess(
+        new_notebook(cells=cells), {"nbgrader": {"student": "a"}}
+    )
+    _, overview, failure, submission, *_ = notebook.cells
+    assert "breaks mutual exclusion</h3><ul><li>Broken: 1" in html.unescape(overview.source)
+    assert "saw unsafe" in failure.outputs[0].data["text/html"]
+    assert submission.source.startswith("<div><h2>Your submission")
 
 
 @pytest.mark.parametrize("directory", [".", "lock"])

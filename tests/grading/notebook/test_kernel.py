@@ -183,7 +183,7 @@ def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> No
     tests = len(suite_of("lock"))
     optional = "0 of 2 optional tests passed"
     assert boards[1] == f"lock: 0 of {tests} tests passed, 0 of 100 points; {optional}; running"
-    assert boards[-1].endswith("interrupted")
+    assert boards[-1].splitlines()[0].endswith("interrupted")
     assert boards[-1].count("FAIL") < tests
 
 
