@@ -31,6 +31,9 @@ class Attempts:
             for call in wire.calls
             if call.message.src == operation.node and is_pending(operation, call.sent)
         ]
+        self._from_own_task = [
+            c for c in self._sent if c.operation is operation and c.body.type == operation.name
+        ]
         self.calls = [call for call in self._sent if self._is_own(call)]
         self._replies = [call.reply_during(operation) for call in self.calls]
         self._codes = [reply.code for reply in self._replies if reply]
@@ -57,11 +60,15 @@ class Attempts:
             broken = self._wrong_error()
         else:
             broken = self._wrong_put() if operation.name == "put" else self._wrong_get()
+        if broken in (req.FRESH_READ, req.REPORTS_REPLY, req.MISSING_KEY):
+            for call in self._from_own_task:
+                if not _matches(call, operation):
+                    return self._blame_request(req.OWN_REQUEST, call)
         return Mistake(broken, str(self), operation.client) if broken else None
 
     def _wrong_request(self) -> Mistake | None:
         operation, history = self._operation, self._wire.cluster.history
-        own = [c for c in self._sent if c.operation is operation and c.body.type == operation.name]
+        own = self._from_own_task
         for call in own:
             if call.message.dest != self._wire.server:
                 broken = req.OWN_SERVER
@@ -71,11 +78,13 @@ class Attempts:
                 broken = req.SAME_PUT
             else:
                 broken = req.SAME_STRINGS
-            request = f"{describe_request(call.body)} to {call.message.dest}"
-            return Mistake(
-                broken, f"For {operation}, {operation.client} sent {request}.", operation.client
-            )
+            return self._blame_request(broken, call)
         return None
+
+    def _blame_request(self, broken: Requirement, call: Call) -> Mistake:
+        client = self._operation.client
+        request = f"{describe_request(call.body)} to {call.message.dest}"
+        return Mistake(broken, f"For {self._operation}, {client} sent {request}.", client)
 
     def _long_pause(self) -> Mistake | None:
         sent = (call.sent for call in self._sent)

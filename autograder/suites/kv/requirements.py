@@ -119,6 +119,12 @@ FINISHES = Requirement(
 OWN_SERVER = Requirement(
     RETRIES, Kind.PROGRESS, "Each clerk sends its requests to the server that it was created with."
 )
+OWN_REQUEST = Requirement(
+    RETRIES,
+    Kind.SAFETY,
+    "If several tasks use one clerk concurrently, each operation sends and retries its own request.",
+    "linearizability",
+)
 REQUEST_RATE = Requirement(
     RETRIES, Kind.COST, "The clerk sends at most 50 requests per second for one operation."
 )
