@@ -1056,7 +1056,10 @@ NAMES: dict[str, str] = {
         changing=_rows_with_board colours=_term_colors in_view=_visible_indexes reigns=term_spans
         _views""",
     "report.raft.fault": """
-        Fault=Focus _INDEX LONG=_MIN_COMMAND_LENGTH _TERM UNSEEN=_LOCAL_EVENTS _WORD
+        Fault=Focus _TERM UNSEEN=_LOCAL_EVENTS
+        INDEX=autograder.suites.raft.diagram._released:INDEX
+        LONG=autograder.suites.raft.diagram._released:LONG
+        WORD=autograder.suites.raft.diagram._released:WORD
         breaking=_violating_events fault_of=find_focus last_word=_last_action
         mark=highlight_evidence named=named_entries only=_sole_server told_of=_is_mentioned""",
     "report.raft.group": """

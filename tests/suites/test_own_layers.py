@@ -162,7 +162,7 @@ def test_a_bug_in_the_top_layer_blames_no_lower_one(tmp_path):
     )
     assert not lower_lab(outcome.failure, "replicated")
     assert "The checks of your Raft found no fault" in outcome.seen
-    assert raft_timeline(Scene("", seen=outcome.seen, events=outcome.trace.events)) is None
+    assert raft_timeline(Scene("", failure=outcome.failure, events=outcome.trace.events)) is None
 
 
 def test_a_command_that_is_not_json_is_the_callers_fault(tmp_path):
@@ -212,7 +212,7 @@ def test_a_habit_that_the_labs_allow_passes(habit, tmp_path):
 
 def test_the_diagram_shows_the_logs_of_the_group_at_fault(tmp_path):
     outcome = failure(COMMITS_ALONE, "twopc", "everything_is_replicated", tmp_path)
-    timeline = raft_timeline(Scene("", seen=outcome.seen, events=outcome.trace.events))
+    timeline = raft_timeline(Scene("", failure=outcome.failure, events=outcome.trace.events))
     group = re.search(r"(\w+)\d applied", outcome.seen)[1]
     assert timeline.group.servers == {f"{group}{n}" for n in (1, 2, 3)}
 

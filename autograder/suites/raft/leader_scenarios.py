@@ -125,7 +125,10 @@ async def must_converge(harness: Harness, follow: Responder, command: str) -> No
 
 def _must_not_commit(harness: Harness, command: object, why: str, unmet: Requirement) -> None:
     if command in harness.machine:
-        raise unmet.broken(f"n1 applied {short(command)}, {why}", details={"action": "applied"})
+        index = next((index for index, _, each in harness.applied if each == command), 0)
+        raise unmet.broken(
+            f"n1 applied {short(command)}, {why}", details={"index": index, "action": "applied"}
+        )
     for name, peer in harness.followers.items():
         if command in peer.commands:
             raise unmet.broken(

@@ -1,11 +1,20 @@
-"""The servers, terms and entries that a failure message names, and the events that involve them."""
+"""The servers, terms and entries that a failure concerns, and the events that involve them.
+
+A check supplies them in `Failure.details`:
+
+- `index` and `other_index` are log indexes, and `command` is a command as `short` formats it.
+- `voted_in` and `led` are the terms whose votes and whose election are evidence.
+- `action` is the name of the event that shows the mistake, or "old_term_reply".
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
+from autograder.checkers.history import short
+from autograder.failure import Failure, Kind
 from autograder.report.diagram_input import Scene
 from autograder.report.events.blame import split_failure
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
@@ -14,20 +23,10 @@ from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
 from autograder.suites.raft.wire import has_old_term
 from autograder.testing import Message
 
-_OLD_TERM = "§5.1: at "  # the start of the failure that `Figure3` records as the first mistake
-_INDEX = re.compile(r"(?:entry |index |prevLogIndex=)(\d{1,9})\b")
 _TERM = re.compile(r"\bterm (\d{1,9})\b")
-_WORD = re.compile(r"[\w-]+")
 _LOCAL_EVENTS = {"disk", "question", "command", ""}  # invisible to peers; "" is the failure
-# The words with which a failure message refers to an action, by the name of its event.
-_MENTIONED_ACTIONS = {
-    "restored": "restored",
-    "request_vote": "RequestVote shows",
-    "applied": "applied",
-    "snapshot": "as its snapshot",
-}
+_TERM_DETAILS = {"vote": "voted_in", "leads": "led"}  # by the name of an event
 _MAX_CAUSES = 3  # of each kind
-_MIN_COMMAND_LENGTH = 6  # a shorter word could match a command by accident
 
 
 class Focus(NamedTuple):
@@ -35,10 +34,11 @@ class Focus(NamedTuple):
 
     Attributes:
         seen: The first line of the failure message.
-        indexes: The log indexes that it names.
-        near: Those indexes, and the last index of a command that it names.
-        servers: The servers that it names.
-        terms: The terms that it names.
+        indexes: The log indexes in the failure's record.
+        near: Those indexes, and the last index of the record's command.
+        servers: The servers that the failure involves.
+        terms: The terms in the record.
+        details: The record's details.
         reply: The number of the message that it describes, if that is a reply with an old term.
             The run goes on after such a reply, so the later events are only symptoms.
     """
@@ -49,34 +49,30 @@ class Focus(NamedTuple):
     servers: set[str]
     terms: set[str]
     reply: int | None = None
+    details: Mapping[str, int | str] = {}
 
 
 def find_focus(scene: Scene, group: GroupHistory) -> Focus:
-    """Extract the servers, terms and log indexes that the failure message names.
+    """Read the servers, terms and log indexes from the failure's record.
 
-    If it names no index, use that of the first applied entry that a server deleted.
+    If it has no index, use that of the first applied entry that a server deleted.
     """
-    message = split_failure(scene.seen)[1]
-    words = set(_WORD.findall(message))
-    indexes = {int(index) for index in _INDEX.findall(message)}
+    message, failure = split_failure(scene.seen)[1], scene.failure or Failure(Kind.UNCLASSIFIED)
+    details = failure.details
+    indexes = {n for key in ("index", "other_index") if isinstance(n := details.get(key), int)}
     indexes = indexes or {loss.index for loss in group.losses[:1]}
-    commands = {word for word in words if len(word) >= _MIN_COMMAND_LENGTH}
-    with_string_command = (copy for copy in group.entries if isinstance(copy.entry.command, str))
-    near = {
-        max(
-            (copy.index for copy in with_string_command if copy.entry.command in commands),
-            default=0,
-        )
-    } - {0}
-    servers = group.servers & words or _sole_server(group.servers & group.started)
+    copies = group.entries if "command" in details else ()
+    near = sorted(copy.index for copy in copies if short(copy.entry.command) == details["command"])
+    servers = group.servers & {*failure.involved} or _sole_server(group.servers & group.started)
     old_terms = (
         reply
         for reply, request in group.request_of.items()
         if has_old_term(group.bodies[reply], group.bodies[request])
     )
-    if message.startswith(_OLD_TERM):
+    if details.get("action") == "old_term_reply":
         return Focus(message, set(), set(), servers, set(), next(old_terms, None))
-    return Focus(message, indexes, indexes | near, servers, set(_TERM.findall(message)))
+    terms = {str(details[key]) for key in _TERM_DETAILS.values() if key in details}
+    return Focus(message, indexes, {*indexes, *near[-1:]}, servers, terms, details=details)
 
 
 def _sole_server(servers: set[str]) -> set[str]:
@@ -114,12 +110,13 @@ def message_number(event: DiagramEvent) -> int:
 def find_causes(
     scene: Scene, events: Sequence[DiagramEvent], group: GroupHistory, focus: Focus
 ) -> set[int]:
-    """Return the indexes of the messages that provoked the evidence at the server at fault.
+    """Return the indexes of the messages that provoked the evidence at the first server involved.
 
     They include the last message from each fake peer that the failure names, and the last stale
     replies, because the effect of such a reply on `matchIndex` or on a vote count may show only later.
     """
-    server = events[-1].src
+    involved = scene.failure.involved if scene.failure else ()
+    server = next(iter(involved or _sole_server(group.servers & group.started)), "")
     own = [i for i, event in enumerate(events) if event.has("evidence") and event.src == server]
     if not own:
         return set()
@@ -141,7 +138,7 @@ def find_causes(
 def _violating_events(
     events: Sequence[DiagramEvent], group: GroupHistory, focus: Focus
 ) -> list[DiagramEvent]:
-    """Return the votes, elections, and applied or lost entries that the failure message refers to."""
+    """Return the votes, elections, and applied or lost entries that the failure concerns."""
     places = {(copy.server, copy.applied or copy.begin) for copy in named_entries(group, focus)}
     places |= {(loss.server, loss.at) for loss in group.losses if loss.index in focus.indexes}
     entries = {f"entry {index}" for index in focus.indexes}
@@ -158,8 +155,8 @@ def _violating_events(
 
 
 def _is_mentioned(event: DiagramEvent, focus: Focus) -> bool:
-    """Return whether the failure message mentions this vote or election."""
-    if event.name not in ("vote", "leads") or event.name[:4] not in focus.seen:
+    """Return whether the failure's record has the term of this vote or election."""
+    if _TERM_DETAILS.get(event.name, "") not in focus.details:
         return False
     return bool(focus.terms.intersection(_TERM.findall(event.text)))
 
@@ -169,14 +166,12 @@ def _last_action(
 ) -> Iterator[DiagramEvent]:
     """Yield the last visible action of a test's only real server.
 
-    Prefer an action of the kind that the failure message mentions, and then one to a peer that it names.
+    Prefer an action of the kind in the failure's record, and then one to a peer that it names.
     """
     own = [event for event in events if event.src in _sole_server(group.servers & group.started)]
     visible = [event for event in own if event.name not in _LOCAL_EVENTS]
     choices = [
-        [event for event in own if event.name == name]
-        for name, words in _MENTIONED_ACTIONS.items()
-        if words in focus.seen
+        [event for event in own if event.name == focus.details.get("action")],
+        [event for event in visible if event.dest in focus.servers],
     ]
-    choices.append([event for event in visible if event.dest in focus.servers])
     yield from next(filter(None, choices), visible)[-1:]

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from string import digits
 
+from autograder.failure import Failure
 from autograder.report.diagram_input import Scene
-from autograder.report.events.blame import split_failure
 from autograder.report.events.causes import earlier_cases
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.spans import Span
@@ -20,9 +20,6 @@ from autograder.suites.raft.diagram.labels import relabel_events
 from autograder.suites.raft.diagram.relevance import Selector
 from autograder.suites.raft.diagram.terms_and_logs import log_board, term_spans
 
-# The group of the first server in a message from `support/own_layers.py`.
-_AT_FAULT = re.compile(r"Your Raft is at fault: .*?\b([A-Z]+|n)\d+\b")
-
 
 def raft_timeline(scene: Scene) -> Timeline | None:
     """Return the timeline of a run, or None if it has no Raft messages.
@@ -31,10 +28,18 @@ def raft_timeline(scene: Scene) -> Timeline | None:
     """
     events = scene.events
     if _has_layers(scene):
-        server = _AT_FAULT.match(split_failure(scene.seen)[1])
-        events = [e for e in events if server and e.node.rstrip("0123456789") == server[1]]
+        name = _group_at_fault(scene.failure)
+        events = [e for e in events if name and e.node.rstrip(digits) == name]
     group = infer_history(events)
     return RaftTimeline(scene, group) if group.servers else None
+
+
+def _group_at_fault(failure: Failure | None) -> str:
+    """Return the prefix of the servers' IDs in the group whose Raft a failure blames, or ""."""
+    if failure is None or not failure.involved:
+        return ""
+    labs = {file.partition("/")[0] for file in failure.files}
+    return failure.involved[0].rstrip(digits) if labs == {"raft"} else ""
 
 
 def _has_layers(scene: Scene) -> bool:
