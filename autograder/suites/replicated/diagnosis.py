@@ -6,6 +6,8 @@ log while the request waited, and not on the scenario.
 
 from __future__ import annotations
 
+import json
+
 from autograder.checkers import MAYBE, Operation, VersionedStore, check
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.replicated import requirements as req
@@ -39,29 +41,30 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     if not isinstance(error, RequestFailed) or (route := error.request.route) is None:
         return None
     exchanges = read_exchanges(cluster)
-    exchange = find_exchange(exchanges, route)
-    if exchange is None:
+    if (exchange := find_exchange(exchanges, route)) is None:
         requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
-    elif not is_result(error.outcome):
-        requirement = _missing_result(error, exchange)
+        return requirement.broken(str(error), error.evidence, at_fault=route.server)
+    earlier = [e for e in exchanges if e.arrived < exchange.arrived and e.key == exchange.key]
+    if not is_result(error.outcome):
+        requirement = _missing_result(cluster, error, exchange, earlier)
+    elif _skipped_log(exchange) and not _is_duplicate(exchange, earlier):
+        requirement = req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY
+    elif skipped := _find_unlogged_write(earlier):
+        return _unlogged(cluster, skipped, error)
+    elif record_of(error):
+        return None
+    elif "number" in exchange.request.body:
+        requirement = _wrong_once_result(exchange, earlier)
     else:
-        earlier = [e for e in exchanges if e.arrived < exchange.arrived and e.key == exchange.key]
-        if _skipped_log(exchange) and not _is_duplicate(exchange, earlier):
-            requirement = req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY
-        elif skipped := _find_unlogged_write(earlier):
-            return _unlogged(cluster, skipped, error)
-        elif record_of(error):
-            return None
-        elif "number" in exchange.request.body:
-            requirement = _wrong_once_result(exchange, earlier)
-        else:
-            requirement = _wrong_result(cluster, error, exchange, earlier)
+        requirement = _wrong_result(cluster, error, exchange, earlier)
     return requirement.broken(
         str(error), error.evidence, at_fault=route.server, involved=[route.client]
     )
 
 
-def _missing_result(error: RequestFailed, exchange: Exchange) -> Requirement:
+def _missing_result(
+    cluster: Cluster, error: RequestFailed, exchange: Exchange, earlier: list[Exchange]
+) -> Requirement:
     """Choose the requirement for a request that got no reply, or an error such as Unavailable."""
     if error.outcome == OLD_REQUEST:
         return req.ACCEPTS_LATEST
@@ -73,7 +76,10 @@ def _missing_result(error: RequestFailed, exchange: Exchange) -> Requirement:
         return req.DEPOSED_IS_UNSURE if is_denied else req.DEPOSED_REPLIES
     if ["filled", True] in exchange.reports:
         return req.SURVIVES_FULL_DISK
-    if is_denied and MISMATCH not in error.allowed and MISSING not in error.allowed:
+    has_rejected = any(each.error in (MISSING, MISMATCH) for each in cluster.history)
+    if not has_rejected and _applied_new_entry(exchange) and _must_be_rejected(exchange, earlier):
+        return req.PASSES_REJECTION
+    if is_denied:
         return rsm.UNAVAILABLE_IS_FINAL
     return rsm.REPLIES if _applied_new_entry(exchange) else req.LEADER_SERVES
 
@@ -84,7 +90,7 @@ def _wrong_result(
     """Choose the requirement for a wrong result. `earlier` has the requests for the same key."""
     if not any(map(is_result, error.allowed)):  # its own entry was not applied, but a later one was
         return req.MATCHES_TERM if exchange.was_deposed else req.WAITS_FOR_ENTRY
-    if earlier and earlier[-1].arrived < exchange.restored:
+    if _comes_from_snapshot(cluster, exchange, earlier):
         # Until a get has worked, the bug may as well be in the get itself.
         gets = [
             each for each in cluster.history if each.name == "get" and each not in error.evidence
@@ -95,7 +101,8 @@ def _wrong_result(
         return req.RIGHT_REJECTION
     history = [each for each in cluster.history if each.args[0] == exchange.key]
     if check(history, VersionedStore).verdict is Verdict.FAIL:
-        return req.STORE_RESULT
+        is_new_leader = any(each.request.dest != exchange.request.dest for each in earlier[-1:])
+        return req.SAME_STORE if is_new_leader else req.STORE_RESULT
     return req.READS_AT_ENTRY if exchange.request.type == "get" else rsm.OWN_RESULT
 
 
@@ -103,6 +110,23 @@ def _wrong_once_result(exchange: Exchange, earlier: list[Exchange]) -> Requireme
     if earlier and earlier[0].arrived < exchange.restored:
         return req.RESTORES_TABLE
     return req.SAME_REPLY if _is_duplicate(exchange, earlier) else req.EXECUTED_ONCE
+
+
+def _must_be_rejected(exchange: Exchange, earlier: list[Exchange]) -> bool:
+    """Return whether the earlier replies show that the versioned store must reject a request."""
+    body, puts = exchange.request.body, [each for each in earlier if each.request.type == "put"]
+    if "number" in body or not all(each.has_result or not each.at_leader for each in puts):
+        return False
+    version = sum("code" not in each.reply for each in puts)
+    return bool(body["version"] != version) if "version" in body else not version
+
+
+def _comes_from_snapshot(cluster: Cluster, exchange: Exchange, earlier: list[Exchange]) -> bool:
+    """Return whether a request is the first for its key since a restore that covered the key."""
+    if not earlier or earlier[-1].arrived > exchange.restored:
+        return False
+    _, last = json.loads(cluster.trace.events[exchange.restored].detail)
+    return any(index <= last for index, _ in earlier[0].places("submitted"))
 
 
 def _applied_new_entry(exchange: Exchange) -> bool:

@@ -7,6 +7,7 @@ import asyncio
 from autograder.checkers import KeyValue, VersionedStore
 from autograder.explorer.schedule import KINDS
 from autograder.suites.kv.explore import race
+from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.group import CLERK, start_group, start_own
 from autograder.suites.replicated.services import ONCE_SERVER
 from autograder.suites.support.group import Group
@@ -29,7 +30,8 @@ async def once(cluster: Cluster) -> None:
     appends = (first.invoke("append", "x", "a"), second.invoke("append", "x", "b"))
     await within(OPERATION_TIMEOUT, asyncio.gather(*appends), "both appends return")
     await within(OPERATION_TIMEOUT, first.invoke("get", "x"), "the last get returns")
-    assert_linearizable(cluster.history, KeyValue)
+    with req.LINEARIZABLE.checking():
+        assert_linearizable(cluster.history, KeyValue)
 
 
 @scenario(*KINDS, faults=1, never_duplicate=["put"])
@@ -45,4 +47,5 @@ async def _race_on(group: Group) -> None:
     with no_faults(cluster):  # until there is a leader
         await first.get("x")
     await race(cluster, first, second)
-    assert_linearizable(cluster.history, VersionedStore)
+    with req.LINEARIZABLE.checking():
+        assert_linearizable(cluster.history, VersionedStore)

@@ -63,6 +63,11 @@ DEPOSED_IS_UNSURE = Requirement(
     "A put whose entry may commit gets Deposed, because Unavailable guarantees that it is never executed.",
     "the guarantee of Unavailable",
 )
+PASSES_REJECTION = Requirement(
+    REJECTIONS,
+    Kind.PROGRESS,
+    "If `Store.do` raises an error, that error reaches the client that sent the command.",
+)
 RIGHT_REJECTION = Requirement(
     REJECTIONS,
     Kind.DEVIATION,
@@ -74,6 +79,12 @@ STORE_RESULT = Requirement(
     Kind.SAFETY,
     "Each request gets the result or the error that the store of lab `kv` would give after executing "
     "all earlier log entries once.",
+    "linearizability",
+)
+SAME_STORE = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "A new leader's results reflect every committed put, including those that it applied as a follower.",
     "linearizability",
 )
 

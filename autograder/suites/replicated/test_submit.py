@@ -104,8 +104,9 @@ async def test_group_of_one(cluster: Cluster) -> None:
     group = await start_kv(cluster, size=1)
     server, because = group.leader, "Raft applied its entry during `submit`"
     await group.request(server, "put", "x", "a", 0).expect(OK, because=because)
-    await group.request(server, "put", "x", "b", 0).expect(MISMATCH, because=because)
-    await group.request(server, "get", "x").expect(("a", 1), because=because)
+    in_order = f"that is its result after the earlier requests ({because})"
+    await group.request(server, "put", "x", "b", 0).expect(MISMATCH, because=in_order)
+    await group.request(server, "get", "x").expect(("a", 1), because=in_order)
     log = [*server.appended]
     await group.restart()
     await server.order(*(("find", *entry.applied[1:]) for entry in log), ("lead", 2, len(log)))
@@ -113,4 +114,4 @@ async def test_group_of_one(cluster: Cluster) -> None:
         ("a", 1), because=f"{because}, after the older entries"
     )
     for planned in scenarios.every_kind("x", "y"):
-        await group.request(server, *planned.args).expect(planned.outcome, because=because)
+        await group.request(server, *planned.args).expect(planned.outcome, because=in_order)

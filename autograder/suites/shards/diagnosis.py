@@ -87,7 +87,13 @@ def _server_requirement(
     if not has_result:
         return req.REPLIES
     if error.allowed == (WRONG_GROUP,):
-        return req.IGNORES_OLD_STEP if old == "install" else req.REFUSES
+        # Until the group has let go of the shard, the bug may as well be in the freeze.
+        had_left = any(
+            each.request.type == "delete" or each.reply.get("code") == WRONG_GROUP
+            for each in answered
+            if _group(each) == _group(exchange)
+        )
+        return req.IGNORES_OLD_STEP if old == "install" and had_left else req.REFUSES
     return _wrong_data(error, exchange, answered, recent)
 
 

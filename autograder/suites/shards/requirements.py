@@ -23,7 +23,7 @@ CONTROLLER_FILES = "shards/mover.py", "shards/spread.py"
 # Assignment
 BALANCED = Requirement(
     BALANCE,
-    Kind.DEVIATION,
+    Kind.COST,
     "Each of the twelve shards belongs to a current group, and the groups' counts differ by at most one.",
 )
 FEW_MOVES = Requirement(

@@ -93,7 +93,7 @@ class ScriptedGroup(ABC):
         self.term += 1
         if self.term > 1:
             change = (
-                "steps down and is reelected"
+                "is reelected in a later term"
                 if server is self.leader
                 else f"replaces {self.leader.id} as the leader"
             )
