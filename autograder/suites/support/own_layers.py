@@ -20,9 +20,8 @@ from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.task_report import is_timeout
 from autograder.cluster.runner.violation import attach_record, record_of
-from autograder.failure import Failure, Kind
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, NodeFault, Violation, optional
+from autograder.testing import Cluster, Failure, Kind, NodeFault, Violation, optional
 from autograder.verdict import NOT_ATTEMPTED
 
 Test = Callable[[Cluster], Coroutine[Any, Any, None]]
