@@ -21,7 +21,7 @@ class Kind(enum.Enum):
         ERROR: An exception, an unfinished stub, an infinite loop or an exceeded resource limit.
         PROGRESS: An expected event did not happen in time.
         COST: The program used too many messages, or too much time or space.
-        DEVIATION: The program departs from the handout without harm, as with a file's name.
+        DEVIATION: The program departs from the handout but stays safe, as with a file's name.
         UNCLASSIFIED: A plain `assert` failed.
     """
 
@@ -80,6 +80,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         at_fault: The ID of the node or client that broke the rule.
         files: The student's files that make up the program at fault, even if its node is unknown.
         faults: Descriptions of the faults that the test had just injected, oldest first.
+        warning: The first warning about the program, such as a value that is not JSON.
         exception: The type of an unexpected exception in the program or in a background task.
         stub: The unfinished method that raised that exception.
         details: Values that the lab's diagram highlights, such as a log index or a shard.
@@ -94,6 +95,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     at_fault: str = ""
     files: tuple[str, ...] = ()
     faults: tuple[str, ...] = ()
+    warning: str = ""
     exception: str = ""
     stub: str = ""
     details: dict[str, int | str] = {}

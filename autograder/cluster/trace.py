@@ -77,6 +77,7 @@ class Trace:
             this message replaces its own, which could blame correct behavior.
         attribute: A function of a run's error and its message, which returns a new message.
         injected: The faults that have no event of their own; see `Cluster.injected`.
+        faults_since: The time before which faults no longer matter, because the test has started over.
         diagnoses: Functions that receive the error of a failed run, and may return a `Violation`
             to report instead: the earlier mistake that caused it. They cannot change a verdict.
     """
@@ -90,6 +91,7 @@ class Trace:
         self.first_mistake = ""
         self.attribute: Callable[[Exception, str], str] | None = None
         self.injected: list[Event] = []
+        self.faults_since = 0
         self.diagnoses: list[Callable[[Exception], Exception | None]] = []
 
     def add(

@@ -13,12 +13,15 @@ SAFE = Requirement(RULE, Kind.SAFETY, "Reads are fresh.", "fresh reads")
 LIVE = Requirement(RULE, Kind.PROGRESS, "Reads return.")
 SERVER, CLERK, LOCK = "kv/server.py:Program", "kv/clerk.py:Program", "lock/lock.py:Program"
 PROGRAM = """
-import asyncio
+import asyncio, time
 from labs.node import Node
 
 class Program(Node):
     async def run(self, code):
         exec(code)
+
+    async def block(self):
+        time.sleep(1)
 
     async def run_in_background(self, code):
         self.task = asyncio.create_task(self.run(code))
@@ -133,6 +136,22 @@ def test_a_diagnosis_replaces_the_symptom(failure_of):
 
     failure = failure_of(test, SERVER, CLERK)
     assert (failure.kind, failure.at_fault) == (Kind.SAFETY, "n2")
+
+
+def test_a_broken_diagnosis_leaves_the_symptom(failure_of):
+    async def test(cluster):
+        cluster.trace.diagnoses.append(lambda error: {}[1])
+        raise LIVE.broken("no reply")
+
+    assert failure_of(test).expected == LIVE.expected
+
+
+def test_the_first_warning_is_recorded(failure_of):
+    async def test(cluster, node):
+        await cluster.ask(node, "block")
+        raise LIVE.broken("no reply")
+
+    assert "time.sleep() blocks the whole node" in failure_of(test, SERVER).warning
 
 
 def test_only_recent_faults_are_listed(failure_of):

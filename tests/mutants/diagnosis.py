@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.cluster.runner.judgment import DIAGNOSIS_FAILED
 from autograder.cluster.runner.runs import Outcome
 from autograder.failure import Kind
 from tests.mutants.mutants import Mutant
@@ -11,6 +12,8 @@ def misdiagnosis(mutant: Mutant, outcome: Outcome) -> str:
     """Return the flaw in a failed run's record, or "" if the record is true of the mutant."""
     failure, recipe = outcome.failure, mutant.recipe
     assert failure is not None
+    if DIAGNOSIS_FAILED in outcome.seen:
+        return "has a diagnosis that raised an exception"
     if wrong := false_accusation(mutant, outcome):
         return wrong
     is_crash = failure.exception or (failure.kind is Kind.ERROR and failure.rule is None)

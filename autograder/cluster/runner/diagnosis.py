@@ -17,6 +17,7 @@ from autograder.cluster.member import Member
 from autograder.cluster.runner.recent_faults import recent_faults
 from autograder.cluster.runner.violation import Violation, record_of, timed_out
 from autograder.failure import Failure, Kind
+from autograder.sanitize import line
 from labs.node.errors import NodeError
 from labs.node.hosts.load import split_program
 
@@ -26,6 +27,7 @@ STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours 
 # Exceptions that no message or file from another program can cause.
 _LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
 _MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
+_MAX_WARNING = 300  # characters
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
 
 
@@ -36,15 +38,22 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
         failure = _with_program(cluster, failure)
     evidence = error.evidence if isinstance(error, Violation) else ()
     is_stall = failure.kind is Kind.PROGRESS
+    faults = recent_faults(cluster.trace, cluster.engine.now, evidence, is_stall)
     involved = (failure.at_fault, *failure.involved, *(operation.client for operation in evidence))
     return replace(
         failure,
         involved=tuple(dict.fromkeys(filter(None, involved))),
         suspects=() if failure.at_fault else _suspects(cluster, failure.files, {*involved}),
-        faults=()
-        if failure.stub
-        else recent_faults(cluster.trace, cluster.engine.now, evidence, is_stall),
+        faults=() if failure.stub else faults,
+        warning=_first_warning(cluster),
     )
+
+
+def _first_warning(cluster: Cluster) -> str:
+    """Return a node's first warning. A warning with a traceback is only a routine RPC error."""
+    notes = (note for member in cluster.members.values() for note in member.notes)
+    texts = (note.text for note in notes if note.kind == "advice" and not note.traceback)
+    return line(next(texts, ""), _MAX_WARNING)
 
 
 def _base_record(error: Exception) -> Failure:

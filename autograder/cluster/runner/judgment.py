@@ -28,6 +28,7 @@ from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import Verdict
 from labs.node.errors import NodeError
 
+DIAGNOSIS_FAILED = "the search for the cause had an internal error, please report it"
 _LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
 _MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure message
 
@@ -68,16 +69,16 @@ def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
 
 def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:
     """Explain the error that ended a run, or the earlier mistake that the suite finds behind it."""
-    cause = error
+    cause, trouble = error, ""
     for find_cause in cluster.trace.diagnoses:
         try:
             cause = find_cause(cause) or cause
-        except Exception:
-            return Judgment(Verdict.UNKNOWN, f"internal error:\n{traceback.format_exc()}")
+        except Exception as bug:  # the check has still failed, and its own message is true
+            trouble = f"\n({DIAGNOSIS_FAILED}: {type(bug).__name__} at {_failure_location(bug)})"
     failure = diagnose(cluster, cause)
     return Judgment(
         Verdict.FAIL,
-        _explain(cluster, cause, error, failure),
+        _explain(cluster, cause, error, failure) + trouble,
         cause.evidence if isinstance(cause, Violation) else (),
         cause.cycle if isinstance(cause, Violation) else (),
         _failure_location(error),

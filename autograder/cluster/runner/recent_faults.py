@@ -63,6 +63,7 @@ def recent_faults(
         fault.text: fault
         for fault in _faults(trace)
         if fault.event.now <= end
+        if fault.event.now >= trace.faults_since or (fault.end is None and not fault.event.node)
         if fault.end is None or fault.end > since or fault.event.now >= since
     }
     by_end = sorted(latest.values(), key=lambda f: (min(f.end or end, end), f.event.now))

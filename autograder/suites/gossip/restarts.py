@@ -23,6 +23,7 @@ async def new_group(
     """
     await cluster.crash(*cluster.members.values())
     await asyncio.sleep(_DRAIN)
+    cluster.trace.faults_since = cluster.engine.now
     Services(cluster, seq_kv=seq_kv)
     names = tuple(f"n{number}" for number in range(1, size + 1))
     for name in names:

@@ -1,7 +1,7 @@
 """The rules of the `kv` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Kind, Rule
-from autograder.testing import Requirement
+from autograder.failure import INVARIANTS
+from autograder.testing import Kind, Requirement, Rule
 
 VERSIONS = Rule("kv", "Versions", 1)
 CONDITIONAL_PUTS = Rule("kv", "Conditional puts", 2)

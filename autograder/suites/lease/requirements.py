@@ -1,7 +1,6 @@
 """The rules of the `lease` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import Kind, Rule
-from autograder.testing import Requirement
+from autograder.testing import Kind, Requirement, Rule
 
 DURATION = Rule("lease", "Duration", 1)
 EXPIRY = Rule("lease", "Expiry", 2)

@@ -1,7 +1,7 @@
 """The rules of the `lock` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Kind, Rule
-from autograder.testing import Requirement
+from autograder.failure import INVARIANTS
+from autograder.testing import Kind, Requirement, Rule
 
 MUTUAL_EXCLUSION = Rule("lock", "Mutual exclusion", 1)
 PROGRESS = Rule("lock", "Progress", 2)

@@ -1,7 +1,7 @@
 """The rules of the `mapreduce` handout, and the requirements that the suite's checks cite."""
 
-from autograder.failure import INVARIANTS, Kind, Rule
-from autograder.testing import Requirement
+from autograder.failure import INVARIANTS
+from autograder.testing import Kind, Requirement, Rule
 
 TASKS = Rule("mapreduce", "Tasks", 1)
 FILES = Rule("mapreduce", "Files", 2)

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
-from autograder.failure import Kind
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.causes import explained, find_cause
 from autograder.suites.quorum.fakes import EMPTY, Entry, FakeReplica, Timestamp
@@ -22,6 +21,7 @@ from autograder.suites.support.pending import PendingOperation, overdue
 from autograder.testing import (
     Cluster,
     InstalledRule,
+    Kind,
     Member,
     Message,
     Requirement,

@@ -3,8 +3,7 @@
 The handout's invariants restate rules 1, 3, 4, 5 and 8, so the checks cite those rules.
 """
 
-from autograder.failure import Kind, Rule
-from autograder.testing import Requirement
+from autograder.testing import Kind, Requirement, Rule
 
 REPLICAS = Rule("quorum", "Replicas", 1)
 STRINGS = Rule("quorum", "Strings", 2)

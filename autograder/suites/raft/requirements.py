@@ -5,7 +5,8 @@ snapshot cites that invariant too, unless it can tell that the restart or the sn
 """
 
 from autograder.cluster.runner.violation import Requirement
-from autograder.failure import INVARIANTS, Kind, Rule
+from autograder.failure import INVARIANTS
+from autograder.testing import Kind, Rule
 
 ELECTIONS = Rule("raft", "Elections", 1)
 HEARTBEATS = Rule("raft", "Heartbeats", 2)

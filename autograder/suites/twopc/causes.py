@@ -4,12 +4,11 @@ from __future__ import annotations
 
 from autograder.checkers.history import error_name
 from autograder.cluster.runner.violation import record_of
-from autograder.failure import Kind
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import NOT_LEADER, suspect
 from autograder.suites.twopc.ledger import Ledger, Transaction, focus
-from autograder.testing import Cluster, Message, Requirement, Violation
+from autograder.testing import Cluster, Kind, Message, Requirement, Violation
 
 _Mistake = tuple[Requirement, str, Transaction, str]  # with the node and a description
 _ANSWERS = {"prepare": req.REPLIES, "commit": req.ACKNOWLEDGES, "abort": req.ACKNOWLEDGES}

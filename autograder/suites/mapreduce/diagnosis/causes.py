@@ -10,11 +10,10 @@ from msgspec.structs import replace
 
 from autograder.cluster.errors import NodeFault, Unfinished
 from autograder.cluster.runner.violation import attach_record, record_of
-from autograder.failure import Failure, Kind
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis import files, liveness, scheduling
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
-from autograder.testing import Requirement, Violation
+from autograder.testing import Failure, Kind, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]
 
