@@ -62,11 +62,12 @@ class Scene:
 
 
 def cause_fields(failure: Failure | None) -> dict[str, str]:
-    """Return the program at fault and the injected faults by label. Either text may be empty."""
+    """Return the warning, the program at fault and the injected faults by label. Each may be empty."""
     if failure is None or failure.stub:
         return {}
     node, files = failure.at_fault, ", ".join(failure.files)
     return {
+        "warning": line(failure.warning, MAX_SENTENCE),
         "at fault": line(f"{node} ({files})" if node and files else node or files, MAX_SENTENCE),
         "faults": "\n".join(line(fault, MAX_SENTENCE) for fault in failure.faults),
     }

@@ -16,8 +16,7 @@ from autograder.suites.kv.server_audit import (
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of
-from autograder.testing import Requirement
-from autograder.verdict import Verdict
+from autograder.testing import Requirement, Verdict
 
 _DELAYS = {
     Symptom.OVERDUE: req.FINISHES,

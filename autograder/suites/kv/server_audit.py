@@ -10,8 +10,7 @@ from autograder.checkers.history import format_call, short
 from autograder.suites.kv import requirements as req
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.wire import Body, Call, Mistake, Wire
-from autograder.testing import Requirement
-from autograder.verdict import Verdict
+from autograder.testing import Requirement, Verdict
 
 
 class _Past(NamedTuple):

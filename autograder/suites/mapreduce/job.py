@@ -10,7 +10,6 @@ from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
 
-from autograder.cluster.errors import NodeFault
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.causes import find_cause
 from autograder.suites.mapreduce.diagnosis.evidence import (
@@ -30,7 +29,7 @@ from autograder.suites.mapreduce.output import (
     missing_outputs,
 )
 from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Cluster, Member, Message, rules
+from autograder.testing import Cluster, Member, Message, NodeFault, rules
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete

@@ -13,7 +13,6 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import Requirement
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.fakes import Peer
@@ -30,7 +29,7 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
-from autograder.testing import Cluster, Event
+from autograder.testing import Cluster, Event, Requirement
 
 
 class Leader(NamedTuple):

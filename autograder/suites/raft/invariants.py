@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import Violation, record_of
+from autograder.cluster.runner.violation import record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.wire import (
@@ -26,7 +26,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
-from autograder.testing import Cluster, Event, Message, NodeFault
+from autograder.testing import Cluster, Event, Message, NodeFault, Violation
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)

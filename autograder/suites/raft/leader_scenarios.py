@@ -10,7 +10,6 @@ from collections import Counter
 from collections.abc import Iterable
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import Requirement, Violation
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
@@ -32,7 +31,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     describe_entry,
 )
-from autograder.testing import cases
+from autograder.testing import Requirement, Violation, cases
 from labs.node import RPCError, Unavailable
 
 

@@ -4,9 +4,8 @@ A rule of the paper's Figure 2 cites the invariant that it protects. A check aft
 snapshot cites that invariant too, unless it can tell that the restart or the snapshot did the harm.
 """
 
-from autograder.cluster.runner.violation import Requirement
 from autograder.failure import INVARIANTS
-from autograder.testing import Kind, Rule
+from autograder.testing import Kind, Requirement, Rule
 
 ELECTIONS = Rule("raft", "Elections", 1)
 HEARTBEATS = Rule("raft", "Heartbeats", 2)

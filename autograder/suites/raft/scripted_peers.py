@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, TypeVar, Unpack
 import msgspec
 
 from autograder.cluster.client import Client
-from autograder.cluster.runner.violation import Facts, Requirement, Violation
+from autograder.cluster.runner.violation import Facts
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.invariants import ScriptedFigure3
@@ -34,7 +34,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
-from autograder.testing import Cluster, Member, Message
+from autograder.testing import Cluster, Member, Message, Requirement, Violation
 from labs.node import NotSupported, RPCError
 
 BodyT = TypeVar("BodyT", bound=Body)

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.cluster.runner.violation import Requirement
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
 from autograder.suites.raft.starting_states import Step
 from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
 from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry
+from autograder.testing import Requirement
 
 
 async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:

@@ -29,8 +29,7 @@ from autograder.suites.support.requests import (
     is_result,
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Requirement, Violation
-from autograder.verdict import Verdict
+from autograder.testing import Cluster, Requirement, Verdict, Violation
 from labs.node import CallTimeout
 
 _NO_RESULT = Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.UNDOCUMENTED_ERROR, Symptom.NEEDLESS_MAYBE

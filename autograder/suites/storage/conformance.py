@@ -109,7 +109,7 @@ async def order_of_items(store: Store) -> None:
     await put(store, "a", "changed", 1)
     actual = [key for key, _ in await store.items()]
     if actual != sorted(keys):
-        raise req.LISTING.broken(
+        raise req.KEY_ORDER.broken(
             f"after a second put of 'a', items() returned the keys {actual!r:.300}; expected key order"
         )
 
@@ -291,7 +291,7 @@ async def expect_items(
         raise requirement.broken(f"items() {difference}")
     keys = [key for key, _ in actual]
     if keys != sorted(wanted):
-        raise req.LISTING.broken(f"items() returned the keys {short(keys)}; expected key order")
+        raise req.KEY_ORDER.broken(f"items() returned the keys {short(keys)}; expected key order")
 
 
 def has_inflated_version(actual: Mapping[str, Entry], expected: Mapping[str, Entry]) -> bool:

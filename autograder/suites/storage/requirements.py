@@ -21,6 +21,7 @@ LISTING = Requirement(
     "`items` returns the entries with the prefix, in key order, as of the time of the call.",
     "correct reads",
 )
+KEY_ORDER = Requirement(VERSIONS, Kind.DEVIATION, "`items` returns the entries in key order.")
 VERSION_CHECK = Requirement(
     VERSIONS,
     Kind.SAFETY,

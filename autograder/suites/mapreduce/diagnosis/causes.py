@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterable, Iterator
 
 from msgspec.structs import replace
 
-from autograder.cluster.errors import NodeFault, Unfinished
+from autograder.cluster.errors import Unfinished
 from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis import files, liveness, scheduling
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
-from autograder.testing import Failure, Kind, Requirement, Violation
+from autograder.testing import Failure, Kind, NodeFault, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]
 

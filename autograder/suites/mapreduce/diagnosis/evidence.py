@@ -11,7 +11,6 @@ from functools import cached_property
 from pathlib import Path, PurePath
 from typing import NamedTuple
 
-from autograder.cluster.trace import Event
 from autograder.suites.mapreduce.call_log import Call
 from autograder.suites.mapreduce.diagnosis.protocol import (
     REPORTS,
@@ -21,7 +20,7 @@ from autograder.suites.mapreduce.diagnosis.protocol import (
     read_steps,
 )
 from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Member, Requirement
+from autograder.testing import Event, Member, Requirement
 
 
 class Mistake(NamedTuple):

@@ -5,10 +5,10 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from autograder.cluster.trace import Message
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
 from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, REPORTS, Step, fields_of
+from autograder.testing import Message
 
 _PROMPT_REPLY = 0.25  # seconds; a slower reply may have missed the worker's timeout
 _LONG_SILENCE = 15.0  # seconds

@@ -14,14 +14,13 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from autograder.checkers.history import short
-from autograder.failure import Failure, Kind
 from autograder.report.diagram_input import Scene
 from autograder.report.events.blame import split_failure
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
 from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
 from autograder.suites.raft.wire import has_old_term
-from autograder.testing import Message
+from autograder.testing import Failure, Kind, Message
 
 _TERM = re.compile(r"\bterm (\d{1,9})\b")
 _LOCAL_EVENTS = {"disk", "question", "command", ""}  # invisible to peers; "" is the failure

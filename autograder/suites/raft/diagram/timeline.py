@@ -6,7 +6,6 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from string import digits
 
-from autograder.failure import Failure
 from autograder.report.diagram_input import Scene
 from autograder.report.events.causes import earlier_cases
 from autograder.report.events.model import DiagramEvent
@@ -19,6 +18,7 @@ from autograder.suites.raft.diagram.inference import infer_history
 from autograder.suites.raft.diagram.labels import relabel_events
 from autograder.suites.raft.diagram.relevance import Selector
 from autograder.suites.raft.diagram.terms_and_logs import log_board, term_spans
+from autograder.testing import Failure
 
 
 def raft_timeline(scene: Scene) -> Timeline | None:
