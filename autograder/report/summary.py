@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from autograder.checkers.labels import counted
 from autograder.cluster.sandbox import SANDBOX_LEVELS
-from autograder.failure import RULES, Kind
+from autograder.failure import Kind
 from autograder.report.rule_status import rule_label
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import (
@@ -108,7 +108,8 @@ def problem_title(lab: str, test: TestVerdict) -> str:
         return f"{line(failure.stub, _MAX_NAME)} is not written yet"
     if rule := failure.rule:
         other_lab = "" if lab in ("", rule.lab) else f" of {line(rule.lab, _MAX_NAME)}"
-        return "Rule " * (rule.number > 0 and rule.section == RULES) + rule_label(rule) + other_lab
+        label = rule_label(rule) if rule.number else f'"{rule_label(rule)}"'
+        return f"Rule {label}{other_lab}"
     if failure.kind is Kind.ERROR and failure.exception:
         return f"An unexpected {line(failure.exception, _MAX_NAME)}"
     return _TITLES[failure.kind]

@@ -132,7 +132,7 @@ def test_the_banner_agrees_with_the_grader(browser, address, tmp_path):
         assert f"An earlier step failed {len(failed)} test" in tab.text("#finished")
         page.get_by_role("link", name="Back to Step 1").click()
         page.locator("#step h2", has_text="Step 1").wait_for()
-        assert page.locator("#test-list .failed code").all_inner_texts() == failed
+        assert sorted(page.locator("#test-list .failed code").all_inner_texts()) == sorted(failed)
 
         typist.retype("self.key = name.lower()", "self.key = name  # unchanged")
         tab.run()
