@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 REPOSITORY = Path(__file__).resolve().parents[1]
 SUITES = REPOSITORY / "autograder" / "suites"
 GIVEN = REPOSITORY / "labs"  # the provided files and the stubs
+NO_CAP = 100  # the `safety_cap` that limits no score
 # By lab, each former test name and the test that replaced it, or None if the test was removed.
 RENAMED_TESTS: dict[str, dict[str, str | None]] = {
     "kv": {"test_given_up": "test_clerks_of_different_servers"}
@@ -45,6 +46,7 @@ class Lab:
         own_layers: Whether to repeat the group tests on the student's own lower layers, as optional
             tests. Those that have an entry in `weights` run in any case.
         left_out: The optional tests that do not run.
+        safety_cap: The highest percentage of the points that an unsafe solution can get.
     """
 
     name: str
@@ -59,6 +61,7 @@ class Lab:
     hidden_tests: str = ""
     own_layers: bool = False
     left_out: tuple[str, ...] = ()
+    safety_cap: float = NO_CAP
 
     @property
     def assignment(self) -> str:

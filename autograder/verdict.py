@@ -115,6 +115,7 @@ class LabVerdict(msgspec.Struct, frozen=True):
     Attributes:
         tests: The verdicts that count. Grades are derived from these alone.
         optional: The verdicts of the optional tests that ran and have no points.
+        capped_points: The total that replaces `points`, if a course's safety cap lowers it.
     """
 
     lab: str
@@ -122,6 +123,12 @@ class LabVerdict(msgspec.Struct, frozen=True):
     max_points: int
     tests: list[TestVerdict]
     optional: list[TestVerdict] = []
+    capped_points: float | None = None
+
+    @property
+    def total(self) -> float:
+        """The points after any safety cap."""
+        return self.points if self.capped_points is None else self.capped_points
 
     @property
     def reported(self) -> list[TestVerdict]:
@@ -130,8 +137,8 @@ class LabVerdict(msgspec.Struct, frozen=True):
 
     @property
     def broken_guarantees(self) -> list[str]:
-        """The safety guarantees that were broken in tests that count, such as "mutual exclusion"."""
-        failures = (test.failure for test in self.tests if test.failure)
+        """The safety guarantees that were broken in tests with points, such as "mutual exclusion"."""
+        failures = (test.failure for test in self.tests if test.failure and test.max_points)
         return list(dict.fromkeys(f.guarantee for f in failures if f.kind is Kind.SAFETY))
 
 

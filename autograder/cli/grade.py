@@ -28,7 +28,13 @@ from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.errors import CourseError
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig, probe_sandbox
-from autograder.grading.course_points import PointsError, Practice, for_practice, is_working_in
+from autograder.grading.course_points import (
+    PointsError,
+    Practice,
+    for_practice,
+    is_working_in,
+    with_cap,
+)
 from autograder.grading.grade import GradingRequest, Progress, append_to_journal, exit_code, grade
 from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
@@ -264,7 +270,7 @@ def _select_labs(root: Path, names: tuple[str, ...]) -> list[Lab]:
 
 
 def _grade_with_progress(request: GradingRequest, console: Console, on_verdict: Progress) -> Grade:
-    """Grade, and pass each verdict to `on_verdict`.
+    """Grade with the labs' safety caps, and pass each verdict to `on_verdict`.
 
     Progress is a bar on a terminal. Elsewhere, for several labs, it is a line on standard error
     after each tenth of the tests.
@@ -286,7 +292,9 @@ def _grade_with_progress(request: GradingRequest, console: Console, on_verdict: 
             ):
                 click.echo(f"graded {done} of {total} tests", err=True)
 
-        return grade(request, progress)
+        result = grade(request, progress)
+    caps = (lab.safety_cap for lab in request.labs)
+    return msgspec.structs.replace(result, labs=list(map(with_cap, result.labs, caps)))
 
 
 @click.command("labs")

@@ -1,20 +1,21 @@
 """The course's points and tests as students receive them, in a lab's `grading.json`.
 
 `autograder handout` and `nbgrader generate_assignment` derive this file from `course.toml`. It only
-affects practice runs: grading a class never reads it.
+affects practice runs: grading a class never reads it. Both share the arithmetic of the safety cap.
 """
 
 from __future__ import annotations
 
 from dataclasses import replace
 from pathlib import Path
-from typing import NamedTuple
+from typing import Annotated, NamedTuple
 
 import msgspec
 
-from autograder.catalog import GIVEN, Lab
+from autograder.catalog import GIVEN, NO_CAP, Lab
 from autograder.grading.instructor_tests import STUDENT_DIR
 from autograder.grading.locations import is_own
+from autograder.verdict import LabVerdict
 
 POINTS_FILE = "grading.json"
 
@@ -31,12 +32,14 @@ class AssignmentPoints(msgspec.Struct, frozen=True):
         points: The points of each visible test that counts.
         hidden_points: The total points of the hidden tests.
         optional: For optional tests without points: true if one runs, and false if it is left out.
+        safety_cap: The highest percentage of the points that an unsafe solution can get.
     """
 
     milestone: str
     points: dict[str, int]
     hidden_points: int = 0
     optional: dict[str, bool] = {}
+    safety_cap: Annotated[float, msgspec.Meta(ge=0, le=NO_CAP)] = NO_CAP
 
 
 class CoursePoints(msgspec.Struct, frozen=True):
@@ -87,13 +90,30 @@ def for_practice(lab: Lab, root: Path | None, run_its_tests: bool = True) -> Pra
         weights=tuple(chosen.points.items()),
         left_out=tuple(name for name, runs in chosen.optional.items() if not runs),
         visible_tests=str(tests) if is_included else "",
+        safety_cap=chosen.safety_cap,
     )
     notes = [f"Using your course's tests and points for {lab.assignment}, from {POINTS_FILE}."]
     if chosen.hidden_points:
         notes.append(f"Hidden tests add up to {chosen.hidden_points} points when you are graded.")
+    if lab.safety_cap < NO_CAP:
+        notes.append(
+            f"A solution that breaks a safety guarantee gets at most {lab.safety_cap:g}% of the "
+            "tests' points."
+        )
     if tests.is_dir() and not is_included:
         notes.append(f"The tests in {lab.name}/{STUDENT_DIR}/ count too. Run them with pytest.")
     return Practice(lab, notes)
+
+
+def cap_points(points: float, max_points: float, cap: float) -> float:
+    """Limit points to `cap` percent of their maximum."""
+    return points if cap == NO_CAP else min(points, round(max_points * cap / 100, 2))
+
+
+def with_cap(lab: LabVerdict, cap: float) -> LabVerdict:
+    """Return the verdicts of a whole assignment with the effect of a course's safety cap."""
+    capped = cap_points(lab.points, lab.max_points, cap if lab.broken_guarantees else NO_CAP)
+    return msgspec.structs.replace(lab, capped_points=capped if capped < lab.points else None)
 
 
 def _read(file: Path) -> list[AssignmentPoints]:

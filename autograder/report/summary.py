@@ -30,7 +30,13 @@ _TITLES = {  # of the failures that cite no rule
 
 def describe_total(lab: LabVerdict) -> str:
     """Return a lab's total, such as "92 of 100 points; breaks mutual exclusion"."""
-    return f"{lab.points} of {lab.max_points} points{undecided_suffix(lab)}{cause_suffix(lab)}"
+    return f"{describe_points(lab)}{undecided_suffix(lab)}{cause_suffix(lab)}"
+
+
+def describe_points(lab: LabVerdict) -> str:
+    """Return a lab's points, such as "70 of 100 points (92 before the safety cap)"."""
+    origin = f" ({lab.points} before the safety cap)" if lab.total < lab.points else ""
+    return f"{lab.total:g} of {lab.max_points} points{origin}"
 
 
 def cause_suffix(lab: LabVerdict) -> str:

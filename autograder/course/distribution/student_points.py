@@ -25,7 +25,7 @@ def student_files(settings: CourseSettings, lab: Lab) -> dict[Path, bytes]:
     """
     own = settings.assignment(lab.assignment)
     changes = settings.of(lab.name)
-    if not (changes.weights or changes.left_out or own != LABS[lab.name]):
+    if not (changes.weights or changes.left_out or changes.has_cap or own != LABS[lab.name]):
         return {}
     names = [] if lab.milestone else [f"{lab.name}-{name}" for name in own.milestones]
     assignments: Sequence[Lab] = [own, *map(settings.assignment, names)]
@@ -46,7 +46,7 @@ def _points(settings: CourseSettings, lab: Lab) -> AssignmentPoints:
         t.name: False for t in all_tests(visible) if not t.counts and t.name in scored.left_out
     }
     optional |= {t.name: True for t in list_tests(visible, optional=True) if not t.counts}
-    return AssignmentPoints(lab.milestone, points, hidden, optional)
+    return AssignmentPoints(lab.milestone, points, hidden, optional, scored.safety_cap)
 
 
 def is_student_file(path: Path) -> bool:

@@ -22,7 +22,7 @@ from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, 
 from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.term import Term
-from autograder.course.grades.verdicts import JSON_FILE, Points, read_rows
+from autograder.course.grades.verdicts import JSON_FILE, Origin, Points, read_rows
 from autograder.course.lms.gradebook import FinalGrade
 from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.statuses import status_of
@@ -87,9 +87,11 @@ def current_grades(term: Term) -> Ledger:
     ledger, old = term.grades(), term.reported
 
     def is_manual(name: str) -> bool:
-        was = old.statements[name]
+        was, safety = old.statements[name], term.safety(name)
+        if (tests := old.origins.get(name, Origin()).test_points) is not None:
+            safety = safety._replace(points=tests)
         recomputed = term.arrivals.policy.apply(
-            name, was.earned, was.max_points, ledger.times[name]
+            name, was.earned, was.max_points, ledger.times[name], safety=safety
         )
         return bool(term.scores) and recomputed.points == was.points
 

@@ -37,11 +37,15 @@ NOTEBOOKS = """
         COUNT(
             CASE WHEN (needs_manual_grade OR auto_score IS NULL) AND manual_score IS NULL THEN grade.id END
         ),
-        COUNT(CASE WHEN needs_manual_grade AND manual_score IS NOT NULL THEN 1 END)
+        COUNT(CASE WHEN needs_manual_grade AND manual_score IS NOT NULL THEN 1 END),
+        COALESCE(SUM(
+            CASE WHEN SUBSTR(cell.name, 1, 6) = 'check-' THEN manual_score - COALESCE(auto_score, 0) END
+        ), 0)
     FROM submitted_assignment submission
     JOIN assignment ON assignment.id = submission.assignment_id
     LEFT JOIN submitted_notebook submitted ON submitted.assignment_id = submission.id
     LEFT JOIN grade ON grade.notebook_id = submitted.id
+    LEFT JOIN base_cell cell ON cell.id = grade.cell_id
     WHERE assignment.name = :lab
     GROUP BY submission.id, submitted.id
 """
@@ -57,6 +61,7 @@ class Score:
         graded_cells: The number of cells with a manual score.
         open_cells: The number of cells that still need a manual score.
         stale_cells: The number of cells whose manual score predates the last autograding.
+        overrides: The part of `manual` that was entered in the tests' cells.
     """
 
     tests: float = 0
@@ -66,6 +71,7 @@ class Score:
     graded_cells: int = 0
     open_cells: int = 0
     stale_cells: int = 0
+    overrides: float = 0
 
     @property
     def final(self) -> float:

@@ -1,7 +1,8 @@
 """The computation of a student's grade from the points of the tests.
 
-`grade-class`, nbgrader and Gradescope all use `Policy.apply`, so they agree. It deducts the late
-penalty, blends in the check-off, and adds the adjustment, in that order. It runs no test.
+`grade-class`, nbgrader and Gradescope all use `Policy.apply`, so they agree. It applies the safety
+cap, deducts the late penalty, blends in the check-off, and adds the adjustment, in that order. It runs
+no test.
 
 An unknown time is an interval. A later time never lowers a penalty, so the grade is computed for the
 best and the worst case, and is final if the two agree.
@@ -20,6 +21,7 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers.labels import counted
+from autograder.course.grades.safety_cap import SAFE, Safety
 from autograder.course.lms import report
 from autograder.course.settings.checkoff_scores import read_checkoff_scores
 from autograder.course.settings.course_toml import CourseSettings
@@ -169,17 +171,18 @@ class Policy:
         times: Times,
         holds: Sequence[Hold] = (),
         now: datetime | None = None,
+        safety: Safety = SAFE,
     ) -> Statement:
         """Return the grade of a student who earned some points and submitted at `times`.
 
         `holds` are the doubts about the points. All uploads until `now` are known. A zero is held
         if work could have arrived after that without a penalty.
         """
-        rules, points, pending = self.rules, earned, list(holds)
-        steps: list[str] = []
+        rules, pending = self.rules, list(holds)
+        points, steps = safety.limit(earned, rules.safety_cap)
         has_submitted = self.assignment in times
         if rules.due and has_submitted:
-            points -= self._late_deduction(student, earned, times, steps, pending)
+            points -= self._late_deduction(student, points, times, steps, pending)
         if now and not (earned or pending):
             pending += self._unproven_zero(student, times, now)
         if rules.checkoff_weight and student in self.checkoff:

@@ -26,7 +26,13 @@ class TestScore(msgspec.Struct, frozen=True):
     verdict: Verdict
 
 
-class Row(msgspec.Struct, frozen=True):
+class _LastColumns(msgspec.Struct, frozen=True, kw_only=True):
+    """The fields that follow the tests' columns, so that no released column moves."""
+
+    broken_guarantees: list[str] | None = None  # None if a failed test has no failure record
+
+
+class Row(_LastColumns, frozen=True):
     """One student's row. `undecided_points` are included in `max_points` but not in `points`.
 
     The field names are the CSV columns and JSON keys, and must not change.
@@ -48,7 +54,7 @@ class Row(msgspec.Struct, frozen=True):
 
 
 class PolicyRow(Row, frozen=True):
-    """The row for an assignment with a deadline, a check-off or adjustments."""
+    """The row for an assignment with a safety cap, a deadline, a check-off or adjustments."""
 
     final_points: float
     explanation: list[str]
@@ -70,6 +76,7 @@ def build_row(record: Record, grade: Grade) -> Row:
     """Build a student's row from a record and its weighted grade."""
     (lab,) = grade.labs
     result = record.result
+    is_known = all(t.failure for t in lab.tests if t.verdict is Verdict.FAIL and t.max_points)
     return Row(
         student=line(record.student, MAX_SENTENCE),
         points=lab.points,
@@ -84,22 +91,30 @@ def build_row(record: Record, grade: Grade) -> Row:
         findings=[*result.findings, *grade.problems],
         trouble=result.trouble,
         tests=[TestScore(t.name, t.points, t.max_points, t.verdict) for t in lab.tests],
+        broken_guarantees=lab.broken_guarantees if is_known else None,
     )
 
 
 def header_row(tests: Sequence[str], has_policy: bool = False) -> list[str]:
-    """Return the column names: the fields of a row, then one column per test."""
-    names = [name for name in Row.__struct_fields__ if name != "tests"]
+    """Return the column names: the fields of a row, with one column per test."""
+    return [*_first_columns(has_policy), *tests, *_LastColumns.__struct_fields__]
+
+
+def _first_columns(has_policy: bool) -> list[str]:
+    fields = Row.__struct_fields__
+    names = list(fields[: fields.index("tests")])
     if has_policy:  # next to the name, because the final grade is the column that people look for
-        names[1:1] = PolicyRow.__struct_fields__[len(Row.__struct_fields__) :]
-    return names + list(tests)
+        names[1:1] = [name for name in PolicyRow.__struct_fields__ if name not in fields]
+    return names
 
 
 def row_cells(row: Row) -> list[str | float]:
     """Return a row's cells. An undecided test has "?" instead of points."""
-    names = header_row([], isinstance(row, PolicyRow))
+    names = _first_columns(isinstance(row, PolicyRow))
     fields = [_cell_value(getattr(row, name)) for name in names]
-    return fields + ["?" if t.verdict is Verdict.UNKNOWN else t.points for t in row.tests]
+    fields += ["?" if t.verdict is Verdict.UNKNOWN else t.points for t in row.tests]
+    broken = row.broken_guarantees
+    return [*fields, "?" if broken is None else _cell_value("; ".join(broken))]
 
 
 def _cell_value(value: object) -> str | float:

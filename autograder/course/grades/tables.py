@@ -38,6 +38,7 @@ from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.xlsx_writer import writing_workbook
 from autograder.course.submissions.students import Student
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
+from autograder.grading.course_points import with_cap
 from autograder.grading.provenance import suite_version
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import Pictures, grade_page
@@ -124,6 +125,8 @@ class Tables:
                 if self.policy:
                     row = with_statement(row, statement)
                     remarks += statement.sentences()
+                    capped = with_cap(grade.labs[0], self.policy.rules.safety_cap)
+                    grade = msgspec.structs.replace(grade, labs=[capped])
                 cells = row_cells(row)
                 sheet.writerow([escape_cell(str(value)) for value in cells])
                 add_row(cells)

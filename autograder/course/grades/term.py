@@ -22,6 +22,7 @@ from autograder.course.grades.nbgrader_scores import Score, Scores
 from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Hold, Statement, collect_again
 from autograder.course.grades.remedies import Remedies
+from autograder.course.grades.safety_cap import SAFE, Safety
 from autograder.course.grades.verdicts import Origin, Points, read_points
 from autograder.course.lms import report
 from autograder.course.lms.gradebook import FinalGrade, held_back
@@ -123,7 +124,7 @@ class Term:
                 else "submitted, but not graded yet"
             )
             return Statement(0, 0, 0, [], [reason], [self.remedies.regrade(name)])
-        holds = self.outdated(name) or list(self._unfinished(name, score))
+        holds = self.outdated(name) or [*self._unfinished(name, score), *self._unknown_safety(name)]
         times, policy = self._times(name), self.arrivals.policy
         is_absent = policy.assignment not in times
         if is_absent or name in self.arrivals.located:
@@ -133,7 +134,28 @@ class Term:
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
         known_until = None if earned else self._known_until(name)
-        return policy.apply(name, earned, most, times, holds, known_until)
+        return policy.apply(name, earned, most, times, holds, known_until, self.safety(name))
+
+    def safety(self, name: str) -> Safety:
+        """Return the inputs of the safety cap. A manual score in a test's cell is subject to it."""
+        points, score = self.points.get(name), self._score(name)
+        broken = points.broken_guarantees if points else None
+        if self.scores and score:
+            earned, most, overrides = round(score.tests, 6), self.scores.max_tests, score.overrides
+        elif points and not self.scores:
+            earned, most, overrides = points.points, points.max_points, 0
+        else:
+            return SAFE
+        return Safety(round(earned + overrides, 6), most, broken if earned < most else ())
+
+    def _unknown_safety(self, name: str) -> Iterator[Hold]:
+        """Yield a hold if the grade depends on the kind of a failure that has no record."""
+        safety = self.safety(name)
+        if safety.broken is None and safety.excess(self.arrivals.policy.rules.safety_cap):
+            yield Hold(
+                "the stored results do not show whether the safety cap applies",
+                self.remedies.regrade(name, retry_undecided=not self.points.get(name)),
+            )
 
     def _known_until(self, name: str) -> datetime:
         """Return the time up to which a student's uploads are known.
@@ -325,6 +347,7 @@ class Term:
 
 def _origin(points: Points, score: Score | None) -> Origin:
     manual = score.manual + score.extra_credit if score else None
+    tests = round(score.tests + score.overrides, 6) if score else None
     return Origin(
-        points.hand_in, points.suite, points.secret, points.settings, points.weights, manual
+        points.hand_in, points.suite, points.secret, points.settings, points.weights, manual, tests
     )

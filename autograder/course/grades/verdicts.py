@@ -40,6 +40,7 @@ class Origin(msgspec.Struct, frozen=True):
     settings: RunSettings | None = None
     weights: str | None = None
     manual: float | None = None
+    test_points: float | None = None  # in nbgrader, with the manual scores of the tests' cells
 
     def changes(self, old: Origin) -> list[str]:
         """Return a sentence for each input that is known to differ from `old`."""
@@ -69,6 +70,7 @@ class Points(msgspec.Struct, frozen=True):
     explanation: list[str] = []
     pending: list[str] = []
     settings: RunSettings | None = None
+    broken_guarantees: list[str] | None = None
 
     @property
     def weights(self) -> str | None:

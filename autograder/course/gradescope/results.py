@@ -19,6 +19,7 @@ from autograder.checkers.labels import counted
 from autograder.course.errors import CourseError
 from autograder.course.files import atomic_write
 from autograder.course.grades.policy import Hold, Policy, Statement
+from autograder.course.grades.safety_cap import Safety
 from autograder.course.gradescope.metadata import METADATA, read_metadata
 from autograder.course.gradescope.policy import ClassFacts, apply_policy
 from autograder.course.runner.grade_one import GradingResult, grade_submission
@@ -44,6 +45,7 @@ from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 PLAN, SECRET = "plan.json", "secret"  # file names in the zip
+_POLICY_ENTRY = "deadline and adjustments"
 
 
 class Plan(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -54,7 +56,7 @@ class Plan(msgspec.Struct, frozen=True, omit_defaults=True):
 
     lab: str
     settings: CourseSettings
-    facts: ClassFacts | None = None  # only if the assignment has a policy
+    facts: ClassFacts | None = None  # only if the policy depends on the student
     own_tests: list[str] = []  # the files of the instructor's tests
 
 
@@ -183,19 +185,22 @@ def finish_results(results: Results, result: GradingResult, plan: Plan, metadata
     extra_data = results.extra_data | {"lab": plan.lab} | since.extra_data()
     results = msgspec.structs.replace(results, extra_data=extra_data)
     earned, most = results.score, sum(test.max_score for test in results.tests)
-    scored = apply_weights(plan.settings, result.grade).labs[0].tests
-    holds = [Hold("a test is undecided", "Regrade")] * is_undecided(scored)
+    scored = apply_weights(plan.settings, result.grade).labs[0]
+    holds = [Hold("a test is undecided", "Regrade")] * is_undecided(scored.tests)
+    safety = Safety(earned, most, scored.broken_guarantees)
+    capped, steps = safety.limit(earned, Policy(plan.settings, plan.lab).rules.safety_cap)
     if facts := plan.facts:
         policy = Policy(plan.settings, plan.lab, facts.checkoff, facts.flagged)
-        statement = apply_policy(policy, facts, metadata, earned, most, result.hand_in, holds)
-        return with_statement(results, statement)
-    statement = Statement(earned, earned, most, pending=[each.reason for each in holds])
-    return with_statement(results, statement, "provisional score") if holds else results
+        statement = apply_policy(
+            policy, facts, metadata, earned, most, result.hand_in, holds, safety
+        )
+        return with_statement(results, statement, "safety cap, " * bool(steps) + _POLICY_ENTRY)
+    statement = Statement(earned, capped, most, steps, [each.reason for each in holds])
+    name = "safety cap" if steps else "provisional score"
+    return with_statement(results, statement, name) if holds or steps else results
 
 
-def with_statement(
-    results: Results, statement: Statement, name: str = "deadline and adjustments"
-) -> Results:
+def with_statement(results: Results, statement: Statement, name: str = _POLICY_ENTRY) -> Results:
     """Add the effect of the course's policy as one more entry, so that the entries add up."""
     # The explanation reveals the total, so it appears no earlier than any test.
     order = get_args(Visibility).index

@@ -117,6 +117,13 @@ def require_one_policy(parent: Configurable, settings: CourseSettings, name: str
     """Raise `CourseError` if course.toml and nbgrader would both write an assignment's penalty."""
     rules = settings.policies().get(name)
     if rules and rules.has_policy and has_own_late_policy(parent):
+        if not rules.depends_on_student:
+            raise CourseError(
+                f"course.toml has a safety_cap for {name}, and nbgrader has a late penalty of its "
+                "own, but it stores only one deduction. To apply both, set late_penalty in "
+                "course.toml, which uses nbgrader's due dates, and add "
+                "`c.Labs.use_nbgrader_late_policy = False` to nbgrader_config.py."
+            )
         raise CourseError(
             f"course.toml has a deadline, late penalty, check-off or adjustment for {name}, and "
             "nbgrader has a late penalty of its own. Only one can apply. To use course.toml for the "

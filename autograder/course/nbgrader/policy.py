@@ -1,4 +1,4 @@
-"""The course's deadlines, check-offs and adjustments in nbgrader's gradebook.
+"""The course's safety cap, deadlines, check-offs and adjustments in nbgrader's gradebook.
 
 Their net effect is stored as the submission's late penalty, which is negative for a gain. That value is
 always computed from the score and replaced, so it cannot be applied twice.

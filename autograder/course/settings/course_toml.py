@@ -15,7 +15,7 @@ from typing import Annotated, Any, Literal, NamedTuple, get_args
 
 import msgspec
 
-from autograder.catalog import LABS, RENAMED_TESTS, Lab, assignment_named
+from autograder.catalog import LABS, NO_CAP, RENAMED_TESTS, Lab, assignment_named
 from autograder.cluster.runner.decorators import original_name
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.settings.deadlines import parse_zone
@@ -33,6 +33,7 @@ from autograder.course.settings.policy import (
     Hours,
     PolicySettings,
     at_key,
+    check_cap,
     check_penalty,
     resolve_times,
 )
@@ -109,6 +110,7 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hidden_tests: Text | None = None
     exceptions: Text | None = None  # after parsing, this file's entries are in `labs`
     outlines: bool = True  # whether students receive each step's most detailed hint
+    safety_cap: float = NO_CAP  # after parsing, each lab and milestone has its own
 
     @property
     def zone(self) -> tzinfo | None:
@@ -139,13 +141,14 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return _with_optional_weights(lab, self.of(lab.name))
 
     def as_scored(self, lab: Lab) -> Lab:
-        """Return an assignment with only the tests that count, and with their weights."""
+        """Return an assignment with only the tests that count, their weights and its safety cap."""
         weights = tuple(self.of(lab.name).weights.items())
         left_out = tuple(self.of(lab.name).left_out)
         # A milestone's selection may also name optional tests that have no weight.
         names = [*included_tests(self, lab), *(lab.selected or ())]
         selected = tuple(name for name in dict.fromkeys(names) if name not in left_out)
-        return replace(lab, selected=selected, weights=weights, left_out=left_out)
+        cap = self.policies().get(lab.assignment, PolicySettings()).safety_cap
+        return replace(lab, selected=selected, weights=weights, left_out=left_out, safety_cap=cap)
 
     def of(self, lab: str) -> LabSettings:
         """Return one lab's settings, or the defaults."""
@@ -210,6 +213,7 @@ def parse_settings(
             f"gradescope_visibility: expected one of {', '.join(get_args(Visibility))}."
         )
     check_penalty(data, "")
+    check_cap(data, "")
     course: CourseSettings = _convert({**data, "folder": folder}, CourseSettings, "")
     with at_key("timezone"):
         zone = course.zone
@@ -224,11 +228,11 @@ def parse_settings(
     check_instructor_tests(course)
     dated = add_due_dates(labs, bool(course.late_penalty), gradebook)
     by_lab = {name: _parse_lab_settings(name, table, course, zone) for name, table in labs.items()}
+    unset = {name: LabSettings(safety_cap=course.safety_cap) for name in LABS if name not in by_lab}
     if course.exceptions:
-        unset = {name: LabSettings() for name in LABS if name not in by_lab}
         policies = CourseSettings(labs=by_lab | unset).policies()
         add_exceptions(Path(folder, course.exceptions), policies, zone)
-        by_lab |= {name: settings for name, settings in unset.items() if settings.has_policy}
+    by_lab |= {name: settings for name, settings in unset.items() if settings.has_policy}
     course = msgspec.structs.replace(course, labs=by_lab)
     add_extensions({name: course.policies()[name] for name in dated}, gradebook)
     return course
@@ -257,6 +261,8 @@ def _parse_lab_settings(
     if isinstance(table, dict) and isinstance(table.get("milestones"), dict):
         milestones, table = table["milestones"], table | {"milestones": {}}
     settings: LabSettings = _convert(table, LabSettings, key)
+    if "safety_cap" not in table:
+        settings = msgspec.structs.replace(settings, safety_cap=course.safety_cap)
     for test in settings.left_out:
         _check_test(test, name, f"{key}.left_out", own)
     settings = _rename_tests(name, settings)

@@ -9,12 +9,14 @@ from typing import Annotated, Any
 
 import msgspec
 
+from autograder.catalog import NO_CAP
 from autograder.course.settings.deadlines import parse_extension, parse_penalty, parse_time
 
 Text = Annotated[str, msgspec.Meta(min_length=1)]
 Hours = Annotated[int, msgspec.Meta(ge=0, le=10_000)]
 BY_STUDENT = ("extensions", "adjustments", "submitted_at")
-INHERITED = ("late_penalty", "grace_hours", "checkoff_scores")  # by a milestone, from its lab
+# The settings that a milestone inherits from its lab.
+INHERITED = ("late_penalty", "grace_hours", "checkoff_scores", "safety_cap")
 ENTER_DUE = (
     "If the lab has a late_penalty, a date from `nbgrader db assignment add LAB --duedate TIME` "
     "counts too"
@@ -43,10 +45,21 @@ class PolicySettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw
     adjustments: dict[str, Adjustment] = {}
     checkoff_weight: Annotated[float, msgspec.Meta(ge=0, le=100)] = 0
     checkoff_scores: Text | None = None
+    safety_cap: float = NO_CAP
 
     @property
     def has_policy(self) -> bool:
         """Whether a grade involves more than the points of the tests."""
+        return self.has_cap or self.depends_on_student
+
+    @property
+    def has_cap(self) -> bool:
+        """Whether a broken safety guarantee limits the points of the tests."""
+        return self.safety_cap < NO_CAP
+
+    @property
+    def depends_on_student(self) -> bool:
+        """Whether the same code can give two students different grades."""
         return bool(self.due or self.adjustments or self.checkoff_weight)
 
 
@@ -66,11 +79,22 @@ def check_penalty(table: dict[str, Any], prefix: str) -> None:
             parse_penalty(str(table["late_penalty"]))
 
 
+def check_cap(table: dict[str, Any], prefix: str) -> None:
+    """Raise `SettingsError` if a table's `safety_cap` is invalid, or looks like a fraction."""
+    cap = table.get("safety_cap", NO_CAP)
+    if type(cap) not in (int, float) or not (cap == 0 or 1 < cap <= NO_CAP):
+        raise SettingsError(
+            f"{prefix}safety_cap: expected a percentage without quotes or a % sign, such as 70 "
+            f"(not 0.7). The maximum, {NO_CAP}, turns the cap off."
+        )
+
+
 def resolve_times(table: Any, key: str, zone: tzinfo | None) -> Any:
     """Return an assignment's TOML table with exact moments for its times. Raises `SettingsError`."""
     if not isinstance(table, dict):
         return table
     check_penalty(table, f"{key}.")
+    check_cap(table, f"{key}.")
     for name in BY_STUDENT:
         _check_students(table.get(name, {}), f"{key}.{name}", name == "adjustments")
     if "due" not in table:
