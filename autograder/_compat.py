@@ -1101,7 +1101,8 @@ NAMES: dict[str, str] = {
         BODY=_MAX_BODY FIELDS=_MAX_FIELDS LONG=_MAX_DECODED_BYTES LONGER=_LONG_VALUE
         MARK=_PREFIX_LENGTH Maker=FindOrigin OF_THE_CALL=_ENVELOPE_FIELDS field=_describe_field
         fields=_describe_fields shown_body=_format_body told=_describe_message""",
-    "report.terminal": "_STYLES grouped=group_failures _show_failure _show_lab",
+    "report.terminal": """
+        _STYLES grouped=autograder.report.summary:group_failures _show_failure _show_lab""",
     "report.text": """
         ANSI=_ANSI_ESCAPE SEEN=MAX_EVIDENCE SENTENCE=MAX_SENTENCE UNFIT=UNSAFE_CHARACTER""",
     "report.weighing": """
