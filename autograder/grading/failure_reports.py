@@ -16,7 +16,7 @@ import msgspec
 import pytest
 
 from autograder.catalog import LABS, Lab
-from autograder.grading.course_points import PointsError, for_practice, is_working_in
+from autograder.grading.course_points import PointsError, for_practice, is_working_in, with_cap
 from autograder.grading.options import lab_options
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
 from autograder.report.failure_text import format_fields, wrap, wrap_fields
@@ -138,7 +138,8 @@ def _print_overview(terminal: pytest.TerminalReporter, lab: Lab, results: list[_
     tests = [result.verdict for result in results]
     graded, planned = [test for test in tests if test.counts], len(list_tests(lab))
     part = f" ({len(graded)} of {planned} tests ran)" if len(graded) < planned else ""
-    points = describe_total(sum_up(lab.name, graded, [])) + part
+    summed = sum_up(lab.name, graded, [])
+    points = describe_total(summed if part else with_cap(summed, lab.safety_cap)) + part
     total = f"{lab.assignment}: {points if graded else 'only optional tests ran'}"
     terminal.line(wrap(total), bold=True)
     for rules in rule_lines(lab.name, tests):

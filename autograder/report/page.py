@@ -12,6 +12,7 @@ from autograder.report.summary import (
     confinement,
     describe_optional,
     describe_others,
+    describe_points,
     describe_total,
     describe_unavailable,
     group_failures,
@@ -174,7 +175,7 @@ def table(lab: LabVerdict) -> str:
         f'<th scope="col">{name}</th>' for name in ("test", "points", "verdict", "guarantee")
     )
     return (
-        f"<h2>{escaped(lab.lab)}: {lab.points} of {lab.max_points} points</h2>"
+        f"<h2>{escaped(lab.lab)}: {describe_points(lab)}</h2>"
         f'<table class="run-table"><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>'
     )
 

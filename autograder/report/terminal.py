@@ -68,7 +68,7 @@ def _overview(grade: Grade) -> Table:
         counts = Counter(test.verdict for test in lab.tests)
         overview.add_row(
             Text(line(lab.lab, MAX_SENTENCE)),
-            f"{lab.points}/{lab.max_points}",
+            f"{lab.total:g}/{lab.max_points}",
             *(
                 Text(str(counts[kind]), _STYLES[kind] if counts[kind] else "dim")
                 for kind in Verdict
@@ -83,6 +83,7 @@ def _total(grade: Grade) -> LabVerdict:
         sum(lab.points for lab in grade.labs),
         sum(lab.max_points for lab in grade.labs),
         [test for lab in grade.labs for test in lab.tests],
+        capped_points=sum(lab.total for lab in grade.labs),
     )
 
 

@@ -3,6 +3,7 @@
 import json
 import shutil
 import tomllib
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -20,6 +21,7 @@ from autograder.course.runner import result_store
 from autograder.course.settings.course_toml import SettingsError, parse_settings, read_settings
 from autograder.failure import Failure, Kind
 from autograder.grading.course_points import for_practice, with_cap
+from autograder.grading.notebook.display import ResultsTable
 from autograder.grading.tests import lab_verdict, list_tests
 from autograder.report.summary import describe_total
 from autograder.verdict import Verdict
@@ -184,3 +186,11 @@ def test_nbgrader_caps_only_the_cells_of_tests():
             ledger = current_grades(term)
             assert (ledger.statements["alee"].points, list(ledger.problems())) == (grade, [])
             ledger.save(term.arrivals.policy, term.directory)
+
+
+def test_notebook_caps_only_the_whole_assignment():
+    verdicts = {test.name: test for test in failing().grade.labs[0].tests}
+    points = {name: test.max_points for name, test in verdicts.items()}
+    part = ResultsTable("lock", [], points, verdicts, "done", safety_cap=70)
+    assert f"{EARNED} of 100 points; breaks mutual exclusion, which caps" in part.summary()
+    assert f"70 of 100 points ({EARNED} before" in replace(part, is_whole=True).summary()

@@ -103,6 +103,7 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             raise CannotCheck(reason)
         case Planned(tests, left_out, optional):
             board.tests, board.left_out, board.optional = tests, left_out, optional
+            board.safety_cap, board.is_whole = event.safety_cap, event.is_whole
             board.state = "running"
             screen.update(board)
         case Decided(verdict, message, output):

@@ -7,12 +7,14 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
+from autograder.catalog import NO_CAP
 from autograder.checkers.labels import counted
+from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
 from autograder.report.page import render_rules
 from autograder.report.render.html import document, render_prose
 from autograder.report.rule_status import rule_lines
-from autograder.report.summary import cause_suffix, list_problems
+from autograder.report.summary import cause_suffix, describe_points, list_problems
 from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
@@ -38,6 +40,8 @@ class ResultsTable:
     optional: Sequence[str] = ()  # tests that do not count
     outputs: dict[str, str] = field(default_factory=dict)  # of the tests whose nodes printed
     earlier: Mapping[str, TestVerdict] = field(default_factory=dict)
+    safety_cap: float = NO_CAP
+    is_whole: bool = False  # whether `tests` has every test that counts
 
     def continue_from(self, table: ResultsTable) -> None:
         """Keep an earlier run's rows in view. They count for nothing, as the code may have changed."""
@@ -76,9 +80,11 @@ class ResultsTable:
         if graded := len(self.tests) - len(self.optional):
             lab = LabVerdict(self.lab, points, max_points, [t for t in decided if t.counts])
             cause = "" if self.state == "running" else cause_suffix(lab)
-            parts.append(
-                f"{passed[True]} of {graded} tests passed, {points} of {max_points} points{cause}"
-            )
+            if self.is_whole:
+                lab = with_cap(lab, self.safety_cap)
+            elif cause and lab.broken_guarantees and self.safety_cap < NO_CAP:
+                cause += f", which caps the assignment's tests at {self.safety_cap:g}%"
+            parts.append(f"{passed[True]} of {graded} tests passed, {describe_points(lab)}{cause}")
         if self.optional:
             parts.append(
                 f"{passed[False]} of {counted(len(self.optional), 'optional test')} passed"

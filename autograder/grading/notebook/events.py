@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from autograder.catalog import NO_CAP
 from autograder.verdict import TestVerdict
 
 
@@ -28,12 +29,14 @@ class Planned(msgspec.Struct, frozen=True, tag=True):
     """The test runner's first message to the notebook, with the points of each selected test.
 
     `left_out` lists the tests that are skipped because this platform cannot start processes, and
-    `optional` lists those that do not count.
+    `optional` lists those that do not count. `is_whole` is true if every test that counts is selected.
     """
 
     tests: dict[str, int]
     left_out: list[str] = []
     optional: list[str] = []
+    safety_cap: float = NO_CAP
+    is_whole: bool = False
 
 
 class Refused(msgspec.Struct, frozen=True, tag=True):

@@ -162,7 +162,9 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
         send(Refused(f"This platform cannot start the processes for {', '.join(left_out)}."))
         return
     optional = [test.name for test in tests if not test.counts]
-    send(Planned({test.name: test.points for test in tests}, left_out, optional))
+    points = {test.name: test.points for test in tests}
+    is_whole = all(test.name in points for test in list_tests(lab))
+    send(Planned(points, left_out, optional, lab.safety_cap, is_whole))
     collector = VerdictCollector(send_verdict)
     pytest.main([*pytest_arguments(checks), *node_ids(modules)], plugins=[collector, *plugins])
     for test in tests:
