@@ -46,12 +46,19 @@ class Rule(msgspec.Struct, frozen=True):
         title: The words in bold that begin the rule.
         number: The rule's number, or 0 if it has none.
         section: The heading above the rule, without its number.
+        guarantee: The name of the safety guarantee that the rule states, if it is not the title.
     """
 
     lab: str
     title: str
     number: int = 0
     section: str = RULES
+    guarantee: str = ""
+
+    def states(self, guarantee: str) -> bool:
+        """Return whether the rule is the whole lab's statement of a safety guarantee."""
+        is_general = self.section in (RULES, INVARIANTS)
+        return is_general and guarantee.lower() == (self.guarantee or self.title).lower()
 
     @property
     def key(self) -> str:

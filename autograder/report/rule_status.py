@@ -27,7 +27,7 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
     """Return the status of a lab's rules in the handout's order, or {} if no verdict records any.
 
     A rule is not broken if a test that enforces it has passed, and every such test that did not pass
-    has cited another rule.
+    has cited another rule. A safety failure also breaks the rule that states its guarantee.
     """
     if lab not in LABS or not LABS[lab].has_suite:
         return {}
@@ -41,9 +41,11 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
         elif not cited_rule(test) and (test.counts or test.is_attempted):
             statuses |= dict.fromkeys(test.enforces, Status.NOT_REACHED)
     for test in sorted(tests, key=lambda test: test.counts):
-        if (rule := cited_rule(test)) and rule.lab == lab:
-            rules.setdefault(rule.key, rule)
-            statuses[rule.key] = Status.BROKEN if test.counts else Status.BROKEN_IF_OPTIONAL
+        if test.failure and (cited := cited_rule(test)) and cited.lab == lab:
+            rules.setdefault(cited.key, cited)
+            implied = (key for key, rule in rules.items() if rule.states(test.failure.guarantee))
+            status = Status.BROKEN if test.counts else Status.BROKEN_IF_OPTIONAL
+            statuses |= dict.fromkeys((cited.key, *implied), status)
     return {rule: statuses.get(key, Status.NOT_REACHED) for key, rule in rules.items()}
 
 

@@ -47,6 +47,7 @@ def printed(lab: LabVerdict) -> str:
     [
         (verdict("b", STALLED), Status.NOT_BROKEN),
         (verdict("b", UNSAFE), Status.BROKEN),
+        (verdict("b", replace(UNSAFE, rule=TWO)), Status.BROKEN),
         (verdict("b", UNSAFE, optional=True, max_points=0), Status.BROKEN_IF_OPTIONAL),
         (verdict("b", replace(UNSAFE, rule=replace(ONE, lab="kv"))), Status.NOT_BROKEN),
         (verdict("b", Failure(Kind.UNCLASSIFIED)), Status.NOT_REACHED),

@@ -4,7 +4,7 @@ from autograder.failure import INVARIANTS
 from autograder.testing import Kind, Requirement, Rule
 
 OPERATIONS = Rule("exactly_once", "Operations", 1)
-EXACTLY_ONCE = Rule("exactly_once", "Exactly once", 2)
+EXACTLY_ONCE = Rule("exactly_once", "Exactly once", 2, guarantee="exactly-once execution")
 CLERKS = Rule("exactly_once", "Clerks", 3)
 RETRIES = Rule("exactly_once", "Retries", 4)
 MEMORY = Rule("exactly_once", "Memory", 6)

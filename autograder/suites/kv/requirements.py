@@ -9,7 +9,7 @@ RETRIES = Rule("kv", "Retries", 3)
 MAYBE = Rule("kv", "Maybe", 4)
 STRINGS = Rule("kv", "Strings", 5)
 MEMORY = Rule("kv", "Memory", 6)
-OUTCOMES = Rule("kv", "Outcomes are accurate", section=INVARIANTS)
+OUTCOMES = Rule("kv", "Outcomes are accurate", section=INVARIANTS, guarantee="accurate outcomes")
 READS = Rule("kv", "Reads are never stale", section=INVARIANTS)
 ONE_VALUE = Rule("kv", "Each version has one value", section=INVARIANTS)
 

@@ -2,7 +2,7 @@
 
 from autograder.testing import Kind, Requirement, Rule
 
-DURATION = Rule("lease", "Duration", 1)
+DURATION = Rule("lease", "Duration", 1, guarantee="lease duration")
 EXPIRY = Rule("lease", "Expiry", 2)
 TOKENS = Rule("lease", "Tokens", 3)
 MAYBE = Rule("lease", "Maybe", 4)

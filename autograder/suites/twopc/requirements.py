@@ -19,7 +19,9 @@ CLERK = Rule("twopc", "The clerk", 9)
 RECOVERY = Rule("twopc", "Recovery", 10)
 BOUNDED_STATE = Rule("twopc", "Bounded state", 11)
 FAILOVER = Rule("twopc", "Failover", 12)
-SERIALIZABILITY = Rule("twopc", "Strict serializability", section=INVARIANTS)
+SERIALIZABILITY = Rule(
+    "twopc", "Strict serializability", section=INVARIANTS, guarantee="serializability"
+)
 PROGRESS = Rule("twopc", "Progress", section=INVARIANTS)
 
 # ---- the participant -----------------------------------------------------------------------------
