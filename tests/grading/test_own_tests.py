@@ -20,9 +20,11 @@ from autograder.cli.grade import grade_command
 from autograder.course.distribution.export import write_workspace
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.grade import GradingRequest
+from autograder.grading.own_tests import with_error_locations
 from autograder.grading.selection import substitute_suites
 from autograder.grading.source_warnings import find_notices
-from autograder.testing import Cluster, run_test
+from autograder.testing import Cluster, Kind, Requirement, run_test
+from labs.node.errors import CallTimeout
 from tests.grading.test_plugin import NO_MINIMIZING, run
 
 SOLUTIONS = REPOSITORY / "solutions"
@@ -301,3 +303,12 @@ def test_failure_in_a_stub_imported_through_labs_explains_itself(work: Path) -> 
 
     seen = run_test(start, work / "labs").seen
     assert "imported as labs.kv.server, so it may be the course's copy. Import kv.server" in seen
+
+
+def test_an_error_reply_keeps_its_requirement(tmp_path: Path) -> None:
+    async def test(cluster: Cluster) -> None:
+        with Requirement(None, Kind.PROGRESS, "The server replies.").checking():
+            raise CallTimeout("no reply")
+
+    outcome = run_test(with_error_locations(test, Path(__file__)), tmp_path, host="inline")
+    assert outcome.failure.expected == "The server replies."

@@ -5,8 +5,10 @@ from __future__ import annotations
 import itertools
 import re
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Any
 
+import msgspec
 import pytest
 
 from autograder.report.diagram import Scene, draw
@@ -164,7 +166,9 @@ def test_a_fold_opens_by_click_and_by_key(reader: Reader) -> None:
 def test_failure_opens_at_its_end_and_fits_the_screen(
     reader: Reader, width: int, height: int
 ) -> None:
-    diagram = draw(SCENES["figure_8"]())
+    scene = SCENES["figure_8"]()
+    failure = msgspec.structs.replace(scene.failure, at_fault=scene.failure.involved[0])
+    diagram = draw(replace(scene, failure=failure))
     rows = diagram.drawing.rows
     with reader.opens(diagram.page(), width) as watched:
         page = watched.page

@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from autograder.course.class_report.anonymize import Anonymizer
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import draw
 from autograder.report.states.page_data import Position, page_data
 from book.figures import run
@@ -30,7 +31,7 @@ def figure():
 
 @pytest.fixture(scope="module")
 def diagram(figure):
-    return draw(replace(figure.scene, fields=()))
+    return draw(replace(figure.scene, fields=(), failure=Failure(Kind.SAFETY, at_fault="Perth")))
 
 
 def test_a_figure_shows_each_change_at_the_event_that_made_it(figure):

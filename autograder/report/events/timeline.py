@@ -80,9 +80,9 @@ def build_events(scene: Scene) -> list[DiagramEvent]:
 
 
 def _shorten_failure(message: str) -> str:
-    """Drop the directories of quoted paths and, from a long message, everything after the first colon."""
+    """Drop the directories of quoted paths and, from a long message, everything after its first clause."""
     text = _QUOTED_PATH.sub(r"'\1'", message).replace("[Errno 2] ", "")
-    claim = text.partition(": ")[0]
+    claim = re.split(r"[:.] ", text)[0]
     return line(claim if len(text) > MAX_LABEL and len(claim) >= _MIN_CLAIM else text, MAX_LABEL)
 
 

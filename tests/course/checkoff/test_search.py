@@ -115,5 +115,6 @@ def test_only_the_tests_of_the_course_yield_questions(lab, test, file, sandbox):
     used = {test, *read_topics(LABS[lab]).smoke}
     [question] = reference_sheet(lab, sandbox, suite_of(lab).keys() - used).questions[:1]
     assert (question.evidence.test, question.excerpt.file) == (test, f"{lab}/{file}")
+    assert question.evidence.guarantee.endswith(f"in labs/{lab}/README.md.")
     if lab == "shards":  # this test's docstring describes another of its checks
         assert question.evidence.guarantee.startswith("The clerk follows a shard")
