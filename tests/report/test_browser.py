@@ -8,9 +8,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any
 
-import msgspec
 import pytest
 
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import Scene, draw
 from book.figures.figure_8 import lost_entry
 from tests.report import scenes
@@ -166,9 +166,7 @@ def test_a_fold_opens_by_click_and_by_key(reader: Reader) -> None:
 def test_failure_opens_at_its_end_and_fits_the_screen(
     reader: Reader, width: int, height: int
 ) -> None:
-    scene = SCENES["figure_8"]()
-    failure = msgspec.structs.replace(scene.failure, at_fault=scene.failure.involved[0])
-    diagram = draw(replace(scene, failure=failure))
+    diagram = draw(replace(SCENES["figure_8"](), failure=Failure(Kind.SAFETY, at_fault="n1")))
     rows = diagram.drawing.rows
     with reader.opens(diagram.page(), width) as watched:
         page = watched.page
