@@ -36,7 +36,7 @@ _SHARED_CHECKS: dict[str, dict[str, tuple[int, ...]]] = {
     "lease": {r"of the lease .* raised ": (4,), "held it only since": (1,), "a higher token": (3,)},
     "exactly_once": {"was applied twice": (2,)},
 }
-# A node's fault starts with its ID. Some checks do too, but they state what they expected.
+# A node's fault starts with its ID. Some checks do too, but they state an expected value.
 _ABORTED = re.compile(r"\S+: (?!.*; expected)|the run did not end|nothing is left")
 _INCOMPLETE = re.compile(
     r"timed out|still wait|\b(within|after|for) [\d.]+ m?s\b|no (reply|answer)"
@@ -53,7 +53,7 @@ def attribute_by_message(
     """Group failures, given in the suite's order, by broken rule, or under None if it is unknown.
 
     Failures whose messages differ only in their values are taken for one bug. The first of them
-    decides, because later tests rely on what earlier ones check.
+    decides, because later tests rely on the rules that earlier tests check.
     """
     symptoms = defaultdict(list)
     for test in failed:
