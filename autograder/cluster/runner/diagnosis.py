@@ -95,7 +95,8 @@ def _with_program(cluster: Cluster, failure: Failure) -> Failure:
     """Add the files of the node at fault. If only one node or program is the student's, blame it."""
     members = cluster.members | {session.id: session.member for session in cluster.sessions}
     if failure.at_fault in members:
-        return replace(failure, files=failure.files or _files(cluster, members[failure.at_fault]))
+        loaded = _files(cluster, members[failure.at_fault])  # a check may only narrow them down
+        return replace(failure, files=tuple(f for f in failure.files if f in loaded) or loaded)
     # The test's own fakes are never at fault.
     failure = replace(failure, at_fault="", involved=(failure.at_fault, *failure.involved))
     programs = _programs(cluster)

@@ -138,8 +138,8 @@ class ParticipantMonitor:
             return None
         request, sighting = arrival.request, self._ledger.about(arrival.request)
         if not (arrival.led or self._leads(server) or self._elections[server] > arrival.elections):
-            vote = sighting and self._votes.get(sighting.transaction)
-            is_repeated = request.type == "prepare" and vote == body_of(reply).yes
+            earlier = sighting and self._votes.get(sighting.transaction)
+            is_repeated = request.type == "prepare" and earlier == body_of(reply).yes
             broken = req.REDIRECTS if is_repeated else req.ONLY_LEADER
             subject = sighting.transaction if sighting else short(body_of(request).key)
             return self.violation(

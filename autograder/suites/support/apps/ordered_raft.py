@@ -73,7 +73,7 @@ class Ordered(Part):
                 self._apply(*entry)
         return place
 
-    def compact(self, index: int, snapshot: str) -> None:
+    def compact(self, index: int, snapshot: object) -> None:
         """Replace the entries up to `index` with a snapshot. Later entries stay in the log."""
         if self._rejects_snapshots:
             notify_test(self.node, "filled", True)
