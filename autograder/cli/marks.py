@@ -20,6 +20,7 @@ from autograder.course.grades.final_grades import (
     check_policy,
     final_grades,
     find_database,
+    ignored_settings,
     settings_of,
 )
 from autograder.course.grades.policy import Policy
@@ -92,6 +93,9 @@ def marks_command(
         people = people_in(table.rows).values()
         grades, origin = final_grades(lab, results, database, source, settings, people)
         warnings = check_policy(settings, lab, results, database, source)
+        ignored, differs = (
+            ("", False) if course else ignored_settings(settings, lab, results, database)
+        )
         logs = [read_log(batch, lab) for batch in batches_of(results, name)]
     unassigned = sorted({path for log in logs for path in log.unowned})
     if not any(log.downloads for log in logs):  # earlier releases kept no log
@@ -101,6 +105,10 @@ def marks_command(
     except TableError as error:
         raise InputError(line(f"{file}: {error}", MAX_EVIDENCE)) from None
     _echo(origin)
+    if differs:
+        warnings.append(ignored)
+    elif ignored:
+        _echo(ignored)
     _write_changes(planned, table, file, overwrite, dry_run)
     _echo(*_notes(planned))
     if planned.column.maximum is None and out_of is None:
@@ -193,4 +201,4 @@ def _student_problems(planned: Plan, overwrite: bool) -> Iterator[str]:
 def _listed(title: str, items: Sequence[str]) -> Iterator[str]:
     if items:
         yield f"{title} ({len(items)}):"
-        yield from (f"  {line(item, MAX_SENTENCE)}" for item in items)
+        yield from (f"  {line(item, MAX_EVIDENCE)}" for item in items)

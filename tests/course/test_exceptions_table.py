@@ -85,6 +85,7 @@ def test_workbook_dates_on_every_sheet(tmp_path, options):
             for text in ("1.5 weeks", "-1 week", "1 day 2 days", "1 week 2", "1 month")
         ),
         (HEADER + "al,lokc,1 day", "al,lokc.*no lab"),
+        (HEADER + "al,,1 day", "lab cell is empty"),
         (HEADER + "bo,lock,2 days", "bo,lock.*contradicts"),
         (HEADER + "al,lock,11/06/2026", "ambiguous"),
         (HEADER + "al,kv,1 day", "no due date"),

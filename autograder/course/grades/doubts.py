@@ -78,11 +78,13 @@ class Doubts:
     def holds(self, student: str, loses_points: bool = False) -> list[Hold]:
         """Return the open doubts, with the command that dismisses those that it can see."""
         command = f"`autograder confirm-time --lab {self.evidence.lab.assignment} STUDENT`"
+        effect = "accept the files and time as they are, including any late penalty or zero"
         holds = self.of(student, loses_points)
         stored = self._without_gradebook.of(student, loses_points) if holds else []
+        last = [each for each in holds if each in stored][-1:]  # one command dismisses them all
         return [
-            each._replace(remedy=f"{each.remedy}. To dismiss this doubt, run {command}")
-            if each in stored
+            each._replace(remedy=f"{each.remedy}. To instead {effect}, run {command}")
+            if [each] == last
             else each
             for each in holds
         ]

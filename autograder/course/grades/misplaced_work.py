@@ -142,7 +142,14 @@ def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:
     )
     if used and earlier[-1].files in digests:
         reason = "the late upload changed no code that the tests run"
-        yield Hold(reason, "Enter the earlier upload's time as submitted_at")
+        zone = evidence.settings.zone
+        before = parse_date(unchanged(earlier)[0].date, zone)
+        when = (
+            f" ({before.astimezone(zone or before.tzinfo).isoformat(' ', 'minutes')})"
+            if before
+            else ""
+        )
+        yield Hold(reason, f"Enter the earlier upload's time{when} as submitted_at")
 
 
 def _unused(files: Mapping[str, bytes], lab: Lab) -> dict[str, bytes]:

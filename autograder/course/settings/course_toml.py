@@ -300,7 +300,10 @@ def _check_assignment(
     if policy.checkoff_weight and not (policy.checkoff_scores or course.checkoff_scores):
         raise SettingsError(f'{key}.checkoff_weight: also set checkoff_scores = "scores.csv".')
     if 0 < policy.checkoff_weight < 1:
-        raise SettingsError(f"{key}.checkoff_weight: expected a percentage, such as 20.")
+        raise SettingsError(
+            f"{key}.checkoff_weight: {policy.checkoff_weight:g} is less than 1%. Expected a "
+            f"percentage, such as {policy.checkoff_weight * 100:g} for {policy.checkoff_weight * 100:g}%."
+        )
 
 
 def _rename_tests(lab: str, settings: LabSettings) -> LabSettings:

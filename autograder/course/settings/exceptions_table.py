@@ -85,6 +85,8 @@ def _add_row(row: Record, policies: Mapping[str, PolicySettings], zone: tzinfo |
     student, rules = row["student"].removeprefix("'"), policies.get(row["lab"].lower())
     if not student:
         raise ValueError("it names no student")
+    if not row["lab"]:
+        raise ValueError("its lab cell is empty. Enter one row for each lab or milestone")
     if rules is None:
         raise ValueError(f"there is no lab {row['lab']!r}. Expected one of {', '.join(policies)}")
     entries = dict(_entries(row, rules.due, zone))
@@ -92,7 +94,10 @@ def _add_row(row: Record, policies: Mapping[str, PolicySettings], zone: tzinfo |
         raise ValueError("it has a reason or note, but no extension, submitted_at or adjustment")
     for table, value in entries.items():
         if getattr(rules, table).setdefault(student, value) != value:
-            raise ValueError(f"it contradicts an earlier row, or {table}.{student} in the settings")
+            raise ValueError(
+                f"it contradicts an earlier row for {student} and {row['lab']}, or {table}.{student} "
+                "in course.toml. Entries do not add up, so keep only one, with the final value"
+            )
 
 
 def _entries(

@@ -9,6 +9,7 @@ import pytest
 from tests.course.evidence.steps import (
     ALEE,
     CANVAS,
+    EXTENDED,
     FLAWED,
     GOOD,
     HELD,
@@ -80,3 +81,18 @@ def test_a_decimal_comma_does_not_become_a_note():
     configure('checkoff_weight = 20\ncheckoff_scores = "scores.csv"')
     Path("scores.csv").write_text("student,lab,score,notes\nalee,lock,87,5,\n")
     assert run("grade-class submitted --lab lock").exit_code == 2
+
+
+@pytest.mark.parametrize(
+    ("line", "code"), [("[labs.kv]\ndue = 2020-12-01", 0), (EXTENDED, 3), ("not TOML", 3)]
+)
+def test_marks_names_an_ignored_settings_file(line, code):
+    collect(zipped({ALEE: GOOD}, 12))
+    Path("fall").mkdir()
+    for name in "submitted", "course.toml":
+        Path(name).rename(f"fall/{name}")
+    configure(line)
+    run("grade-class fall/submitted --lab lock")
+    done = run("marks --lab lock --into roster.csv")
+    assert (done.exit_code, "./course.toml was ignored" in done.output) == (code, True)
+    assert run("marks --lab lock --into roster.csv --course fall/course.toml").exit_code == 0
