@@ -41,11 +41,13 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
         elif not cited_rule(test) and (test.counts or test.is_attempted):
             statuses |= dict.fromkeys(test.enforces, Status.NOT_REACHED)
     for test in sorted(tests, key=lambda test: test.counts):
-        if test.failure and (cited := cited_rule(test)) and cited.lab == lab:
-            rules.setdefault(cited.key, cited)
-            implied = (key for key, rule in rules.items() if rule.states(test.failure.guarantee))
-            status = Status.BROKEN if test.counts else Status.BROKEN_IF_OPTIONAL
-            statuses |= dict.fromkeys((cited.key, *implied), status)
+        cited = cited_rule(test)
+        if test.failure is None or (cited and cited.lab != lab):
+            continue
+        broken = [rule for rule in rules.values() if rule.states(test.failure.guarantee)]
+        for rule in [cited, *broken] if cited else broken:
+            rules.setdefault(rule.key, rule)
+            statuses[rule.key] = Status.BROKEN if test.counts else Status.BROKEN_IF_OPTIONAL
     return {rule: statuses.get(key, Status.NOT_REACHED) for key, rule in rules.items()}
 
 

@@ -51,6 +51,7 @@ def printed(lab: LabVerdict) -> str:
         (verdict("b", UNSAFE, optional=True, max_points=0), Status.BROKEN_IF_OPTIONAL),
         (verdict("b", replace(UNSAFE, rule=replace(ONE, lab="kv"))), Status.NOT_BROKEN),
         (verdict("b", Failure(Kind.UNCLASSIFIED)), Status.NOT_REACHED),
+        (verdict("b", replace(UNSAFE, rule=None)), Status.BROKEN),
         (verdict("b", STUB), Status.NOT_REACHED),
         (verdict("b", verdict=Verdict.UNKNOWN), Status.NOT_REACHED),
     ],
