@@ -1407,7 +1407,7 @@ NAMES: dict[str, str] = {
     "suites.raft.test_leaders": "FIRST_LEADER=_MAX_ELECTION_REQUESTS IDLE=_MAX_GROUP_IDLE_RATE",
     "suites.raft.test_logs": """
         _AT_ONCE _B _C _D FEW_TRIES=_MAX_PROBES MANY_MESSAGES=MAX_IDLE_RATE holds=_carries""",
-    "suites.raft.test_snapshots": "_EVERY SMALL=_MAX_LOG_SIZE _install _restored",
+    "suites.raft.test_snapshots": "_EVERY SMALL=_MAX_LOG_SIZE _install restored=restored_indexes",
     "suites.raft.wire": "_TYPES",
     "suites.replicated.group": """
         ANSWERS=autograder.suites.support.group:_REPLY_TYPES

@@ -66,6 +66,7 @@ def test_stubs_score_zero_with_not_implemented_errors(name: str, tmp_path: Path)
     for test in lab["tests"]:
         assert test["verdict"] == "FAIL"
         assert "NotImplementedError" in test["evidence"].splitlines()[0]
+        assert test["failure"]["kind"] != "safety"
 
 
 def test_all_labs_are_graded_by_default(tmp_path: Path) -> None:

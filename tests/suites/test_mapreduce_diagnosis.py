@@ -99,6 +99,7 @@ def test_other_messages_are_not_interpreted(
             Edit(WORKER, "reduced = (", "if not groups: return\n        reduced = ("),
             "workers_crash",
         ),
+        (Edit(WORKER, "in sorted(groups)", "in groups"), "each_task_runs_once"),
         (Edit(COORDINATOR, OVER, f"{OVER}; await asyncio.sleep(35)"), "workers_crash"),
     ],
 )

@@ -25,7 +25,7 @@ from labs.node.hosts.load import split_program
 _EXCEPTION = re.compile(r"(?:^|: )([A-Z]\w{0,80})(?=: |$)")
 STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours to write)")
 # Exceptions that no message or file from another program can cause.
-_LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
+LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
 _MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
 _MAX_WARNING = 300  # characters
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
@@ -47,6 +47,11 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
         faults=() if failure.stub else faults,
         warning=_first_warning(cluster),
     )
+
+
+def exception_name(summary: str) -> str:
+    """Return the type of the exception in the first line of a node's fault, or "" if it has none."""
+    return match[1] if (match := _EXCEPTION.search(summary)) else ""
 
 
 def _first_warning(cluster: Cluster) -> str:
@@ -74,10 +79,10 @@ def _with_exception(cluster: Cluster, error: Exception, failure: Failure) -> Fai
     if not exceptions:
         return failure
     node, summary = exceptions[0]
-    name = match[1] if (match := _EXCEPTION.search(summary)) else ""
+    name = exception_name(summary)
     if isinstance(error, NodeFault):
         is_alone = len(_programs(cluster)) == 1
-        if is_alone or error.infinite_loop or name in _LOCAL_EXCEPTIONS:
+        if is_alone or error.infinite_loop or name in LOCAL_EXCEPTIONS:
             failure = replace(failure, at_fault=node)
     return replace(failure, exception=name)
 

@@ -125,6 +125,11 @@ def record_of(error: BaseException) -> Failure | None:
     return vars(error).get(_RECORD)
 
 
+def mistake_then_symptom(mistake: str, symptom: Exception | str) -> str:
+    """Return the message for an earlier mistake, followed by the failure that it explains."""
+    return f"{mistake}\nThe test then failed: {symptom}"
+
+
 def timed_out(error: BaseException) -> bool:
     """Return whether an exception is a timeout, or was raised in response to one."""
     causes = error, error.__context__

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterator
 
 from autograder.checkers import Operation
 from autograder.checkers.history import format_call, short
@@ -10,7 +11,16 @@ from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST
 from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of, is_pending
+from autograder.suites.support.wire import (
+    Body,
+    Call,
+    Mistake,
+    Wire,
+    cites,
+    evidence_of,
+    is_pending,
+    most_serious,
+)
 from autograder.testing import Requirement
 
 _OPERATIONS = ("get", "put", "append")
@@ -37,7 +47,7 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     own = (call for call in wire.calls if call.message.src in wire.cluster.members)
     is_traceable = all(call.operation and is_pending(call.operation, call.sent) for call in own)
     if is_traceable and (
-        mistake := _reused_id(wire) or _unfaithful_clerk(wire) or _wrong_reply(wire)
+        mistake := _reused_id(wire) or _unfaithful_clerk(wire) or most_serious(_wrong_replies(wire))
     ):
         return mistake
     if symptom is Symptom.UNDOCUMENTED_ERROR:
@@ -111,12 +121,13 @@ def _compare(operation: Operation, calls: list[Call]) -> tuple[Requirement, str]
     return None
 
 
-def _wrong_reply(wire: Wire) -> Mistake | None:
-    """Replay the requests in the order of the server's replies, and find the first wrong reply."""
+def _wrong_replies(wire: Wire) -> Iterator[Mistake]:
+    """Replay the requests in the order of the server's replies, and yield the wrong replies."""
     values: dict[str, str] = defaultdict(str)
     latest: dict[str, int] = defaultdict(int)
     raised = {(operation.node, operation.error) for operation in wire.cluster.history}
     results: dict[Body, str] = {}
+    uncertain: dict[str, bool] = defaultdict(bool)  # a failed write may have been applied
     ignored: dict[str, list[tuple[Body, bool]]] = defaultdict(list)  # since the key was last read
     for call, reply in wire.replies if wire.server in wire.cluster.members else ():
         request, actual = call.body, reply.value or reply.old
@@ -127,6 +138,7 @@ def _wrong_reply(wire: Wire) -> Mistake | None:
         found: tuple[Requirement, str] | None = None
         if reply.code is not None and not is_old and (call.message.src, reply.code) in raised:
             found = _broken_by_error(reply, is_copy), f"rejected {_describe(request)}"
+            uncertain[request.key] |= request.type != "get" and not is_copy
         elif request.type != "get" and (is_old or is_copy):
             ignored[request.key].append((request, is_old))
             # No clerk waits for an old request, so a wrong result for it explains no failure.
@@ -135,14 +147,13 @@ def _wrong_reply(wire: Wire) -> Mistake | None:
                 found = req.SAME_RESULT, f"answered {_describe(request)} with {both}"
         elif reply.code is None:
             value, suspects = values[request.key], ignored.pop(request.key, [])
-            if request.type != "put" and actual != value:
+            if request.type != "put" and actual != value and not uncertain[request.key]:
                 found = _wrong_value(request, actual, value, suspects, len(latest))
             if request.type != "get":
                 results[request] = actual
                 values[request.key] = actual + request.value
         if found:
-            return Mistake(found[0], f"{wire.server} {found[1]}.", wire.server)
-    return None
+            yield Mistake(found[0], f"{wire.server} {found[1]}.", wire.server)
 
 
 def _broken_by_error(reply: Body, is_copy: bool) -> Requirement:

@@ -16,6 +16,8 @@ from autograder.checkers.explanations import at
 from autograder.checkers.finding import fail
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import availability, program_of
+from autograder.suites.gossip.lost_additions import diagnose_count
+from autograder.suites.gossip.outages import extend_message_limit
 from autograder.testing import Cluster, Requirement, Run, TxnListAppend, Violation
 
 _DELIVERY_TIME = 10.0  # seconds; only the performance limits demand less
@@ -55,12 +57,23 @@ def check_history(run: Run) -> dict[str, Any]:
     raise requirement.broken(finding.sentence, finding.evidence, finding.cycle, involved=nodes)
 
 
+async def check_counter(run: Run) -> None:
+    """Check a counter's history, and find out whether a wrong total is only stale."""
+    try:
+        check_history(run)
+    except Violation as error:
+        if run.judge()[0].anomaly != "wrong-total":
+            raise
+        requirement, nodes = await _for_wrong_total(run), [op.node for op in error.evidence]
+        raise requirement.broken(str(error), error.evidence, involved=nodes) from None
+
+
 def _requirement(run: Run, finding: Finding, all_anomalies: Sequence[str]) -> Requirement:
     if finding.anomaly == "missing-element":
         is_early = len(run.nodes) > 1 and run.load.calm < _DELIVERY_TIME
         return req.LOW_LATENCY if is_early else req.DELIVERED
     if finding.anomaly == "wrong-total":
-        return _for_wrong_total(run)
+        return req.CURRENT_TOTAL
     if finding.anomaly == "own-write-unseen" and {"G0", "G1b", "G1c"} & {*all_anomalies}:
         return isolation(run.cluster)  # another transaction may have overwritten the write
     if len(run.nodes) == 1 and _crashes_within(run, finding):
@@ -138,18 +151,16 @@ def _find_crash_loss(run: Run) -> Finding | None:
     return fail(sentence, add, read, anomaly="lost-element")
 
 
-def _for_wrong_total(run: Run) -> Requirement:
+async def _for_wrong_total(run: Run) -> Requirement:
     adds = [op for op in run.operations if op.name == "add"]
     deltas = [op.args[0] for op in adds if succeeded(op) or is_open(op)]
     final = [op for op in run.operations if op.name == "read" and op.invoked >= run.quiet]
-    values = {op.result for op in final}
+    values = {op.result for op in final if succeeded(op)}
     lowest, highest = sum(min(delta, 0) for delta in deltas), sum(max(delta, 0) for delta in deltas)
     if min(values) < lowest or max(values) > highest:
         return req.COUNTED_ONCE
-    own = dict.fromkeys(run.load.node_names, 0)
-    for add in filter(succeeded, adds):
-        own[add.node] += add.args[0]
-    if len(values) > 1 or all(read.result == own[read.node] for read in final):
+    if len(values) > 1:
         return req.CURRENT_TOTAL
-    is_low = max(values) < sum(own.values())
-    return req.ADDITION_SURVIVES if is_low and crashes(run.cluster) else req.COUNTED_ONCE
+    extend_message_limit(run, _DELIVERY_TIME * len(run.nodes))
+    acknowledged = sum(add.args[0] for add in adds if succeeded(add))
+    return await diagnose_count(run.cluster, max(values), acknowledged, bool(crashes(run.cluster)))

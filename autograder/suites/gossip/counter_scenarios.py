@@ -17,15 +17,15 @@ from autograder.maelstrom.stores import Sequential
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.lost_additions import diagnose_count
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit, long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
-from autograder.testing import Cluster, First, Member, Message, Requirement, Run, rules, within
+from autograder.testing import Cluster, First, Member, Message, Run, rules, within
 from labs.node import RPCError
 
 CALM = 10.0  # recovery time in seconds, as in Maelstrom
 # exceeds the sum of the unacknowledged additions, so they cannot mask its loss
 _LARGE_DELTA = 1_000
-_CONFIRMING_READS = 5  # at each node
 
 
 async def add_at(run: Run, number: int, times: int) -> None:
@@ -113,20 +113,6 @@ async def _try_add(cluster: Cluster, node: Member, delta: int) -> tuple[str, set
             return f"{delta} (rejected)", {0}
         return f"{delta} (outcome unknown)", {0, delta}
     return f"{delta} (acknowledged)", {delta}
-
-
-async def diagnose_count(
-    cluster: Cluster, value: object, least: int, crashed: bool = True
-) -> Requirement:
-    """Return the requirement that a wrong total breaks. It may be stale unless more reads confirm it."""
-    nodes = [node for node in cluster.members.values() if node.running]
-    try:
-        for node in nodes * _CONFIRMING_READS:
-            if (await cluster.call(node, {"type": "read"})).get("value") != value:
-                return req.CURRENT_TOTAL
-    except RPCError:
-        return req.CURRENT_TOTAL
-    return req.ADDITION_SURVIVES if crashed and value in range(least) else req.COUNTED_ONCE
 
 
 async def _check_sum(

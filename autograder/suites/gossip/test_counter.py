@@ -7,7 +7,7 @@ from dataclasses import replace
 from autograder.maelstrom.driver import set_up
 from autograder.maelstrom.partitions import drop_links, links_between
 from autograder.maelstrom.services import SERVICES
-from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.anomalies import check_counter
 from autograder.suites.gossip.availability import check_all_succeeded
 from autograder.suites.gossip.counter_scenarios import (
     add_at,
@@ -41,7 +41,7 @@ async def test_additions_at_once(cluster: Cluster) -> None:
         run = await drive(cluster, GCounter(), PROGRAM, load)
         await run_final_reads(run)
     check_all_succeeded(run)
-    check_history(run)
+    await check_counter(run)
 
 
 @points(1)
@@ -53,7 +53,7 @@ async def test_no_read_is_old(cluster: Cluster) -> None:
         await add_at(run, turn % 5, times=8)
         await run_final_reads(run)
         check_all_succeeded(run)
-        check_history(run)
+        await check_counter(run)
 
 
 @points(1)
@@ -62,7 +62,7 @@ async def test_exact_after_partitions(cluster: Cluster) -> None:
     """No addition is lost while nodes can reach the store but not each other."""
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["partition"]])
     await run_final_reads(run)
-    check_history(run)
+    await check_counter(run)
 
 
 @points(2)
@@ -79,7 +79,7 @@ async def test_exact_after_a_lost_store(cluster: Cluster) -> None:
     async with long_outage(cluster, run.nodes[0]):
         await add_at(run, 0, times=1)
     await run_final_reads(run)
-    check_history(run)
+    await check_counter(run)
 
 
 @points(2)
@@ -89,7 +89,7 @@ async def test_exact_after_crashes(cluster: Cluster) -> None:
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)
-    check_history(run)
+    await check_counter(run)
     await check_count_recovered(cluster, PROGRAM)
     await check_delayed_store_writes(cluster, PROGRAM)
     await check_read_after_restart(cluster, PROGRAM)

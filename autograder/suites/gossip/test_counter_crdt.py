@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.anomalies import check_counter
 from autograder.suites.gossip.availability import check_all_succeeded
 from autograder.suites.gossip.counter_scenarios import (
     add_while_isolated,
@@ -34,7 +34,7 @@ async def test_available_while_cut_off(cluster: Cluster) -> None:
     await race_requests(run, Request("add", (3,)))
     await run_final_reads(run)
     check_all_succeeded(run)
-    check_history(run)
+    await check_counter(run)
     await check_additions_during_gossip(cluster, PROGRAM)
     await check_long_outage(run, PROGRAM)
 
@@ -47,7 +47,7 @@ async def test_exact_after_losses_and_copies(cluster: Cluster) -> None:
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, faults)
     await run_final_reads(run)
     check_all_succeeded(run)
-    check_history(run)
+    await check_counter(run)
 
 
 @points(2)
@@ -57,6 +57,6 @@ async def test_kept_through_crashes(cluster: Cluster) -> None:
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)
-    check_history(run)
+    await check_counter(run)
     await check_additions_during_gossip(cluster, PROGRAM, kill=True)
     await check_crash_points(cluster, PROGRAM)

@@ -6,7 +6,7 @@ import asyncio
 from dataclasses import replace
 
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.anomalies import check_counter
 from autograder.suites.gossip.availability import call, check_all_succeeded
 from autograder.suites.gossip.counter_scenarios import (
     CALM,
@@ -15,9 +15,9 @@ from autograder.suites.gossip.counter_scenarios import (
     check_additions_during_gossip,
     check_crash_points,
     check_long_outage,
-    diagnose_count,
     run_final_reads,
 )
+from autograder.suites.gossip.lost_additions import diagnose_count
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
 from autograder.testing import FAULTS, Cluster, Load, PNCounter, drive, enforces, points
@@ -38,7 +38,7 @@ async def test_up_and_down_while_cut_off(cluster: Cluster) -> None:
     await race_requests(run, Request("add", (3,)))
     await run_final_reads(run)
     check_all_succeeded(run)
-    check_history(run)
+    await check_counter(run)
     await check_additions_during_gossip(cluster, PROGRAM)
     await check_long_outage(run, PROGRAM)
 
@@ -51,7 +51,7 @@ async def test_up_and_down_with_copies(cluster: Cluster) -> None:
     await add_while_gossip_is_late(run)
     await run_final_reads(run)
     check_all_succeeded(run)
-    check_history(run)
+    await check_counter(run)
 
 
 @points(2)
@@ -61,7 +61,7 @@ async def test_up_and_down_through_crashes(cluster: Cluster) -> None:
     run = await drive(cluster, PNCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)
-    check_history(run)
+    await check_counter(run)
     await check_additions_during_gossip(cluster, PROGRAM, kill=True)
     await check_both_totals_survive(cluster)
     await check_crash_points(cluster, PROGRAM)

@@ -26,11 +26,7 @@ class Attempts:
     def __init__(self, wire: Wire, operation: Operation) -> None:
         self._wire = wire
         self._operation = operation
-        self._sent = [
-            call
-            for call in wire.calls
-            if call.message.src == operation.node and is_pending(operation, call.sent)
-        ]
+        self._sent = wire.sent_during(operation)
         self._from_own_task = [
             c for c in self._sent if c.operation is operation and c.body.type == operation.name
         ]

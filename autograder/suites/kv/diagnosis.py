@@ -15,7 +15,7 @@ from autograder.suites.kv.server_audit import (
     server_mistake,
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of
+from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, most_serious
 from autograder.testing import Requirement, Verdict
 
 _DELAYS = {
@@ -45,12 +45,13 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     delay = _DELAYS.get(symptom) if symptom else None
     if symptom is None and timed_out(error):
         suspects, delay = [each for each in history if each.returned is None], req.FINISHES
-    if mistake := (
-        _clerk_mistake(wire, suspects)
-        or server_mistake(wire)
-        or _error_reply(wire, evidence_of(error))
-        or _clerk_mistake(wire, ended)
-    ):
+    mistakes = (
+        _clerk_mistake(wire, suspects),
+        server_mistake(wire),
+        _error_reply(wire, evidence_of(error)),
+        _clerk_mistake(wire, ended),
+    )
+    if mistake := most_serious(mistakes):
         return mistake
     if delay:
         return _delay(wire, delay, suspects) if clerks else Mistake(req.SERVER_REPLIES)
@@ -75,7 +76,7 @@ def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> M
 
 def _clerk_mistake(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:
     known = (operation for operation in operations if operation.name in ("get", "put"))
-    return next(filter(None, (Attempts(wire, operation).mistake() for operation in known)), None)
+    return most_serious(Attempts(wire, operation).mistake() for operation in known)
 
 
 def _error_reply(wire: Wire, evidence: Iterable[Operation]) -> Mistake | None:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.checkers.history import format_call, short
 from autograder.suites.kv import requirements as req
 from autograder.suites.support.requests import MISMATCH, MISSING
-from autograder.suites.support.wire import Body, Call, Mistake, Wire
+from autograder.suites.support.wire import Body, Call, Mistake, Wire, most_serious
 from autograder.testing import Requirement, Verdict
 
 
@@ -44,15 +45,37 @@ def is_documented(request: Body, reply: Body) -> bool:
 
 
 def server_mistake(wire: Wire) -> Mistake | None:
-    """Return the server's first wrong reply, unless some order of the requests explains all replies."""
+    """Return the server's first wrong reply, unless some order of the requests explains all replies.
+
+    A rejection with the wrong error changes no state, so it must not hide a later wrong result.
+    """
+    misnamed = {*_misnamed_rejections(wire)}
+    first = _first_mistake(wire, set())
+    return most_serious([first, _first_mistake(wire, misnamed)]) if misnamed else first
+
+
+def _misnamed_rejections(wire: Wire) -> Iterator[int]:
+    """Yield the message number of each put that was rightly rejected, but with the other error."""
+    applied: dict[str, list[Call]] = defaultdict(list)
+    for call, reply in wire.replies:
+        puts = applied[call.body.key]
+        if reply.type == "put_ok":
+            puts.append(call)
+        elif {reply.code, _correct_reply(call.body, puts).code} == {MISSING, MISMATCH}:
+            yield call.message.number
+
+
+def _first_mistake(wire: Wire, excused: set[int]) -> Mistake | None:
     applied: dict[str, list[Call]] = defaultdict(list)
     rejected: dict[str, list[str]] = defaultdict(list)
     for call, reply in wire.replies:
         request, puts = call.body, applied[call.body.key]
         if not is_documented(request, reply):
             continue
-        if reply != _correct_reply(request, puts):
-            finding = check(_server_history(wire, request.key), VersionedStore)
+        if reply != _correct_reply(request, puts) and not (
+            reply.code and call.message.number in excused
+        ):
+            finding = check(_server_history(wire, request.key, excused), VersionedStore)
             if finding.verdict is not Verdict.FAIL:
                 return None
             others = {p.body.value for key in applied if key != request.key for p in applied[key]}
@@ -73,7 +96,7 @@ def _correct_reply(request: Body, puts: list[Call]) -> Body:
     return Body("error", code=MISMATCH if puts else MISSING)
 
 
-def _server_history(wire: Wire, key: str) -> list[Operation]:
+def _server_history(wire: Wire, key: str, excused: set[int]) -> list[Operation]:
     """Return each request for a key as an operation that lasts from its arrival to its first reply."""
     replies = {call.message.number: reply for call, reply in reversed(wire.replies)}
     history = []
@@ -81,6 +104,8 @@ def _server_history(wire: Wire, key: str) -> list[Operation]:
         request, number = call.body, call.message.number
         if call.arrived is not None and request.key == key and request.type in ("get", "put"):
             reply = replies.get(number, Body())
+            if reply.code and number in excused:
+                continue
             result = (reply.value, reply.version) if reply.type == "get_ok" else None
             fate = call.arrived, call.answered, result, reply.code
             history.append(Operation(str(number), request.type, arguments(request), *fate))

@@ -6,7 +6,7 @@ The labs `lock` and `lease` share it. A program may store any values, so it neve
 from __future__ import annotations
 
 import enum
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -74,6 +74,7 @@ class Audit:
                         Write(call.operation, call.body, call.arrived, applied, maybe)
                     )
         self._applied = [write for write in self._writes if write.applied]
+        self._acquires = _released_acquires(wire.cluster.history)
 
     def two_holders(self, first: Operation, second: Operation) -> Mistake:
         """Explain why two acquires have both returned."""
@@ -172,13 +173,7 @@ class Audit:
 
     def _held(self, release: Operation) -> Operation | None:
         """Return the acquire that an operation releases, if it is a holder's release."""
-        before = None
-        for operation in self._wire.cluster.history if release.name == "release" else ():
-            if operation is release:
-                break
-            if (operation.client, operation.args) == (release.client, release.args):
-                before = {"acquire": operation, "release": None}.get(operation.name, before)
-        return before
+        return self._acquires.get(id(release))
 
     def _is_running(self, operation: Operation) -> bool:
         return self._wire.cluster.members[operation.node].running
@@ -203,6 +198,17 @@ def find_mistake(
     # A trusted Maybe also explains two equal tokens.
     is_maybe = mistake.requirement is requirements[Cause.TRUSTED_MAYBE]
     return mistake if is_maybe or cites(error, requirements[Cause.OVERWRITTEN]) else None
+
+
+def _released_acquires(history: Iterable[Operation]) -> dict[int, Operation | None]:
+    """Map the `id` of each release to the acquire that it ends."""
+    held, acquires = {}, {}
+    for operation in history:
+        if operation.name == "acquire":
+            held[operation.client, operation.args] = operation
+        elif operation.name == "release":
+            acquires[id(operation)] = held.pop((operation.client, operation.args), None)
+    return acquires
 
 
 def _of(operation: Operation, writes: list[Write]) -> list[Write]:

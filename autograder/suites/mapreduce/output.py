@@ -33,7 +33,8 @@ class WrongOutput(AssertionError):
     def __init__(self, sentence: str, broken: Requirement = req.OUTPUT_FORMAT) -> None:
         super().__init__(sentence)
         # A wrong assignment can cause the other errors.
-        files = req.WORKER_FILES if broken in (req.OUTPUT_FORMAT, req.ONE_PARTITION) else ()
+        by_worker = req.OUTPUT_FORMAT, req.SORTED_OUTPUT, req.ONE_PARTITION
+        files = req.WORKER_FILES if broken in by_worker else ()
         attach_record(
             self, Failure(broken.kind, broken.rule, broken.expected, broken.guarantee, files=files)
         )
@@ -43,6 +44,7 @@ def check_output(folder: Path, n_map: int, n_reduce: int, expected: Mapping[str,
     """Raise `WrongOutput` unless the `mr-*` files have valid names and the expected contents."""
     check_names(folder, n_map, n_reduce)
     check_contents(folder, n_reduce, expected)
+    check_sorted(folder, n_reduce)
 
 
 def check_contents(folder: Path, n_reduce: int, expected: Mapping[str, str]) -> None:
@@ -60,6 +62,18 @@ def check_contents(folder: Path, n_reduce: int, expected: Mapping[str, str]) -> 
                 req.ONE_PARTITION,
             )
     check_values(found, expected)
+
+
+def check_sorted(folder: Path, n_reduce: int) -> None:
+    """Raise `WrongOutput` unless each output file that exists is sorted by key."""
+    for path in filter(Path.exists, (folder / f"mr-out-{y}" for y in range(n_reduce))):
+        for line, following in pairwise(read_output(path)):
+            if following.key < line.key:
+                raise WrongOutput(
+                    f"{following.place}: the key {_quote(following.key)} comes after {_quote(line.key)}; "
+                    "expected the lines to be sorted by key",
+                    req.SORTED_OUTPUT,
+                )
 
 
 def check_names(folder: Path, n_map: int, n_reduce: int) -> None:
@@ -101,7 +115,7 @@ def _is_valid_name(name: str, n_map: int, n_reduce: int) -> bool:
 
 
 def read_output(path: Path) -> Iterable[Line]:
-    """Parse an output file. Raises `WrongOutput` if a line is malformed or out of order."""
+    """Parse an output file. Raises `WrongOutput` if a line is malformed or repeats a key."""
     try:
         text = read_file(path).decode()
     except UnicodeDecodeError as error:
@@ -112,12 +126,7 @@ def read_output(path: Path) -> Iterable[Line]:
     lines = [
         _parse_line(f"{path.name}, line {n}", line) for n, line in enumerate(complete, start=1)
     ]
-    for line, following in pairwise(lines):
-        if following.key < line.key:
-            raise WrongOutput(
-                f"{following.place}: the key {_quote(following.key)} comes after {_quote(line.key)}; "
-                "expected the lines to be sorted by key"
-            )
+    for line, following in pairwise(sorted(lines, key=lambda line: line.key)):
         if following.key == line.key:
             raise WrongOutput(
                 f"{following.place}: the key {_quote(line.key)} is repeated; expected one line per key"

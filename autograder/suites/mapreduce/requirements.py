@@ -46,9 +46,10 @@ ORDERED_VALUES = Requirement(
 OUTPUT_FORMAT = Requirement(
     FILES,
     Kind.SAFETY,
-    "An output file has one line from `format_line` per key, sorted by key.",
+    "An output file has one line from `format_line` per key.",
     "correct output",
 )
+SORTED_OUTPUT = Requirement(FILES, Kind.DEVIATION, "The lines of an output file are sorted by key.")
 WRITES_FILES = Requirement(
     FILES,
     Kind.PROGRESS,

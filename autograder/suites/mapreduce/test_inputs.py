@@ -12,6 +12,7 @@ from autograder.suites.mapreduce.inputs import (
     tricky_pairs,
 )
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.mapreduce.workers import make_app
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
@@ -35,6 +36,7 @@ async def test_any_text(cluster: Cluster) -> None:
     await job.finish(
         expected_pairs_output(sorted(pair for pairs in inputs.values() for pair in pairs))
     )
+    check_sorted(job.folder, job.n_reduce)
 
 
 @points(1)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.inputs import WORDS, texts
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, enforces, points
 
@@ -17,6 +18,7 @@ async def test_word_count(cluster: Cluster) -> None:
     job = Job(cluster, texts(cluster, 8), n_reduce=4, app=app)
     await job.start(3)
     await job.finish()
+    check_sorted(job.folder, job.n_reduce)
 
 
 @points(2)

@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.wire import (
@@ -104,7 +104,7 @@ class Figure3:
             return None
         server, mistake = self._old_term_reply
         return req.ADOPTS_TERM.broken(
-            f"{mistake}\nThe test then failed: {symptom}",
+            mistake_then_symptom(mistake, symptom),
             at_fault=server,
             details={"action": "old_term_reply"},
         )

@@ -21,6 +21,7 @@ from autograder.suites.raft.all_scenarios import CHECKS
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
+from autograder.suites.raft.restores import must_have_restored, restored_indexes
 from autograder.suites.raft.scripted_peers import ReceivedRequest, agree, attempt, silence
 from autograder.suites.raft.stale_reply_scenarios import stale_replies
 from autograder.suites.raft.starting_states import COMPACTED, Check, Scenario
@@ -110,7 +111,7 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     await harness.must_apply(*range(1, 26))
     await cluster.ask(harness.server, "compact", 23, json.dumps([*range(1, 24)]))
     await harness.restart()
-    _must_have_restored(harness, 23, "n1 compacted up to entry 23 and lost power")
+    await must_have_restored(harness, 23, "n1 compacted up to entry 23 and lost power")
     restored_count = await cluster.ask(harness.server, "began_with", type=int)
     if restored_count != 23:
         raise req.RESTORES_AT_START.broken(
@@ -120,7 +121,7 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     await harness.must_apply(*range(24, 27))
     await cluster.ask(harness.server, "compact", 26, "")
     await harness.restart()
-    _must_have_restored(
+    await must_have_restored(
         harness, 26, "n1 compacted up to entry 26 with an empty string and lost power"
     )
 
@@ -257,7 +258,9 @@ async def test_follower_installs(cluster: Cluster) -> None:
     await harness.must_accept("n2", 1, *entries(21, 22), after=(20, 1), commit=22)
     await harness.must_apply(21, 22)
     await harness.restart()
-    _must_have_restored(harness, 20, "n1 acknowledged a snapshot up to entry 20 and lost power")
+    await must_have_restored(
+        harness, 20, "n1 acknowledged a snapshot up to entry 20 and lost power"
+    )
     await harness.must_accept("n2", 1, *entries(23, 38), after=(22, 1), commit=38)
     await _install(harness, 40, 1)  # a server that applies entries in a task may not have finished
     await harness.settle()
@@ -280,9 +283,9 @@ async def test_no_way_back(cluster: Cluster) -> None:
     # n2 has six entries, and confirms only one
     await harness.must_accept("n2", 1, after=(1, 1), commit=6)
     await _install(harness, 3, 1)
-    if _restored(harness):
+    if restored := restored_indexes(harness):
         raise req.NO_NEEDLESS_RESTORE.broken(
-            f"n1 had applied five entries, and restored a snapshot up to entry {_restored(harness)[0]}; "
+            f"n1 had applied five entries, and restored a snapshot up to entry {restored[0]}; "
             "expected it to ignore the snapshot",
             details={"action": "restored"},
         )
@@ -429,7 +432,7 @@ async def _snapshots_from_apply(cluster: Cluster) -> None:
     await _install(harness, 40, 1)
     await harness.restart()
     event = "n1 received a snapshot with a full disk, acknowledged it once there was space, and lost power"
-    _must_have_restored(harness, 40, event)
+    await must_have_restored(harness, 40, event)
     await harness.elect()
     harness.responder, since = silence, len(harness.received)
     for n in range(41, 53):
@@ -476,20 +479,3 @@ async def _install(harness: Harness, index: int, last_term: int, term: int = 1) 
     """Send a snapshot of the commands 1 to `index` from n2, as the leader of `term`."""
     data = json.dumps([*range(1, index + 1)])
     await harness.send_snapshot(InstallSnapshot(term, "n2", index, last_term, data))
-
-
-def _restored(harness: Harness) -> list[int]:
-    """Return the last index of each snapshot that the server has restored since it last started."""
-    return [report[1] for report in harness.reports() if report[0] == "restored"]
-
-
-def _must_have_restored(harness: Harness, index: int, event: str) -> None:
-    if _restored(harness) != [index]:
-        is_lost = index == harness.log.installed and index not in _restored(harness)
-        unmet = req.KEEPS_SNAPSHOT if is_lost else req.RESTORES_AT_START
-        if max(_restored(harness), default=0) > index:
-            unmet = req.TRUE_SNAPSHOT
-        raise unmet.broken(
-            f"{event}; it restored snapshots up to the indexes {_restored(harness)}; expected [{index}]",
-            details={"index": index, "action": "restored"},
-        )

@@ -96,7 +96,7 @@ def _wrong_result(
         ]
         is_proven = exchange.request.type == "put" or any(each.result for each in gets)
         return req.RESTORES_STATE if is_proven else req.READS_RESTORED_STATE
-    if {error.outcome, *error.allowed} == {MISSING, MISMATCH}:
+    if {error.outcome, *error.allowed} - {DEPOSED} == {MISSING, MISMATCH}:
         return req.RIGHT_REJECTION
     history = [each for each in cluster.history if each.args[0] == exchange.key]
     if check(history, VersionedStore).verdict is Verdict.FAIL:
@@ -226,6 +226,8 @@ def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
         requirement = req.KEEPS_TRYING
     elif error.symptom is Symptom.TOO_MANY_REQUESTS:
         requirement = req.REQUEST_RATE
+    elif error.symptom is Symptom.WRONG_REJECTION:
+        requirement = req.RIGHT_REJECTION
     elif error.symptom in _NO_RESULT:
         requirement = req.COMPLETES
     else:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterator
 from contextlib import suppress
 from itertools import pairwise
@@ -9,16 +10,20 @@ from itertools import pairwise
 import msgspec
 
 from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.violation import mistake_then_symptom
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import KEY, Config
 from autograder.suites.support.fake_store import FakeStore, HandledRequest, Put
 from autograder.testing import Cluster, NodeFault, Violation
+
+_Step = tuple[str, int, int]  # a request's type, shard and configuration number
 
 
 def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
     """Report the first put that overwrote a later configuration, or ended an unfinished move."""
     if isinstance(error, NodeFault):
         return None
+    acknowledged = _acknowledged_steps(cluster)
     for (first, old), (put, new) in pairwise(_stored(store)):
         is_same = (new.number, new.owners) == (old.number, old.owners)
         is_takeover = not is_same and put.client != first.client
@@ -29,14 +34,16 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
         action = f"stored its configuration {new.number} over configuration {old.number}"
         if is_takeover and (new.before or new).number < old.number:
             requirement, problem = req.NO_OVERWRITE, f"{action}, which it had not built on"
-        elif step := _missing_step(cluster, old, put.now):
+        elif step := _missing_step(acknowledged, old, put.now):
             requirement = req.FINISHES_FIRST if is_takeover else req.STEP_ORDER
             action = action if is_takeover else f"removed `before` from configuration {old.number}"
             problem = f"{action}, although no group had acknowledged its {step}"
         else:
             continue
         return requirement.broken(
-            f"at {put.now:.3f} s, {put.client} {problem}\nThe test then failed: {failure_message(error)}",
+            mistake_then_symptom(
+                f"at {put.now:.3f} s, {put.client} {problem}", failure_message(error)
+            ),
             at_fault=put.client,
         )
     return None
@@ -49,19 +56,31 @@ def _stored(store: FakeStore) -> Iterator[tuple[HandledRequest, Config]]:
                 yield each, msgspec.json.decode(each.request.value, type=Config)
 
 
-def _missing_step(cluster: Cluster, config: Config, now: float) -> str:
+def _acknowledged_steps(cluster: Cluster) -> dict[_Step, float]:
+    """Return the time of the first reply to each freeze and install, in seconds."""
+    requests: dict[tuple[str, int | None], _Step] = {}
+    times: dict[_Step, float] = {}
+    for event in cluster.trace.events:
+        if (message := event.message) is None:
+            continue
+        if message.type in ("freeze", "install"):
+            match message.body:
+                case {"shard": int(shard), "config": int(number)}:
+                    requests[message.src, message.msg_id] = message.type, shard, number
+        elif message.type in ("freeze_ok", "install_ok") and (
+            step := requests.get((message.dest, message.in_reply_to))
+        ):
+            times.setdefault(step, event.now / 1e6)
+    return times
+
+
+def _missing_step(acknowledged: dict[_Step, float], config: Config, now: float) -> str:
     """Describe a freeze or an install of a configuration that had no reply by `now`, or return ""."""
-    sent = [e.message for e in cluster.trace.events if e.message and e.now <= now * 1e6]
-    replies = {(m.dest, m.in_reply_to) for m in sent if m.type in ("freeze_ok", "install_ok")}
-    bodies = (m.body for m in sent if (m.src, m.msg_id) in replies)
-    done = [
-        (body["type"], body.get("shard")) for body in bodies if body.get("config") == config.number
-    ]
     owners = zip((config.before or config).owners, config.owners, strict=False)
     missing = (
         f"{step} of shard {shard}"
         for shard, (old, new) in enumerate(owners)
         for step in (("freeze", "install") if old else ("install",))
-        if old != new and (step, shard) not in done
+        if old != new and acknowledged.get((step, shard, config.number), math.inf) > now
     )
     return next(missing, "")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
+from collections.abc import Iterable
 from dataclasses import replace
 from typing import Any
 
@@ -103,8 +105,9 @@ def _wrong_data(
     """Choose the requirement for a wrong result by the events since the key was last seen intact."""
     if _is_retry(exchange, earlier):
         return req.PUT_ONCE
+    is_other_error = {error.outcome, *error.allowed} == {MISSING, MISMATCH}
     if record_of(error):
-        return req.ANY_STRING
+        return req.RIGHT_REJECTION if is_other_error else req.ANY_STRING
     installs = (e for e in recent if e.request.type == "install" and not _is_old(e, earlier))
     has_moved = any(installs) and any(each.request.type == "freeze" for each in earlier)
     has_retry = any(_is_retry(each, earlier) for each in recent)
@@ -112,7 +115,6 @@ def _wrong_data(
         return req.KEEPS_FROZEN_DATA if has_moved else req.IGNORES_OLD_STEP
     if has_moved or has_retry:
         return req.MOVES_DATA if has_moved else req.PUT_ONCE
-    is_other_error = {error.outcome, *error.allowed} == {MISSING, MISMATCH}
     return req.RIGHT_REJECTION if is_other_error else req.STORE_RESULT
 
 
@@ -157,27 +159,32 @@ def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
         requirement = req.KEEPS_TRYING
     else:
         requirement = req.RETURNS_REPLY
-        if renumbered := _renumbered(cluster, operation, error):
+        if renumbered := _renumbered(cluster, [operation], error):
             return renumbered
     return requirement.broken(message, error.evidence, at_fault=operation.client)
 
 
-def _renumbered(cluster: Cluster, operation: Operation, error: Violation) -> Violation | None:
+def _renumbered(
+    cluster: Cluster, operations: Iterable[Operation], error: Violation
+) -> Violation | None:
     """Blame the clerk if the attempts at a put had different client names or numbers."""
-    sent = (
-        e.message for e in cluster.trace.events if e.kind == "send" and e.now >= operation.invoked
-    )
-    puts = (each.body for each in sent if each and each.type == "put")
-    names = dict.fromkeys(
-        f"number {put.get('number')} of {put.get('client')!r}"
-        for put in puts
-        if (put.get("key"), put.get("value"), put.get("version")) == operation.args
-    )
-    if len(names) < 2:
-        return None
-    first, *_, last = names
-    message = f"{error}\n{operation.client} sent {operation} as {first}, and again as {last}."
-    return req.SAME_NUMBER.broken(message, error.evidence, at_fault=operation.client)
+    attempts: dict[str, list[tuple[int, str]]] = defaultdict(list)
+    for event in cluster.trace.events:
+        if event.kind == "send" and event.message and event.message.type == "put":
+            put = event.message.body
+            args = put.get("key"), put.get("value"), put.get("version")  # they may be unhashable
+            name = f"number {put.get('number')} of {put.get('client')!r}"
+            attempts[repr(args)].append((event.now, name))
+    for operation in operations:
+        sent = attempts[repr(operation.args)]
+        names = dict.fromkeys(name for now, name in sent if now >= operation.invoked)
+        if len(names) > 1:
+            first, *_, last = names
+            message = (
+                f"{error}\n{operation.client} sent {operation} as {first}, and again as {last}."
+            )
+            return req.SAME_NUMBER.broken(message, error.evidence, at_fault=operation.client)
+    return None
 
 
 # ---- the whole store -----------------------------------------------------------------------------
@@ -194,6 +201,8 @@ def diagnose_store(cluster: Cluster, error: Exception) -> Violation | None:
         return req.KEEPS_TRYING.broken(str(error), error.evidence, at_fault=operation.client)
     if symptom is Symptom.TOO_MANY_REQUESTS:
         return req.CLERK_RATE.broken(str(error), error.evidence)
+    if symptom is Symptom.WRONG_REJECTION:
+        return req.RIGHT_REJECTION.broken(str(error), error.evidence)
     if symptom in (Symptom.OVERDUE, Symptom.UNDOCUMENTED_ERROR):
         return _wrong_owner(cluster, error, req.SERVES) or req.COMPLETES.broken(
             str(error), error.evidence
@@ -201,8 +210,7 @@ def diagnose_store(cluster: Cluster, error: Exception) -> Violation | None:
     rejected = (
         e for e in cluster.history if e.error == MISMATCH and e.args[0] == operation.args[0]
     )
-    causes = (_renumbered(cluster, each, error) for each in rejected)
-    cause = next(filter(None, causes), None) or _wrong_owner(cluster, error, req.REFUSES)
+    cause = _renumbered(cluster, rejected, error) or _wrong_owner(cluster, error, req.REFUSES)
     return cause or req.LINEARIZABLE.broken(str(error), error.evidence)
 
 

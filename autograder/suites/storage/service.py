@@ -16,6 +16,7 @@ from autograder.testing import (
     FileAccess,
     Member,
     Session,
+    Violation,
     assert_linearizable,
 )
 from labs.node import KeyDoesNotExist, RPCError
@@ -75,11 +76,12 @@ class Service:
 
     def check_history(self) -> None:
         """Check that the clients' operations are linearizable."""
-        is_crash_to_blame = (
-            self._cluster.trace.count("crash") and self._is_correct_between_crashes()
-        )
-        with (req.CRASH_SAFE if is_crash_to_blame else req.LINEARIZABLE).checking():
+        try:
             assert_linearizable(self._cluster.history, VersionedStore)
+        except Violation:
+            by_crash = self._cluster.trace.count("crash") and self._is_correct_between_crashes()
+            with (req.CRASH_SAFE if by_crash else req.LINEARIZABLE).checking():
+                raise
 
     def _is_correct_between_crashes(self) -> bool:
         """Return whether the successful replies of each incarnation agree on the keys' versions."""

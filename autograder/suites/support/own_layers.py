@@ -19,7 +19,7 @@ from autograder.cluster.runner.decorators import ON_OWN_LAYERS, citations_of
 from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.task_report import is_timeout
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.testing import Cluster, Failure, Kind, NodeFault, Violation, optional
 from autograder.verdict import NOT_ATTEMPTED
@@ -110,9 +110,8 @@ class Attribution:
             )
         stalls = (find() for find in self.diagnoses) if is_timeout(error) else ()
         if stall := next(filter(None, stalls), None):
-            return BrokenContract(
-                "raft", self._restate(stall, f"As a result: {failure_message(error)}")
-            )
+            stall.args = (mistake_then_symptom(str(stall), failure_message(error)),)
+            return BrokenContract("raft", self._restate(stall))
         names = " and ".join(LAYERS[lab][0] for lab in self.monitored)
         return self._restate(
             cause, f"(The checks of your {names} found no fault, so look first at this lab.)"

@@ -1,17 +1,17 @@
-"""Failures of the checks that the store labs share, and their mapping to each lab's requirements.
+"""Failures of the checks that the store labs share.
 
 A shared check knows what it observed, but not the calling lab's rules. So it raises
-`OperationFailed` with a `Symptom`, and the lab's harness calls `cite_symptoms` once per cluster.
-To name the program at fault, a harness adds its own function to `cluster.trace.diagnoses`.
+`OperationFailed` with a `Symptom`. The lab's function in `cluster.trace.diagnoses` then chooses
+the requirement and the program at fault.
 """
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 
 from autograder.checkers import Operation
-from autograder.testing import Cluster, Requirement, Violation
+from autograder.testing import Violation
 
 
 class Symptom(enum.Enum):
@@ -39,17 +39,3 @@ class OperationFailed(Violation):
     def __init__(self, symptom: Symptom, sentence: str, evidence: Iterable[Operation] = ()) -> None:
         super().__init__(sentence, evidence)
         self.symptom = symptom
-
-
-def cite_symptoms(cluster: Cluster, requirements: Mapping[Symptom, Requirement]) -> None:
-    """Cite the requirement for its symptom if an `OperationFailed` ends the run.
-
-    The mapping is read at that time, and takes precedence over `Requirement.checking`.
-    """
-
-    def cite(error: Exception) -> Violation | None:
-        if isinstance(error, OperationFailed) and error.symptom in requirements:
-            return requirements[error.symptom].broken(str(error), error.evidence)
-        return None
-
-    cluster.trace.diagnoses.append(cite)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -11,7 +12,7 @@ import msgspec
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import error_name
 from autograder.cluster.runner.violation import record_of, timed_out
-from autograder.testing import Cluster, Message, NodeFault, Requirement, Violation
+from autograder.testing import Cluster, Kind, Message, NodeFault, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
 
 _PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply
@@ -80,6 +81,16 @@ class Mistake(NamedTuple):
     at_fault: str = ""
 
 
+def most_serious(mistakes: Iterable[Mistake | None]) -> Mistake | None:
+    """Return the first safety mistake, or else the first mistake of any kind."""
+    first = None
+    for mistake in filter(None, mistakes):
+        if mistake.requirement.kind is Kind.SAFETY:
+            return mistake
+        first = first or mistake
+    return first
+
+
 class Wire:
     """The traffic of a run with one server.
 
@@ -120,6 +131,13 @@ class Wire:
             call.answered = call.answered or now
             if message.src == self.server:
                 self.replies.append((call, _decode(message)))
+
+    def sent_during(self, operation: Operation) -> list[Call]:
+        """Return the requests that an operation's process sent while the operation was pending."""
+        end = self.cluster.engine.now if operation.returned is None else operation.returned
+        first = bisect_left(self.calls, operation.invoked, key=lambda call: call.sent)
+        last = bisect_right(self.calls, end, key=lambda call: call.sent)
+        return [call for call in self.calls[first:last] if call.message.src == operation.node]
 
     def blame_delay(self, for_clerk: Requirement, for_server: Requirement, clerk: str) -> Mistake:
         """Blame a delay on the clerk if the server was prompt, or on a server that was slow unprovoked."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.checkers.history import error_name
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import NOT_LEADER, suspect
@@ -31,7 +31,7 @@ def find_cause(cluster: Cluster, ledger: Ledger, error: Exception) -> Violation 
         return None
     broken, node, transaction, description = mistake
     return broken.broken(
-        f"{description}. Later: {error}",
+        mistake_then_symptom(description, error),
         at_fault=suspect(cluster, node),
         details=focus(transaction),
     )

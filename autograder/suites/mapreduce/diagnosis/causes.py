@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterable, Iterator
 from msgspec.structs import replace
 
 from autograder.cluster.errors import Unfinished
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
+from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis import files, liveness, scheduling
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
@@ -54,10 +55,9 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
 # If the coordinator's messages were right, only the workers can have broken these.
 _ON_DATA = req.RIGHT_VALUES, req.ORDERED_VALUES, req.ATOMIC_FILES, req.FILE_NAMES
 _NO_EXCEPTION = "The program raises no unexpected exception."
-_EXCEPTION = re.compile(r"\.py:\d+: ([A-Z]\w{0,80})(?:: |$)")
 _NOT_FOUND = re.compile(r"FileNotFoundError: [^']*'(?:[^']*[/\\])?([^'/\\]+)'")
 # Exceptions that no earlier mistake explains.
-_SELF_EVIDENT = "NotImplementedError", "NameError", "ImportError", "UsageError", "SyntaxError"
+_SELF_EVIDENT = "NotImplementedError", "UsageError", *LOCAL_EXCEPTIONS
 
 
 def find_cause(run: Evidence, error: Exception) -> Exception | None:
@@ -90,7 +90,7 @@ def find_cause(run: Evidence, error: Exception) -> Exception | None:
 def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
     """Find the mistake behind a node's exception, or blame its program if its input was valid."""
     summary, text = str(fault).partition("\n")[0], f"{fault}\n{fault.traceback}".rstrip()
-    name = match[1] if (match := _EXCEPTION.search(summary)) else ""
+    name = exception_name(summary)
     if not name or name in _SELF_EVIDENT or fault.infinite_loop:
         return None
     is_worker = fault.node != run.coordinator
@@ -120,7 +120,7 @@ def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
 
 def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
     return mistake.requirement.broken(
-        f"{mistake.sentence}. Then: {symptom}",
+        mistake_then_symptom(mistake.sentence, symptom),
         at_fault=mistake.at_fault,
         files=req.WORKER_FILES if run.steps and mistake.requirement in _ON_DATA else (),
         involved=(*mistake.involved, run.coordinator),

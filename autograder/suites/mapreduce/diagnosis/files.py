@@ -128,6 +128,7 @@ def wrong_report(run: Evidence) -> Iterator[Mistake]:
 
 def early_report(run: Evidence) -> Iterator[Mistake]:
     """Find a report of a task whose files the worker wrote only afterward, or not at all."""
+    can_map = any(call.kind == "map" for call in run.calls)  # otherwise the worker is unfinished
     for step, absent in _reports_without_files(run):
         asked = [s.now for s in run.steps if s.sends("get_task") and s.worker == step.worker]
         begin = max((now for now in asked if now < step.now), default=0.0)
@@ -137,7 +138,7 @@ def early_report(run: Evidence) -> Iterator[Mistake]:
         continued = any(step.now < now < end for now in work)
         # A task without pairs has no data to lose, but only the call log can identify one.
         skipped = run.job.app is None and not any(begin <= now <= step.now for now in work)
-        if continued or (skipped and step.task.kind == "map"):
+        if continued or (skipped and can_map and step.task.kind == "map"):
             when = "before it had finished" if continued else "without running"
             yield Mistake(
                 req.FILES_BEFORE_REPORT,

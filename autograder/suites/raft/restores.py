@@ -1,0 +1,39 @@
+"""The check that a restarted server has restored its snapshot."""
+
+from __future__ import annotations
+
+import asyncio
+
+from autograder.suites.raft import requirements as req
+from autograder.suites.raft.harness import Harness
+from autograder.suites.raft.timing import REPLY_LIMIT
+
+
+def restored_indexes(harness: Harness) -> list[int]:
+    """Return the last index of each snapshot that the server has restored since it last started."""
+    return [report[1] for report in harness.reports() if report[0] == "restored"]
+
+
+async def must_have_restored(harness: Harness, index: int, event: str) -> None:
+    """Check that the server has restored one snapshot, which ends at `index` in term 1."""
+    if (restored := restored_indexes(harness)) == [index]:
+        return
+    unmet = req.RESTORES_AT_START
+    if max(restored, default=0) > index:
+        unmet = req.TRUE_SNAPSHOT
+    elif index == harness.log.installed and await _is_gone(harness, index):
+        unmet = req.KEEPS_SNAPSHOT
+    raise unmet.broken(
+        f"{event}; it restored snapshots up to the indexes {restored}; expected [{index}]",
+        details={"index": index, "action": "restored"},
+    )
+
+
+async def _is_gone(harness: Harness, index: int) -> bool:
+    """Return whether the server neither restores a snapshot late nor knows its last entry."""
+    await asyncio.sleep(REPLY_LIMIT)
+    if index in restored_indexes(harness):
+        return False
+    term = (await harness.status()).term + 2  # it may be about to start an election
+    reply = await harness.append("n2", term, after=(index, 1))
+    return reply.term == term and not reply.success

@@ -1,0 +1,90 @@
+"""A late or unfinished program is never unsafe, and a harmless mistake never hides an unsafe one."""
+
+import asyncio
+from contextlib import suppress
+
+import pytest
+
+from autograder.checkers import Operation
+from autograder.suites.exactly_once import harness as once
+from autograder.suites.kv import harness as kv
+from autograder.suites.shards.diagnosis import diagnose_store
+from autograder.suites.support.requests import MISSING
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.testing import Kind, suite_of
+from tests.helpers import USUAL_SEED, run_on
+from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
+from tests.suites.test_own_layers import stored
+
+RESTORE = "machine.restore(self._log.snapshot_index"
+LATE = "asyncio.get_running_loop().call_later(0.01, machine.restore, self._log.snapshot_index"
+LATE_RESTORE = [Edit("raft/raft.py", f" {RESTORE}", f" {LATE}")]
+TOTAL = "sum(await asyncio.gather(*map(self._count_of, nodes)))"
+CACHED = f"vars(self).setdefault(str(asyncio.get_running_loop().time() // 30), {TOTAL})"
+CACHED_READS = [Edit("gossip/counter.py", TOTAL, CACHED)]
+READS_ZERO = [Edit("gossip/counter.py", TOTAL, "0")]
+NO_STEPS = [Edit("mapreduce/worker.py", f"self._{s}(task)", "pass") for s in ("map", "reduce")]
+WRITE = "self._entries[request.key] = GetOk("
+OTHER_ERROR = [Edit("kv/server.py", "raise PreconditionFailed(f", "raise KeyDoesNotExist(f")]
+GROUP_ERROR = [Edit("replicated/server.py", OTHER_ERROR[0].old, OTHER_ERROR[0].new)]
+SHARD_ERROR = [Edit("shards/server.py", "PreconditionFailed.code if key in self.entries else ", "")]
+RACE = [Edit("kv/server.py", WRITE, f"await __import__('asyncio').sleep(0.01); {WRITE}")]
+
+
+def kind_of(edits, test, folder):
+    lab = edits[0].file.partition("/")[0]
+    root = apply(Mutant(lab, "edited", Recipe("", [], edits)), SOLUTIONS, folder / "root")
+    test = suite_of(lab)[f"test_{test}"] if isinstance(test, str) else test
+    return run_on(root, test, USUAL_SEED, host="inline").failure.kind
+
+
+@pytest.mark.parametrize(
+    ("edits", "test", "kind"),
+    [
+        (LATE_RESTORE, "follower_installs", Kind.DEVIATION),
+        (CACHED_READS, "no_read_is_old", Kind.PROGRESS),
+        (READS_ZERO, "additions_at_once", Kind.PROGRESS),
+        (stored("gossip/counter_blind_write").recipe.edits, "additions_at_once", Kind.SAFETY),
+        (GROUP_ERROR, "deposed_server_does_not_know", Kind.DEVIATION),
+        (GROUP_ERROR, "all_are_killed", Kind.DEVIATION),
+        (SHARD_ERROR, "any_text_travels", Kind.DEVIATION),
+        (NO_STEPS, "each_task_runs_once", Kind.PROGRESS),
+    ],
+)
+def test_only_a_proven_loss_is_unsafe(edits, test, kind, tmp_path):
+    assert kind_of(edits, test, tmp_path) is kind
+
+
+@pytest.mark.parametrize(("race", "kind"), [([], Kind.DEVIATION), (RACE, Kind.SAFETY)])
+def test_a_wrong_rejection_hides_no_race(race, kind, tmp_path):
+    async def test(cluster):
+        store = await kv.start(cluster, 2)
+        for value in "ab":
+            await store.clerks[0].put("x", value, 0)
+        await asyncio.gather(*(clerk.put("x", clerk.id, 1) for clerk in store.clerks))
+        store.check()
+
+    assert kind_of(OTHER_ERROR + race, test, tmp_path) is kind
+
+
+@pytest.mark.parametrize(("key", "kind"), [("x", Kind.ERROR), ("y", Kind.SAFETY)])
+def test_an_error_reply_excuses_only_its_own_key(key, kind, tmp_path):
+    async def test(cluster):
+        [clerk] = (await once.start(cluster)).clerks
+        with suppress(OperationFailed):
+            await clerk.put("x", "a")
+        await clerk.must_get(key, "")
+
+    edits = [
+        Edit("exactly_once/server.py", "return PutOk()", "raise OldRequest('no')"),
+        Edit("exactly_once/server.py", 'request.key, ""))', 'request.key, "?"))'),
+    ]
+    assert kind_of(edits, test, tmp_path) is kind
+
+
+def test_a_wrong_rejection_is_a_deviation_in_the_sharded_store():
+    async def test(cluster):
+        put = Operation("c1", "put", ("x", "a", 0), 0, 1, None, MISSING)
+        raise diagnose_store(cluster, OperationFailed(Symptom.WRONG_REJECTION, "wrong", [put]))
+
+    assert run_on(SOLUTIONS, test, host="inline").failure.kind is Kind.DEVIATION
