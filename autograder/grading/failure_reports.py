@@ -1,13 +1,12 @@
 """The pytest plugin that reports each lab's total and rules, and one failure for each problem.
 
-Only the terminal's output is shortened. Exit codes, counts and other plugins include every failure.
+Only the section FAILURES is shortened. Everything else includes every failure.
 """
 
 from __future__ import annotations
 
 import os
 from collections.abc import Generator, Iterator
-from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -24,8 +23,6 @@ from autograder.report.rule_status import rule_lines
 from autograder.report.summary import describe_others, describe_total, list_problems
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import PROPERTY, TestVerdict
-
-_DEFAULT_SUMMARY = "fE"  # of pytest's option -r
 
 
 @dataclass(frozen=True)
@@ -99,25 +96,23 @@ class FailureReports:
         if labs:
             terminal.section("points and rules")
         totals = [_print_overview(terminal, lab, results) for lab, results in labs]
-        shows_all = terminal.verbosity > 0 or (
-            "f" in terminal.reportchars and terminal.reportchars.strip("w") != _DEFAULT_SUMMARY
-        )
+        shows_all = terminal.verbosity > 0
         groups = [group for lab, results in labs for group in _group(lab, results)]
         grouped = {report for group in groups for report in group}
         shown = [report for group in groups for report in (group if shows_all else group[:1])]
         shown += [report for report in self._failed if report not in grouped]
-        with _listing(terminal, shown):
-            yield
+        _list_failures(terminal, shown)
+        yield
         if groups and "f" in terminal.reportchars:
             if omitted := len(self._failed) - len(shown):
-                terminal.line(wrap(f"Each problem is shown once. Add -v to see {omitted} more."))
+                terminal.line(wrap(f"Each problem is explained once. Add -v for {omitted} more."))
             terminal.line(wrap("\n".join(totals)), bold=True)
 
     @pytest.hookimpl(wrapper=True, trylast=True, specname="pytest_terminal_summary")
     def pytest_other_summaries(self, terminalreporter: pytest.TerminalReporter) -> Generator[None]:
-        """Give every failure to the other plugins, which run between pytest's own sections."""
-        with _listing(terminalreporter, self._failed):
-            yield
+        """Restore every failure for other plugins and the short summary, which scripts may read."""
+        _list_failures(terminalreporter, self._failed)
+        yield
 
     def _labs(self, config: pytest.Config) -> Iterator[tuple[Lab, list[_Result]]]:
         """Yield each lab's results in the suite's order, without the student's own tests."""
@@ -156,12 +151,6 @@ def _group(lab: Lab, results: list[_Result]) -> Iterator[list[pytest.TestReport]
         yield [failed[test.name].report for test in group]
 
 
-@contextmanager
-def _listing(terminal: pytest.TerminalReporter, failed: list[pytest.TestReport]) -> Iterator[None]:
-    """Replace the terminal's list of failures within a `with` block."""
-    before = {"failed": terminal.stats["failed"]} if "failed" in terminal.stats else {}
-    terminal.stats.update(dict.fromkeys(before, failed))
-    try:
-        yield
-    finally:
-        terminal.stats.update(before)
+def _list_failures(terminal: pytest.TerminalReporter, failed: list[pytest.TestReport]) -> None:
+    if "failed" in terminal.stats:
+        terminal.stats["failed"] = failed

@@ -59,7 +59,7 @@ def describe_rules(lab: str, tests: Sequence[TestVerdict]) -> dict[Status, str]:
     for status in Status:
         rules = [rule for rule in statuses if statuses[rule] is status]
         if len(rules) == len(statuses) > 1:
-            lists[status] = f"all {len(rules)} rules"
+            lists[status] = f"all {len(rules)} tested rules"
         elif len(rules) > 1 and has_passed and status is Status.NOT_REACHED:
             lists[status] = f"the other {len(rules)} rules"
         elif rules:

@@ -206,6 +206,7 @@ class _Reporter:
             "preference": preference(verdict),
             "expected": verdict.expected,
             "atFault": fields.get("at fault", ""),
+            "warning": fields.get("warning", ""),
             "faults": fields.get("faults", ""),
             "rule": rule and {"lab": rule.lab, "key": rule.key},
             "hasCitation": bool(verdict.citation),

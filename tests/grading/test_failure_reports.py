@@ -25,5 +25,6 @@ def test_failures_with_one_cause_are_one_problem(option: str, shown: int, tmp_pa
     assert "lock: 0 of 8 points; not written yet (2 of " in overview
     assert "Lock.__init__ is not written yet, in 2 tests" in failures
     assert len(re.findall("^observed ", failures, re.MULTILINE)) == shown
+    assert len(re.findall("^FAILED ", failures, re.MULTILINE)) == 2
     assert "2 failed" in failures
     assert junit.read_text().count("<failure ") == 2

@@ -71,7 +71,7 @@ export function showDetails(name, result, step, run) {
   pane.scrollTop = 0;
   if (!name) return;
   const { guarantee, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
-  const { expected = guarantee, atFault, faults } = result?.problem ?? {};
+  const { expected = guarantee, atFault, warning, faults } = result?.problem ?? {};
   const help = helpLinks(name, failed ? result : undefined, step);
   if (lab.terminal.includes(name)) help.push(terminalNote([name]));
   else buttons.append(runButton("Run only this test", () => run([name])));
@@ -85,6 +85,7 @@ export function showDetails(name, result, step, run) {
     field("Expected", element("p", "", ...withCode(expected))),
     atFault && field("At fault", element("p", "", atFault)), // early, because the pane is low
     result?.observed && field(failed && result.verdict === "FAIL" ? `Observed (seed ${result.seed})` : "Observed", block(result.observed, "observed")),
+    warning && field("Warning", element("p", "", warning)),
     faults && field("Faults", element("p", "", faults.replaceAll("\n", "; "))),
     !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
     help.length && element("p", "help", ...help),
