@@ -1074,6 +1074,10 @@ NAMES: dict[str, str] = {
         OVER=autograder.report.events.nodes:_TEST_OVER
         is_over=autograder.report.events.nodes:_is_final_exit
         joined=_merge_applied retell=_relabel retold=relabel_events""",
+    "report.failure_text": """
+        LABEL_WIDTH=autograder.report.wrapping:LABEL_WIDTH wrap=autograder.report.wrapping:wrap
+        terminal_width=autograder.report.wrapping:terminal_width
+        wrap_fields=autograder.report.wrapping:wrap_fields""",
     "report.raft.weights": """
         CHANGES=_LOG_CHANGES FATAL=_DISRUPTIONS FEW=_MIN_OPEN Judge=Selector KINDS=_BASE_SCORES
         LEAST=_MIN_SCORE NEVER=_NEVER_SHOWN NOISE=_ROUTINE OFTEN=_MANY_REPEATS OPEN=_MAX_OPEN

@@ -20,7 +20,7 @@ from autograder.checkers.histories.times import UNITS
 from autograder.checkers.minimize import DEFAULT_EFFORT
 from autograder.cli import check_output, exits
 from autograder.cli.options import Output, option_with_default
-from autograder.report.failure_text import wrap
+from autograder.report.wrapping import wrap
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import Verdict
 

@@ -21,7 +21,7 @@ from autograder.explorer.report import DEFAULT_SECONDS, DEFAULT_WIDTH, OWN_CODE,
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.simulator import SEED
 from autograder.grading.locations import locate_labs
-from autograder.report.failure_text import terminal_width, wrap
+from autograder.report.wrapping import terminal_width, wrap
 from autograder.shell import quote, quote_path
 from autograder.verdict import Verdict
 from labs.node.hosts.load import split_program

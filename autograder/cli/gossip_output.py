@@ -13,8 +13,8 @@ from rich.text import Text
 
 from autograder.checkers import labels
 from autograder.maelstrom.standalone import Trial
-from autograder.report.failure_text import wrap
 from autograder.report.summary import confinement
+from autograder.report.wrapping import wrap
 from autograder.sanitize import MAX_EVIDENCE, block, line
 
 _STYLES = {True: "bold green", False: "bold red"}  # by the value of `valid`

@@ -16,9 +16,9 @@ from autograder.explorer.simulator import INTERNAL_ERROR, SEED, Execution
 from autograder.explorer.story import scene_of, tell
 from autograder.report.diagram import draw
 from autograder.report.diagram_input import cause_fields
-from autograder.report.failure_text import format_fields, wrap, wrap_fields
 from autograder.report.logs.text import build_log, log_lines
 from autograder.report.render.html import document
+from autograder.report.wrapping import format_fields, wrap, wrap_fields
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, block, escaped, line
 from autograder.verdict import Verdict
 

@@ -18,9 +18,14 @@ from autograder.catalog import LABS, Lab
 from autograder.grading.course_points import PointsError, for_practice, is_working_in, with_cap
 from autograder.grading.options import lab_options
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
-from autograder.report.failure_text import format_fields, wrap, wrap_fields
 from autograder.report.rule_status import rule_lines
-from autograder.report.summary import describe_others, describe_total, list_problems
+from autograder.report.summary import (
+    describe_others,
+    describe_total,
+    later_exception,
+    list_problems,
+)
+from autograder.report.wrapping import format_fields, wrap, wrap_fields
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import PROPERTY, TestVerdict
 
@@ -137,8 +142,8 @@ def _print_overview(terminal: pytest.TerminalReporter, lab: Lab, results: list[_
     points = describe_total(summed if part else with_cap(summed, lab.safety_cap)) + part
     total = f"{lab.assignment}: {points if graded else 'only optional tests ran'}"
     terminal.line(wrap(total), bold=True)
-    for rules in rule_lines(lab.name, tests):
-        terminal.line(wrap(f"  {rules}"))
+    for text in filter(None, [*rule_lines(lab.name, tests), later_exception(tests)]):
+        terminal.line(wrap(f"  {text}"))
     return total
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from autograder.grading.options import lab_options
 from autograder.grading.tests import skip_reason
-from autograder.report.failure_text import wrap
+from autograder.report.wrapping import wrap
 from autograder.shell import escape_unencodable_output
 from autograder.verdict import NEEDS_PROCESSES
 

@@ -16,7 +16,7 @@ import pytest
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, WITHOUT_FALLBACK, is_optional
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading.options import lab_options
-from autograder.report.failure_text import format_fields, wrap, wrap_fields
+from autograder.report.wrapping import format_fields, wrap, wrap_fields
 from autograder.verdict import TestVerdict, Verdict
 
 OWN_LAYERS_HELP = (

@@ -13,7 +13,7 @@ from autograder.grading.notebook.file_sync import sync_warnings
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.selection import is_course_file
 from autograder.grading.source_warnings import find_notices, is_outdated
-from autograder.report.failure_text import wrap
+from autograder.report.wrapping import wrap
 from autograder.sanitize import MAX_SENTENCE, line
 
 _OUTDATED = "Your labs are older than the installed autograder. Run `autograder update`."

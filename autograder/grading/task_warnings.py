@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 import pytest
 
 from autograder.cluster.runner.runs import Outcome
-from autograder.report.failure_text import format_fields, wrap
+from autograder.report.wrapping import format_fields, wrap
 
 _PROPERTY = "task_warning"
 

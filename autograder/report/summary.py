@@ -134,6 +134,16 @@ def list_problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[Te
     return titled
 
 
+def later_exception(tests: list[TestVerdict]) -> str:
+    """Quote an exception that ranks below the first problem, because its line often explains both."""
+    for number, (first, *_) in enumerate(group_failures(tests), 1):
+        if (failure := first.failure) and failure.kind is Kind.ERROR and failure.exception:
+            message = line(first.evidence.partition("\n")[0], _MAX_NAME)
+            is_later = number > 1 and first.counts and not failure.stub
+            return f"Exception (problem {number}): {message}" if is_later else ""
+    return ""
+
+
 def describe_others(group: list[TestVerdict]) -> str:
     """Name the tests of a group that are not shown in full, unless they merely reached a stub."""
     first, *others = group

@@ -9,7 +9,7 @@ from rich.console import Console
 from rich.table import Table
 from rich.text import Text
 
-from autograder.report.failure_text import failure_fields, format_fields, wrap, wrap_fields
+from autograder.report.failure_text import failure_fields
 from autograder.report.rule_status import Status, describe_rules
 from autograder.report.summary import (
     confinement,
@@ -19,8 +19,10 @@ from autograder.report.summary import (
     describe_unavailable,
     has_failure,
     is_stub,
+    later_exception,
     list_problems,
 )
+from autograder.report.wrapping import format_fields, wrap, wrap_fields
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
@@ -101,6 +103,8 @@ def _show_findings(lab: LabVerdict, console: Console) -> None:
         text = Text(wrap(f"  {status.value}: {rules}", console.width))
         text.highlight_words([f"{status.value}:"], _RULE_STYLES.get(status, "yellow"))
         console.print(text)
+    if exception := later_exception(lab.reported):
+        console.print(Text(wrap(f"  {exception}", console.width)))
     for heading, group in list_problems(lab.lab, lab.reported):
         _show_failure(group, console, heading)
     for notice in filter(None, (describe_unavailable(lab), describe_optional(lab))):

@@ -62,6 +62,13 @@ def test_status_of_a_rule_with_one_passing_test(other: TestVerdict, status: Stat
     assert (statuses[ONE], statuses[THREE]) == (status, Status.NOT_REACHED)
 
 
+def test_an_exception_is_quoted_above_a_graver_problem() -> None:
+    crash = verdict("a", Failure(Kind.ERROR, exception="IndexError"))
+    text = printed(sum_up("lock", [crash, verdict("b", UNSAFE)], []))
+    assert text.index("Exception (problem 2): saw a") < text.index("Problem 1")
+    assert "Exception (" not in printed(sum_up("lock", [crash], []))
+
+
 def test_older_verdicts_list_no_rules() -> None:
     assert rule_statuses("lock", [verdict("a"), verdict("b", verdict=Verdict.FAIL)]) == {}
 

@@ -19,7 +19,7 @@ def shows_verdicts(
     page: str, result: GradingResult, grade: Grade, explanation: Sequence[str]
 ) -> bool:
     """Return whether a page of `grade-class` has this explanation, these points and these failures."""
-    opening = page.partition("</h1>")[2].partition('<ul class="run-summary">')[0]
+    opening = re.split('<h2|<ul class="run-summary">', page.partition("</h1>")[2])[0]
     remarks = map(html.unescape, re.findall("<p>(?!Milestone: )(.*?)</p>", opening))
     tests, text = grade.labs[0].tests, _text(page)
     failures = [test for test in tests if test.verdict is Verdict.FAIL]

@@ -20,8 +20,8 @@ from autograder.grading.notebook.events import Checks
 from autograder.grading.notebook.file_cells import take_stock
 from autograder.grading.notebook.kernel import NoTraceback
 from autograder.grading.notebook.panel import Panel
-from autograder.report.failure_text import LABEL_WIDTH, wrap, wrap_fields
 from autograder.report.summary import group_failures
+from autograder.report.wrapping import LABEL_WIDTH, wrap, wrap_fields
 from autograder.sanitize import block
 from autograder.shell import WINDOWS, relative_path
 from autograder.verdict import TestVerdict, Verdict

@@ -9,7 +9,7 @@ from autograder import sanitize
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.runs import shortest_failure
 from autograder.grading.sweep.tally import Tally, failed_of, headline
-from autograder.report.failure_text import wrap
+from autograder.report.wrapping import wrap
 
 MAX_GROUPS = 20  # kinds of failure that are listed for one test
 _HEADLINE_LENGTH = 240  # characters

@@ -15,7 +15,7 @@ from autograder.grading.options import lab_options
 from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
-from autograder.report.failure_text import wrap
+from autograder.report.wrapping import wrap
 from autograder.suites.seeds import SEEDS
 from autograder.verdict import Verdict
 

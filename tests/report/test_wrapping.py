@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.report.failure_text import format_fields, wrap, wrap_fields
+from autograder.report.wrapping import format_fields, wrap, wrap_fields
 
 PROSE = "n1 committed an entry of an earlier term by counting replicas"
 
