@@ -13,6 +13,7 @@ is given.
 from __future__ import annotations
 
 import functools
+import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from random import Random
 
@@ -61,7 +62,7 @@ def replay_key(description: str) -> str:
     """
     for current, released in RULE_DESCRIPTIONS.items():
         description = description.replace(current, released)
-    return description
+    return re.sub(r"(messages|replies) are (\S+) ms late", r"\1 are \2 to \2 ms late", description)
 
 
 def lose(probability: float) -> Rule:
@@ -82,10 +83,14 @@ def lose_all(message: Message, random: Random) -> Sequence[float]:
     return LOST
 
 
+def _span(least: float, most: float) -> str:
+    return f"{1000 * most:g} ms" if least == most else f"{1000 * least:g} to {1000 * most:g} ms"
+
+
 def delay(least: float, most: float) -> Rule:
     """Return a rule that delays each message by `least` to `most` seconds, which reorders them."""
     return described(
-        f"messages are {1000 * least:g} to {1000 * most:g} ms late",
+        f"messages are {_span(least, most)} late",
         lambda message, random: (random.uniform(least, most),),
     )
 
@@ -118,7 +123,7 @@ def reorder_replies(
         return (random.uniform(least, most),)
 
     return described(
-        f"{100 * probability:.0f} % of replies are {1000 * least:g} to {1000 * most:g} ms late",
+        f"{100 * probability:.0f} % of replies are {_span(least, most)} late",
         rule,
     )
 

@@ -106,3 +106,9 @@ def test_rule_descriptions() -> None:
         First(1, lambda message: message.src == "n1"): rules.UNNAMED,
     }
     assert [describe(rule) for rule in expected] == list(expected.values())
+
+
+def test_a_fixed_delay_has_one_number_and_keeps_its_replay_key() -> None:
+    description = rules.describe(rules.delay(10, 10))
+    assert description == "messages are 10000 ms late"
+    assert rules.replay_key(description) == "messages are 10000 to 10000 ms late"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 from pathlib import Path
 
 import pytest
@@ -10,7 +11,7 @@ from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import start
-from autograder.testing import First, Requirement, is_request
+from autograder.testing import First, Requirement, is_request, suite_of
 from tests.helpers import run_on, write_root
 
 SERVER, CLERK = "kv/server.py", "kv/clerk.py"
@@ -46,3 +47,64 @@ def test_edited_program_is_blamed(
     failure = run_on(write_root(tmp_path, files), test, host="inline").failure
     assert failure is not None
     assert (failure.files, failure.expected) == ((file,), broken.expected)
+
+
+LOCK = "lock/lock.py"
+SEED = 251094126147090  # with which the unreliable network loses a put that is then rejected
+PUT, FREE = "await self._try_put(self._holder_id, version)", "self._try_put(_FREE, version)"
+TRUST_MAYBE = """try:
+                    await self._clerk.put(self._name, self._holder_id, version)
+                except PreconditionFailed:
+                    continue
+                except Maybe:
+                    pass
+                self._held = version + 1
+                return"""
+FACTS = {
+    "pace": (
+        CLERK,
+        "request = Put",
+        f"{SLEEP}(0.02); request = Put",
+        "20.0 ms in the clerk before",
+    ),
+    "waiting_costs_little": (LOCK, PUT, TRUST_MAYBE, "raised Maybe. It then returned"),
+    "own_store_and_an_unreliable_network_without_fallback": (
+        LOCK,
+        PUT,
+        TRUST_MAYBE,
+        "must raise Maybe",
+    ),
+    "names_are_independent": (
+        LOCK,
+        f"await {FREE}",
+        f"self._task = asyncio.create_task({FREE})",
+        "after that release had already returned",
+    ),
+    "wait_given_up": (LOCK, "uuid4().hex", "'me'", "was the holder, c2 put ''"),
+    "acquire_and_release": (LOCK, "put(_FREE", "put(self._holder_id", "left the value unchanged"),
+    "strange_requests": (
+        "exactly_once/server.py",
+        "if last is not None and",
+        "if False and",
+        "after its get",
+    ),
+    "full": (
+        "storage/file.py",
+        " entries = {**",
+        " entries = self._entries = {**",
+        "raised Unavailable",
+    ),
+}
+
+
+@pytest.mark.parametrize("test", FACTS)
+def test_message_has_the_decisive_fact_and_no_provoked_warning(test: str, tmp_path: Path) -> None:
+    file, old, new, fact = FACTS[test]
+    lab, path = file.partition("/")[0], tmp_path / file
+    for name in {"kv", lab}:
+        shutil.copytree(REPOSITORY / "solutions" / name, tmp_path / name)
+    path.write_text(path.read_text().replace(old, new))
+    outcome = run_on(tmp_path, suite_of(lab, optional=True)[f"test_{test}"], SEED, host="inline")
+    assert fact in outcome.seen
+    assert outcome.failure is not None
+    assert not outcome.failure.warning

@@ -32,7 +32,7 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     sessions, evidence = wire.cluster.sessions, evidence_of(error)
     clerk = evidence[0].client if evidence else ""
     if cites(error, req.PACE):
-        return wire.blame_delay(req.PACE, req.SERVER_REPLIES, sessions[0].id)
+        return wire.blame_pace(req.PACE, req.SERVER_REPLIES)
     if record_of(error) and not cites(error, req.LINEARIZABLE, req.TAKES_EFFECT):
         return None
     if symptom is Symptom.GAVE_UP:

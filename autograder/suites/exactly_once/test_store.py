@@ -17,6 +17,7 @@ from autograder.suites.exactly_once.harness import (
     start_server,
 )
 from autograder.suites.support.appends import unique
+from autograder.suites.support.provoked import invalid_requests
 from autograder.testing import Cluster, enforces, points
 from labs.node import MalformedRequest, NotSupported, RPCError
 
@@ -163,7 +164,8 @@ async def test_strange_requests(cluster: Cluster) -> None:
     (clerk,) = store.clerks
     await clerk.put("k", "a")
     for body in MALFORMED:
-        code = await error_code_of(cluster.call(store.server, body))
+        with invalid_requests(store.server):
+            code = await error_code_of(cluster.call(store.server, body))
         outcome = "succeeded" if code is None else f"failed with error {code}"
         req.REJECTS_MALFORMED.check(
             code in REJECTION_CODES,

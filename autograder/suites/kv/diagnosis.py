@@ -32,7 +32,7 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     symptom = error.symptom if isinstance(error, OperationFailed) else None
     clerks = [session.id for session in cluster.sessions if session.member.running]
     if slow := cites(error, req.ONE_REQUEST, req.PACE, req.LOSSY_PACE):
-        return wire.blame_delay(slow, req.SERVER_REPLIES, clerks[0])
+        return wire.blame_pace(slow, req.SERVER_REPLIES)
     history = [operation for operation in cluster.history if operation.client in clerks]
     ended = [operation for operation in history if operation.returned is not None]
     if cites(error, req.RETRY_INTERVAL):  # a clerk that has given up is silent too

@@ -76,8 +76,8 @@ ATOMIC_WRITE = Requirement(
 ONE_WINNER = Requirement(
     ONE_VALUE,
     Kind.SAFETY,
-    "Of concurrent puts with the same version, only one succeeds: the server checks the version "
-    "and writes in one atomic step.",
+    "Of concurrent puts with the same version, only one succeeds: the server checks the version, "
+    "writes the value and increments the version in one atomic step.",
     "linearizability",
 )
 INDEPENDENT_KEYS = Requirement(
@@ -141,8 +141,7 @@ PACE = Requirement(
 LOSSY_PACE = Requirement(
     RETRIES,
     Kind.COST,
-    "If every tenth message is lost, a clerk completes 3 operations every 2 s, so each operation "
-    "starts with a timeout below 1 s.",
+    "If every tenth message is lost, a clerk completes 3 operations every 2 s, even after an outage.",
 )
 MAYBE_AFTER_RETRY = Requirement(
     MAYBE,
@@ -154,8 +153,8 @@ MAYBE_AFTER_RETRY = Requirement(
 OPEN_AFTER_UNAVAILABLE = Requirement(
     MAYBE,
     Kind.SAFETY,
-    "If an earlier attempt at a put had no reply, the clerk answers Unavailable with a retry or "
-    "an indefinite error.",
+    "A put never raises Unavailable after an attempt that had no reply, because that attempt may "
+    "have been applied.",
     "accurate outcomes",
 )
 NO_MAYBE_FOR_GET = Requirement(MAYBE, Kind.DEVIATION, "A get never raises Maybe.")
@@ -185,6 +184,7 @@ REPORTS_REPLY = Requirement(
 FRESH_READ = Requirement(
     READS,
     Kind.SAFETY,
-    "A get returns the server's reply to a request for its key that was sent after the get began.",
+    "A get returns exactly the value and version in the server's reply to a request that was sent "
+    "after the get began.",
     "linearizability",
 )

@@ -9,6 +9,7 @@ from msgspec import Raw
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Store, start, start_server
+from autograder.suites.support.provoked import invalid_requests
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import (
     OPERATION_TIMEOUT,
@@ -119,7 +120,8 @@ async def expect_error(
 ) -> None:
     """Send the server a request, which it must reject with `error`."""
     try:
-        reply = await cluster.call(store.server, body)
+        with invalid_requests(store.server):
+            reply = await cluster.call(store.server, body)
     except RPCError as rejection:
         reply = f"{type(rejection).__name__} ({rejection.text})"
         if isinstance(rejection, error):

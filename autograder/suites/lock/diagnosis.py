@@ -1,4 +1,4 @@
-"""The cause of a second holder or of a long wait, from the puts that the fake store has handled.
+"""The cause of a second holder or of a long wait, from the puts that the store has handled.
 
 The labs `lock` and `lease` share it. A program may store any values, so it never interprets them.
 """
@@ -6,6 +6,7 @@ The labs `lock` and `lease` share it. A program may store any values, so it neve
 from __future__ import annotations
 
 import enum
+from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from itertools import takewhile
 from typing import NamedTuple
@@ -13,11 +14,14 @@ from typing import NamedTuple
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
-from autograder.suites.support.wire import Body, Mistake, Wire, cites, evidence_of
+from autograder.suites.support.requests import MISMATCH, MISSING
+from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of
 from autograder.testing import Requirement
 
 _SETTLED = 2_000_000  # microseconds in which a client should have acted on a reply
-_CANCELED = ("wait_in_vain", "acquire_in_vain")
+_PROMPT = 1_000  # microseconds in which a server replies unless it waits
+# The microseconds after which each of these operations cancels its acquire.
+_CANCELED = {"wait_in_vain": 100_000, "acquire_in_vain": 50_000}
 
 
 class Cause(enum.Enum):
@@ -26,6 +30,7 @@ class Cause(enum.Enum):
     OVERWRITTEN = "an acquire overwrote the holder's value"
     HOLDER_GONE = "the lock was freed or taken after its holder had disappeared"
     FOREIGN_RELEASE = "a release overwrote another holder's value"
+    LATE_RELEASE = "a release returned before its put arrived, and the client acquired again"
     CANCELED = "a canceled acquire overwrote the holder's value"
     SAME_VALUE = "two clients put the same value"
     NO_PUT = "an acquire returned without an applied put"
@@ -45,11 +50,33 @@ class Write(NamedTuple):
     now: int
     applied: bool
     maybe: bool
+    sent: int = 0
+    found: int = 0  # the key's version when the put arrived
+    retried: bool = False  # if so, `maybe` is what a correct clerk reports
+
+    @property
+    def is_late(self) -> bool:
+        """Whether the put arrived after its operation had returned."""
+        return self.operation.returned is not None and self.operation.returned < self.now
+
+    @property
+    def precedes_cancel(self) -> bool:
+        """Whether the put was sent before the test could cancel its acquire."""
+        return self.sent < self.operation.invoked + _CANCELED.get(self.operation.name, 0)
 
     def __str__(self) -> str:
-        outcome = ("applied" if self.applied else "rejected") + " and raised Maybe" * self.maybe
+        outcome = "applied" if self.applied else f"rejected (the key had version {self.found})"
+        if self.retried:
+            outcome += "; the clerk must raise Maybe, because a retry was rejected"
+        elif self.maybe:
+            outcome += " and raised Maybe"
+        if self.is_late and self.operation.name in ("acquire", "release"):
+            outcome += f" after that {self.operation.name} had already returned"
+        sender = _describe(self.operation)
+        if self.precedes_cancel:
+            sender = self.operation.client  # in its acquire, or in the release that follows it
         return (
-            f"{_describe(self.operation)} put {short(self.body.value)} on version {self.body.version} "
+            f"{sender} put {short(self.body.value)} on version {self.body.version} "
             f"of the key {short(self.body.key)} at {self.now / 1e6:.4f} s, which was {outcome}"
         )
 
@@ -63,26 +90,32 @@ class Audit:
         self._writes: list[Write] = []
         versions: dict[str, int] = {}
         maybes = {call.message.number for call, reply in wire.replies if reply.code == MAYBE}
+        retried = _retried_puts(wire)
+        done: set[tuple[int, Body]] = set()
         order = {e.message.number: n for n, e in enumerate(wire.cluster.trace.events) if e.message}
         for call in sorted(wire.calls, key=lambda call: order[call.message.number]):
             if call.body.type == "put" and call.arrived is not None:
-                applied = call.body.version == versions.setdefault(call.body.key, 0)
+                found = versions.setdefault(call.body.key, 0)
+                applied = call.body.version == found
                 versions[call.body.key] += applied
-                if call.operation:
-                    maybe = call.message.number in maybes
-                    self._writes.append(
-                        Write(call.operation, call.body, call.arrived, applied, maybe)
-                    )
+                put = id(call.operation), call.body
+                if call.operation and put not in done:
+                    maybe = call.message.number in maybes or put in retried
+                    fate = call.arrived, applied, maybe, call.sent, found, put in retried
+                    self._writes.append(Write(call.operation, call.body, *fate))
+                if applied:
+                    done.add(put)
         self._applied = [write for write in self._writes if write.applied]
         self._acquires = _released_acquires(wire.cluster.history)
 
     def two_holders(self, first: Operation, second: Operation) -> Mistake:
         """Explain why two acquires have both returned."""
+        overlap = max(first.returned or 0, second.returned or 0)
         for holder in (first, second):
-            if mistake := self._intrusion(holder):
+            if mistake := self._intrusion(holder, overlap):
                 return mistake
         for acquire, other in ((second, first), (first, second)):
-            if not _of(acquire, self._applied):
+            if all(write.is_late for write in _of(acquire, self._applied)):
                 return self._unearned(acquire, other)
         writes = (_of(acquire, self._applied)[-1] for acquire in (first, second))
         earlier, later = sorted(writes, key=lambda write: write.now)
@@ -94,20 +127,34 @@ class Audit:
         )
         return self._blame(cause, f"{earlier}. Then {later}", later.operation if is_next else None)
 
-    def _intrusion(self, holder: Operation) -> Mistake | None:
-        """Find a put by anything but an acquire that replaced the holder's value."""
+    def _intrusion(self, holder: Operation, until: int) -> Mistake | None:
+        """Find a put by anything but an acquire that replaced the holder's value up to `until`."""
         own = _of(holder, self._applied)
         since = own[-1].now if own else holder.invoked
         keys = {call.body.key for call in self._wire.calls if call.operation is holder}
         write = next((w for w in self._applied if w.now > since and w.body.key in keys), None)
-        if write is None or write.operation.name == "acquire":
+        if write is None or write.now > until or write.operation.name == "acquire":
             return None
         culprit, puts = write.operation, _of(write.operation, self._applied)
-        if write.now < (holder.returned or 0) and write is puts[0] and self._held(culprit):
-            return None  # the previous holder may hand the lock over
+        if (released := self._held(culprit)) and write is puts[0]:
+            if not own and write.is_late and culprit.client == holder.client:
+                proof = f"{write}. Meanwhile, its next acquire returned without an applied put"
+                return self._blame(Cause.LATE_RELEASE, proof, culprit)
+            if own and not _of(released, self._applied):
+                return self._unearned(released, holder)
+            if not own or write.now < (holder.returned or 0):
+                return None  # the previous holder may free the lock or hand it over
         causes = {"release": Cause.FOREIGN_RELEASE, "forget": Cause.HOLDER_GONE}
         proof = f"While {holder.client} was the holder, {write}"
-        if puts[0] is not write and puts[0].maybe:
+        if own and culprit.client != holder.client:
+            value = own[-1].body.value
+            if any(
+                (w.operation.client, w.body.value) == (culprit.client, value) for w in self._writes
+            ):
+                proof += f". {holder.client} and {culprit.client} both put {short(value)}"
+        if write.precedes_cancel:
+            return self._blame(Cause.OVERWRITTEN, proof, culprit)
+        if puts[0] is not write and puts[0].maybe and not puts[0].retried:
             proof += ". Its earlier put had raised Maybe, but had been applied too"
         return self._blame(causes.get(culprit.name, Cause.CANCELED), proof, culprit)
 
@@ -119,6 +166,8 @@ class Audit:
         if puts and puts[-1].body.value in values:
             proof = f"{other.client} and {acquire.client} both put {short(puts[-1].body.value)}"
             return self._blame(Cause.SAME_VALUE, proof, acquire)
+        if puts and puts[-1].is_late:
+            return self._blame(Cause.NO_PUT, str(puts[-1]), acquire)
         if puts and calls[-1].body.type == "put":
             cause = Cause.TRUSTED_MAYBE if puts[-1].maybe else Cause.NO_PUT
             return self._blame(
@@ -143,7 +192,11 @@ class Audit:
             return self._blame(Cause.STILL_WAITING, f"{_describe(waiter)} has sent no request")
         writes = [write for write in self._applied if write.body.key == calls[-1].body.key]
         proof = f"{waiter.client} sent its last request at {calls[-1].sent / 1e6:.3f} s"
-        if (puts := _of(waiter, self._writes)) and not puts[-1].applied:
+        reads = [reply for call in calls for _, reply in call.received if reply.type == "get_ok"]
+        if reads:
+            proof += f", and last read {short(reads[-1].value)} at version {reads[-1].version}"
+        puts, changed = _of(waiter, self._writes), writes[-1].now if writes else 0
+        if puts and not puts[-1].applied and puts[-1].now >= changed:
             proof = f"{puts[-1]}. {proof}"
         if not writes:
             return self._blame(Cause.STILL_WAITING, proof)
@@ -156,6 +209,8 @@ class Audit:
         if ignored and self._wire.cluster.engine.now - ignored[-1].now > _SETTLED:
             proof = f"{ignored[-1]}. That acquire is still waiting"
             return self._blame(Cause.IGNORED_MAYBE, proof, ignored[-1].operation)
+        if len(writes) > 1 and last is writes[-1] and last.body.value == writes[-2].body.value:
+            proof = f"That put left the value unchanged. {proof}"
         proof = f"The last change: {last}. {proof}"
         return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof)
 
@@ -179,16 +234,18 @@ class Audit:
         return self._wire.cluster.members[operation.node].running
 
     def _blame(self, cause: Cause, proof: str, culprit: Operation | None = None) -> Mistake:
-        return Mistake(self._requirements[cause], f"{proof}.", culprit.client if culprit else "")
+        # The wire does not show what the student's own clerk has reported to the lock.
+        at_fault = culprit.client if culprit and not _is_own_store(self._wire) else ""
+        return Mistake(self._requirements[cause], f"{proof}.", at_fault)
 
 
 def find_mistake(
     requirements: Mapping[Cause, Requirement], wire: Wire, error: Exception
 ) -> Mistake | None:
     """Return the mistake behind a second holder or a missed deadline."""
-    # On the student's own store, the puts prove nothing about the lock.
-    is_fake = wire.server not in wire.cluster.members
-    audit = Audit(wire, requirements) if is_fake and all(c.operation for c in wire.calls) else None
+    wrong_reply = _is_own_store(wire) and not _replies_are_correct(wire)
+    is_traceable = not wrong_reply and all(call.operation for call in wire.calls)
+    audit = Audit(wire, requirements) if is_traceable else None
     if timed_out(error) and record_of(error) is None:
         return (audit.long_wait() if audit else None) or Mistake(requirements[Cause.STILL_WAITING])
     evidence = evidence_of(error)
@@ -198,6 +255,41 @@ def find_mistake(
     # A trusted Maybe also explains two equal tokens.
     is_maybe = mistake.requirement is requirements[Cause.TRUSTED_MAYBE]
     return mistake if is_maybe or cites(error, requirements[Cause.OVERWRITTEN]) else None
+
+
+def _is_own_store(wire: Wire) -> bool:
+    return wire.server in wire.cluster.members
+
+
+def _replies_are_correct(wire: Wire) -> bool:
+    """Return whether the server has answered each request at once, exactly as the fake would."""
+    entries: dict[str, Body] = {}
+    for call, reply in wire.replies:
+        request = call.body
+        correct = entry = entries.get(request.key, Body("error", code=MISSING))
+        if request.type == "put" and request.version == entry.version:
+            entries[request.key] = Body("get_ok", value=request.value, version=entry.version + 1)
+            correct = Body("put_ok")
+        elif request.type == "put":
+            correct = Body("error", code=entry.code or MISMATCH)
+        if reply != correct:
+            return False
+    now = wire.cluster.engine.now
+    return all(
+        (call.answered or now) - call.arrived <= _PROMPT for call in wire.calls if call.arrived
+    )
+
+
+def _retried_puts(wire: Wire) -> set[tuple[int, Body]]:
+    """Return the operation's `id` and the body of each put that was lost once and then rejected."""
+    attempts: dict[tuple[int, Body], list[Call]] = defaultdict(list)
+    for call in wire.calls:
+        attempts[id(call.operation), call.body].append(call)
+    return {
+        put
+        for put, calls in attempts.items()
+        if calls[0].lost and any(reply.code == MISMATCH for _, reply in calls[-1].received)
+    }
 
 
 def _released_acquires(history: Iterable[Operation]) -> dict[int, Operation | None]:

@@ -69,6 +69,13 @@ RELEASES_OWN = Requirement(
     "A release frees only this object's own acquisition, and never the lock of another holder.",
     "mutual exclusion",
 )
+RELEASE_COMPLETES = Requirement(
+    RELEASE,
+    Kind.SAFETY,
+    "A release returns only after its put has reached the store, so that the put cannot free a "
+    "later acquisition.",
+    "mutual exclusion",
+)
 CANCELS_SAFELY = Requirement(
     RELEASE,
     Kind.SAFETY,

@@ -281,14 +281,19 @@ async def expect(
 
 
 async def expect_items(
-    store: Store, wanted: dict[str, Entry], requirement: Requirement = req.STORED_ENTRIES
+    store: Store,
+    wanted: dict[str, Entry],
+    requirement: Requirement = req.STORED_ENTRIES,
+    context: str = "",
 ) -> None:
-    """Check that `items` returns exactly these entries, in key order."""
+    """Check that `items` returns exactly these entries, in key order. `context` begins the message."""
     actual = await store.items()
     if difference := describe_difference(dict(actual), wanted):
+        if requirement is req.REOPENED:
+            context = "in a newly opened storage, "
         if has_inflated_version(dict(actual), wanted):
             requirement = req.STORED_ENTRIES
-        raise requirement.broken(f"items() {difference}")
+        raise requirement.broken(f"{context}items() {difference}")
     keys = [key for key, _ in actual]
     if keys != sorted(wanted):
         raise req.KEY_ORDER.broken(f"items() returned the keys {short(keys)}; expected key order")

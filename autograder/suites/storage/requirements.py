@@ -40,7 +40,7 @@ LINEARIZABLE = Requirement(
 THROUGHPUT = Requirement(
     VERSIONS,
     Kind.PROGRESS,
-    "The server handles at least 200 requests per second, so no method of the storage sleeps.",
+    "The server handles at least 200 requests per second.",
 )
 
 COMPLETE_FILE = Requirement(

@@ -42,6 +42,7 @@ async def test_full(cluster: Cluster) -> None:
     await store.put("k", "one", 0)
     before = content_of(disk)
     cluster.injected("the disk is almost full")
+    context = "the puts of 'k' and 'new' raised Unavailable on a full disk, but now "
     for capacity in range(len(before), len(before) + 5000, 163):
         disk.capacity = capacity
         await expect_error(
@@ -56,7 +57,7 @@ async def test_full(cluster: Cluster) -> None:
             "a put that doesn't fit on the disk",
             req.FULL_DISK,
         )
-        await expect_items(store, OLD, req.NO_EFFECT)
+        await expect_items(store, OLD, req.NO_EFFECT, context)
         if content_of(disk) != before:
             raise req.NO_EFFECT.broken(
                 f"{FILE} was changed by a put that didn't fit on the disk; expected no change"
@@ -123,7 +124,9 @@ async def open_on_failing_disk(cluster: Cluster, store: NodeStorage) -> None:
     opened = await store.opens()
     disk.failing = ()
     if opened:
-        await expect_items(store, OLD, req.READ_ERROR)
+        await expect_items(
+            store, OLD, req.READ_ERROR, "the storage opened despite a failed read, and "
+        )
         await store.close()
     disk.free_locks()  # a storage that failed to open may hold its lock until its process exits
     disk.failing = ("lock",)

@@ -106,7 +106,8 @@ class Attribution:
         if not self.monitored:
             lab = self.labs[0]
             return self._restate(
-                cause, f"(This ran on your {lab}/. If it passes on the fake, look first at {lab}/.)"
+                cause,
+                f"(This ran on your {lab}/. If the tests of {lab} pass, look first at this lab.)",
             )
         stalls = (find() for find in self.diagnoses) if is_timeout(error) else ()
         if stall := next(filter(None, stalls), None):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass, field
+from itertools import accumulate
 from typing import NamedTuple
 
 import msgspec
@@ -16,6 +17,7 @@ from autograder.testing import Cluster, Kind, Message, NodeFault, Requirement, V
 from labs.node.messages import DECODE_ERRORS
 
 _PROMPT, _SLOW, _SILENT = 1_000, 10_000, 4_000_000  # microseconds that a server takes to reply
+_NOTABLE = 100  # microseconds from which a message lists a phase of an operation
 
 
 class Body(msgspec.Struct, frozen=True):
@@ -154,6 +156,47 @@ class Wire:
             return Mistake(for_clerk)
         proof = f"{self.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
         return Mistake(for_server, proof, self.server)
+
+    def blame_pace(self, for_clerk: Requirement, for_server: Requirement) -> Mistake:
+        """Blame a low throughput like a delay, and show where a typical slow operation spent its time."""
+        ended = sorted((o for o in self.cluster.history if o.returned is not None), key=_duration)
+        if not ended:
+            return self.blame_delay(for_clerk, for_server, "")
+        totals = [*accumulate(map(_duration, ended))]
+        typical = ended[bisect_left(totals, totals[-1] / 2)]
+        names = sorted({operation.name for operation in ended})
+        times = {name: [_duration(o) for o in ended if o.name == name] for name in names}
+        means = ", ".join(f"{name} {_ms(sum(ts) / len(ts))}" for name, ts in times.items())
+        proof = (
+            f"Mean times: {means}. For example, {typical.client}'s {typical} took "
+            f"{_ms(_duration(typical))}{self._phases(typical)}."
+        )
+        return self.blame_delay(for_clerk, for_server, typical.client)._replace(proof=proof)
+
+    def _phases(self, operation: Operation) -> str:
+        calls = [call for call in self.calls if call.operation is operation]
+        if not (answered := [call for call in calls if call.reply_during(operation)]):
+            return ""
+        last = answered[-1]
+        received, at_server = last.received[0][0], (last.answered or 0) - (last.arrived or 0)
+        retry = f"request {calls.index(last) + 1} ({last.body.name})"
+        phases = {
+            "in the clerk before its first request": calls[0].sent - operation.invoked,
+            f"from request 1 ({calls[0].body.name}) to {retry}": last.sent - calls[0].sent,
+            "in the network": received - last.sent - at_server,
+            "at the server": at_server,
+            "in the clerk after the reply": (operation.returned or 0) - received,
+        }
+        shown = (f"{_ms(time)} {phase}" for phase, time in phases.items() if time >= _NOTABLE)
+        return f": {', '.join(shown)}"
+
+
+def _duration(operation: Operation) -> int:
+    return (operation.returned or 0) - operation.invoked
+
+
+def _ms(microseconds: float) -> str:
+    return f"{microseconds / 1000:.1f} ms"
 
 
 def _decode(message: Message) -> Body:

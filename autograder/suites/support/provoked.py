@@ -1,0 +1,28 @@
+"""The removal of warnings that a test provokes on purpose, which say nothing about a later failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from autograder.testing import Member
+
+_REJECTIONS = ("MalformedRequest: ", "NotSupported: ")
+
+
+@contextmanager
+def invalid_requests(server: Member) -> Iterator[None]:
+    """Omit from reports the warnings about the invalid requests that the test sends in the block.
+
+    The same warning about a valid request reveals a bug, such as a missing handler, so only the test
+    can tell the two apart. The full log keeps every warning.
+    """
+    first = len(server.notes)
+    try:
+        yield
+    finally:
+        server.notes[first:] = [
+            note
+            for note in server.notes[first:]
+            if note.kind != "advice" or not note.text.startswith(_REJECTIONS)
+        ]
