@@ -52,7 +52,7 @@ class Write(NamedTuple):
     maybe: bool
     sent: int = 0
     found: int = 0  # the key's version when the put arrived
-    retried: bool = False  # if so, `maybe` is what a correct clerk reports
+    retried: bool = False  # if so, `maybe` assumes a correct clerk
 
     @property
     def is_late(self) -> bool:
@@ -234,7 +234,7 @@ class Audit:
         return self._wire.cluster.members[operation.node].running
 
     def _blame(self, cause: Cause, proof: str, culprit: Operation | None = None) -> Mistake:
-        # The wire does not show what the student's own clerk has reported to the lock.
+        # The wire does not show the outcomes that the student's clerk has reported to the lock.
         at_fault = culprit.client if culprit and not _is_own_store(self._wire) else ""
         return Mistake(self._requirements[cause], f"{proof}.", at_fault)
 

@@ -1,4 +1,4 @@
-"""The removal of warnings that a test provokes on purpose, which say nothing about a later failure."""
+"""The removal of warnings that a test provokes on purpose, which cannot explain a later failure."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ def invalid_requests(server: Member) -> Iterator[None]:
     """Omit from reports the warnings about the invalid requests that the test sends in the block.
 
     The same warning about a valid request reveals a bug, such as a missing handler, so only the test
-    can tell the two apart. The full log keeps every warning.
+    can distinguish the two. The full log keeps every warning.
     """
     first = len(server.notes)
     try:
