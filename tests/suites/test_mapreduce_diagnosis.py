@@ -105,3 +105,47 @@ def test_other_messages_are_not_interpreted(
 )
 def test_a_deviation_passes_other_tests(edit: Edit, test: str, tmp_path: Path) -> None:
     assert run(tmp_path, edit, test).verdict is Verdict.PASS
+
+
+PARTS = "[bytearray() for _ in range(task.n_reduce)]"
+MAP, FULL_PATH = "map(task.file, contents)", "map(str(self._folder / task.file), contents)"
+READ = '(self._folder / f"mr-{x}-{task.number}").read_bytes()'
+READ_ALL = 'b"".join(path.read_bytes() for path in self._folder.glob(f"mr-{x}-*"))'
+DATA_BUGS = [
+    (MAP, "map(contents, task.file)", "received the file name"),
+    (MAP, "map(task.file, contents[:99])", ": 99 characters"),
+    (PARTS, "[bytearray()] * task.n_reduce", "identical contents"),
+    (PARTS, f"vars(self).setdefault('parts', {PARTS})", "emits for another input"),
+    ("_partition(key, task", "_partition(key + self.id, task", "two workers"),
+    ("_partition(key, task", "_partition(key + value, task", "the same worker"),
+    ("_encode_into((", "part.clear(); _encode_into((", "missing, such as"),
+    ("mr-{x}-{task.number}", "mr-{x}-0", "only to mr-*-0"),
+    (READ, READ_ALL, "in the output of reduce task 0"),
+    ("list[str]] = {}", "list[str]] = vars(self).setdefault('groups', {})", "ran after reduce"),
+    ("groups.setdefault(key, []).append(value)", "groups[key] = [value]", "pairs, but reduce on"),
+    ("in sorted(groups)", "in sorted(groups)[:-1]", "never called"),
+    ("format_line(*pair)", "format_line(pair[0], repr(pair[1]))", "returned"),
+]
+
+
+@pytest.mark.parametrize(("old", "new", "stage"), DATA_BUGS)
+def test_wrong_output_names_its_stage(old: str, new: str, stage: str, tmp_path: Path) -> None:
+    outcome = run(tmp_path, Edit(WORKER, old, new), "word_count")
+    assert stage in outcome.seen.partition("\n")[0]
+    assert outcome.is_unsafe
+    assert outcome.failure.files == (WORKER,)
+
+
+def test_a_wrong_file_name_is_not_an_early_reduce(tmp_path: Path) -> None:
+    outcome = run(tmp_path, Edit(WORKER, MAP, FULL_PATH), "reduces_wait_for_all_maps")
+    assert (outcome.failure.rule.number, outcome.is_unsafe) == (1, False)
+    assert "; expected 'book-0.txt'" in outcome.seen
+
+
+def test_an_ignored_report_is_described_as_late(tmp_path: Path) -> None:
+    done = "self._maps[request.number].state ="
+    edit = Edit(COORDINATOR, done, f"if not self._maps[request.number].is_assignable(): {done}")
+    seen = run(tmp_path, edit, "tasks_that_take_longer").seen
+    assert seen.startswith("coordinator2 assigned")
+    assert "report was late" in seen
+    assert "no longer running" not in seen

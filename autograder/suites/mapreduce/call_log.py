@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import math
 from collections.abc import Iterable, Iterator
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from autograder.suites.mapreduce import requirements as req
 from autograder.testing import Member
@@ -46,9 +46,23 @@ def read_calls(members: Iterable[Member], nonce: str) -> list[Call]:
     return sorted(calls, key=lambda call: call.begin)
 
 
+def read_arguments(members: Iterable[Member], nonce: str, kind: str) -> list[tuple[str, str, Any]]:
+    """Return the worker and both arguments of each call of `map` or `reduce` that logged them."""
+    prefix, found = f"@{nonce} {kind} received ", []
+    for member in members:
+        for text in (note.text for note in member.log if note.text.startswith(prefix)):
+            try:
+                name, data = json.loads(text.removeprefix(prefix))
+                found.append((member.id, str(name), data))
+            except (ValueError, TypeError, RecursionError):
+                continue  # not printed by the application
+    return found
+
+
 def _parse_lines(member: Member, nonce: str) -> Iterator[Line]:
+    prefixes = f"@{nonce} begin ", f"@{nonce} end "
     for note in member.log:
-        if note.kind == "out" and note.text.startswith(f"@{nonce} "):
+        if note.kind == "out" and note.text.startswith(prefixes):
             try:
                 _, event, kind, name = note.text.split(" ", 3)
                 yield Line(note.now / 1e6, event, kind, str(json.loads(name)))

@@ -54,6 +54,11 @@ def count_words(files: Mapping[str, str | bytes]) -> dict[str, str]:
     return {word: str(count) for word, count in counts.items()}
 
 
+def word_pairs(files: Mapping[str, str | bytes]) -> list[list[Pair]]:
+    """Return the pairs that a word count's `map` emits for each input."""
+    return [list(count_words({name: text}).items()) for name, text in files.items()]
+
+
 def many_words(cluster: Cluster, number: int, files: int = 1) -> dict[str, str]:
     """Generate identical inputs that contain about `number` distinct random words."""
     letters = "abcdefghijklmnopqrstuvwxyz"

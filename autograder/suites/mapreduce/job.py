@@ -19,7 +19,7 @@ from autograder.suites.mapreduce.diagnosis.evidence import (
     file_changes,
 )
 from autograder.suites.mapreduce.faults import OutputWatcher
-from autograder.suites.mapreduce.inputs import count_words
+from autograder.suites.mapreduce.inputs import Pair, count_words, word_pairs
 from autograder.suites.mapreduce.output import (
     WrongOutput,
     check_contents,
@@ -61,6 +61,7 @@ class Job(Workers):
         self.files = files
         self.inputs = list(files)  # the names that the coordinator receives
         self.n_reduce = n_reduce
+        self.pairs: list[list[Pair]] = []  # emitted by `app` for each input; only for diagnoses
         cluster.shares_folder = True
         self.watch = OutputWatcher(cluster, self.folder, n_reduce)
         self.done_at = math.inf  # when all output files were first seen
@@ -83,6 +84,9 @@ class Job(Workers):
         self.coordinator = await self.cluster.start(
             COORDINATOR, self._name("coordinator"), files=self.inputs, n_reduce=self.n_reduce
         )
+        if number := self.coordinator.id.removeprefix("coordinator"):
+            meaning = f"the coordinator of this test's job {number}, which has its own workers"
+            self.cluster.trace.glossary[self.coordinator.id] = meaning
         self.cluster.trace.watchers.append(self._snapshots)
         self.cluster.trace.diagnoses.append(self._find_cause)
         for _ in range(workers):
@@ -96,7 +100,9 @@ class Job(Workers):
         else:
             coordinators = [m for m in members.values() if m.program.path == COORDINATOR]
             is_own = coordinators[-1] is self.coordinator
-        evidence = Evidence(self, self.inputs, self.files, self.n_reduce, self._snapshots)
+        is_word_count = self.app is None and self.inputs == list(self.files)
+        pairs = word_pairs(self.files) if is_word_count else self.pairs
+        evidence = Evidence(self, self.inputs, self.files, self.n_reduce, self._snapshots, pairs)
         return find_cause(evidence, error) if is_own else None
 
     async def start_overlapping(self, kind: str) -> None:

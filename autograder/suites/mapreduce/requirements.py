@@ -29,6 +29,11 @@ VALID_TASKS = Requirement(
     "and there are `n_reduce` reduce tasks. Both are numbered from 0.",
 )
 MAPS_EVERY_INPUT = Requirement(TASKS, Kind.DEVIATION, "The app's `map` is called for every input.")
+MAP_ARGUMENTS = Requirement(
+    TASKS,
+    Kind.DEVIATION,
+    "`map` receives the file name exactly as it appears in `files`, and the whole, unchanged contents.",
+)
 RIGHT_VALUES = Requirement(
     TASKS,
     Kind.SAFETY,
@@ -47,6 +52,12 @@ OUTPUT_FORMAT = Requirement(
     FILES,
     Kind.SAFETY,
     "An output file has one line from `format_line` per key.",
+    "correct output",
+)
+OWN_PARTITION = Requirement(
+    FILES,
+    Kind.SAFETY,
+    "Map task X writes each pair to one file mr-X-Y, and mr-out-Y has only the keys in the files mr-*-Y.",
     "correct output",
 )
 SORTED_OUTPUT = Requirement(FILES, Kind.DEVIATION, "The lines of an output file are sorted by key.")
@@ -111,6 +122,11 @@ RUNS_ONCE = Requirement(
     "A task runs again only if it has not been reported complete, "
     "and ten seconds have passed since its latest assignment.",
 )
+ACCEPTS_LATE_REPORTS = Requirement(
+    TASK_TIMEOUT,
+    Kind.COST,
+    "A task that has been reported complete does not run again, however long it took.",
+)
 REPORTS_TASKS = Requirement(
     TASK_TIMEOUT,
     Kind.PROGRESS,
@@ -151,7 +167,7 @@ BOUNDED_MEMORY = Requirement(
 ONE_PARTITION = Requirement(
     PARTITIONING,
     Kind.SAFETY,
-    "Each key reaches exactly one reduce task, whichever worker emits it.",
+    "All map tasks write a key to the same single partition, and only that reduce task outputs it.",
     "correct output",
 )
 FILES_BEFORE_REPORT = Requirement(

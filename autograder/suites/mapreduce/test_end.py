@@ -30,7 +30,7 @@ async def check_complete_at_first_exit(cluster: Cluster, job: Job) -> None:
     """Wait for the coordinator or one of three workers to exit, and check the output at that moment."""
     try:
         await cluster.until(
-            lambda: len(job.running()) < 4, 120, "the coordinator or a worker exits"
+            lambda: len(job.running()) < 4, 120, f"{job.coordinator.id} or a worker exits"
         )
     except AssertionError as timeout:
         raise (req.COORDINATOR_EXITS if job.is_complete() else req.PROGRESSES).broken(

@@ -13,7 +13,7 @@ from autograder.suites.mapreduce.inputs import (
 )
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
-from autograder.suites.mapreduce.workers import make_app
+from autograder.suites.mapreduce.workers import APPS, make_app
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
@@ -32,6 +32,7 @@ async def test_any_text(cluster: Cluster) -> None:
     inputs["pairs-0"] += [("long", LONG_VALUE), ("nothing", ""), *[("often", "")] * KEY_REPEATS]
     files = {name: to_json(pairs) for name, pairs in inputs.items()}
     job = Job(cluster, files, n_reduce=12, app=make_app("pairs.py:Pairs", sort=True))
+    job.pairs = list(inputs.values())
     await job.start(2)
     await job.finish(
         expected_pairs_output(sorted(pair for pairs in inputs.values() for pair in pairs))
@@ -46,6 +47,7 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
     inputs = [[("key", str(cluster.random.random()))] * 2 for _ in range(12)]
     files = {f"input-{12 - n}": to_json(pairs) for n, pairs in enumerate(inputs)}
     job = Job(cluster, files, n_reduce=1, app=make_app("pairs.py:Pairs", sort=False))
+    job.pairs = inputs
     await job.start(3)
     for worker in job.workers:  # so that map tasks finish out of order
         cluster.slow(worker, 0.2)
@@ -65,9 +67,11 @@ async def test_inputs_as_they_are(cluster: Cluster) -> None:
         absolute: odd * 3,
         "empty": b"",
     }
-    job = Job(cluster, files, app=make_app("contents.py:Contents"), folder="job")
+    job = Job(cluster, files, folder="job")
+    job.use_logged_app(str(APPS / "contents.py:Contents"))
+    job.pairs = [[(name, text.decode(errors="replace"))] for name, text in files.items()]
     await job.start(2)
-    await job.finish({name: text.decode(errors="replace") for name, text in files.items()})
+    await job.finish(dict(pair for [pair] in job.pairs))
 
 
 @points(1)
@@ -121,8 +125,10 @@ async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     text = record_lines(cluster.random)
     job = Job(cluster, {"large": text}, n_reduce=10)
     job.app = make_app("records.py:Records", nonce=job.nonce)
+    expected = expected_records_output(text)
+    job.pairs = [list(expected.items())]
     await job.start(1)
-    await job.finish(expected_records_output(text))
+    await job.finish(expected)
     needed = job.memory(job.workers[0])
     req.BOUNDED_MEMORY.check(
         needed <= MEMORY_LIMIT,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.inputs import WORDS, texts
+from autograder.suites.mapreduce.inputs import WORDS, texts, word_pairs
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.support.marks import needs_crash_points
@@ -14,8 +14,9 @@ from autograder.testing import Cluster, enforces, points
 @enforces(1, 2)
 async def test_word_count(cluster: Cluster) -> None:
     """Three workers produce the correct word counts for eight inputs."""
-    app = {"$load": "mapreduce/apps/word_count.py:WordCount"}
-    job = Job(cluster, texts(cluster, 8), n_reduce=4, app=app)
+    job = Job(cluster, texts(cluster, 8), n_reduce=4)
+    job.use_logged_app("mapreduce/apps/word_count.py:WordCount")
+    job.pairs = word_pairs(job.files)
     await job.start(3)
     await job.finish()
     check_sorted(job.folder, job.n_reduce)
@@ -25,10 +26,11 @@ async def test_word_count(cluster: Cluster) -> None:
 @enforces(1, 2)
 async def test_inverted_index(cluster: Cluster) -> None:
     """Two workers produce a correct index of the inputs in which each word occurs."""
-    app = {"$load": "mapreduce/apps/inverted_index.py:InvertedIndex"}
-    job = Job(cluster, texts(cluster, 5, words=15), app=app)
+    job = Job(cluster, texts(cluster, 5, words=15))
+    job.use_logged_app("mapreduce/apps/inverted_index.py:InvertedIndex")
     await job.start(2)
     files = {name: text.split() for name, text in sorted(texts_of(job).items())}
+    job.pairs = [[(word, name) for word in dict.fromkeys(files[name])] for name in job.inputs]
     found = {word: [name for name in files if word in files[name]] for word in WORDS}
     await job.finish({w: f"{len(names)} {','.join(names)}" for w, names in found.items() if names})
 
@@ -38,16 +40,14 @@ async def test_inverted_index(cluster: Cluster) -> None:
 async def test_word_search(cluster: Cluster) -> None:
     """Two workers find the lines that contain a word, with their file names and line numbers."""
     word = cluster.random.choice([word for word in WORDS if word != "at"])
-    app = {"$load": "mapreduce/apps/word_search.py:WordSearch", "word": word}
     files = {name: text.replace(" at ", "\n") for name, text in texts(cluster, 3).items()}
-    job = Job(cluster, files, app=app)
+    job = Job(cluster, files)
+    job.use_logged_app("mapreduce/apps/word_search.py:WordSearch", word=word)
     await job.start(2)
-    lines = {
-        f"{name}:{number}": line
-        for name, text in files.items()
-        for number, line in enumerate(text.split("\n"), start=1)
-    }
-    await job.finish({place: line for place, line in lines.items() if word in line.split()})
+    for name, text in files.items():
+        lines = enumerate(text.split("\n"), start=1)
+        job.pairs.append([(f"{name}:{n}", line) for n, line in lines if word in line.split()])
+    await job.finish(dict(pair for pairs in job.pairs for pair in pairs))
 
 
 @points(2)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import check_no_repeats, first_end, max_concurrency
+from autograder.suites.mapreduce.diagnosis.data import wrong_name
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.testing import Cluster, enforces, points
@@ -62,6 +63,11 @@ async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
     await job.finish()
     last = max((first_end(job.runs("map"), name), name) for name in job.files)
     first = job.runs("reduce")[0]
+    if last[1] not in {call.name for call in job.runs("map")}:  # so the order is unknown
+        for call in job.runs("map"):
+            sentence = wrong_name(call.node, call.name, job.inputs)
+            req.MAP_ARGUMENTS.check(call.name in job.inputs, sentence, involved=(call.node,))
+        raise req.MAPS_EVERY_INPUT.broken(f"map never received the file name {last[1]!a}")
     req.MAPS_FIRST.check(
         first.begin > last[0],
         f"{first.task} started on {first.node} at {first.begin:.1f} s, before the map of {last[1]} "

@@ -38,6 +38,10 @@ class Workers:
         self.workers: list[Member] = []
         self.coordinator: Member
 
+    def use_logged_app(self, program: str, **settings: Any) -> None:
+        """Make new workers run an application whose arguments are logged for diagnoses."""
+        self.app = make_app("witness.py:Logged", nonce=self.nonce, program=program, **settings)
+
     async def add_worker(self, wild: float = 0.0, **naps: float) -> Member:
         """Start one more worker."""
         # Mounting replaces functions of `os` and `shutil`, which other hosts would not restore.

@@ -1,4 +1,4 @@
-"""A word count that logs the beginning and end of each call, and sleeps as the test specifies."""
+"""Applications that log their calls: a word count that also sleeps, and a wrapper for others."""
 
 import errno
 import json
@@ -7,11 +7,14 @@ import random
 import shutil
 import sys
 import time
+import zlib
 from collections import Counter
 from collections.abc import Iterator
 from contextvars import ContextVar
 from traceback import walk_stack
 from typing import Any
+
+from labs.node.hosts.load import load
 
 
 def mount(folder: str) -> None:
@@ -40,8 +43,38 @@ def mount(folder: str) -> None:
     shutil.copystat, shutil.copymode = map(unless_mounted, (shutil.copystat, shutil.copymode))
 
 
+def log_arguments(nonce: str, kind: str, name: object, data: object) -> None:
+    """Print a line such as `@nonce reduce received ["sea", ["2", "1"]]`, for arguments of any type."""
+    if kind == "map" and isinstance(data, str):
+        data = f"{len(data)} characters, checksum {zlib.crc32(ascii(data).encode()):08x}"
+    text = json.dumps([name, data], skipkeys=True, default=lambda v: f"<{type(v).__name__}>")
+    print(f"@{nonce} {kind} received {text}\n", end="")
+
+
+class Logged:
+    """The application that `program` names, with the arguments of its calls logged."""
+
+    _is_test_equipment = True  # omitted from the worker's recorded state
+
+    def __init__(self, nonce: str, program: str, **settings: Any) -> None:
+        self._nonce = nonce
+        self._app = load(program)(**settings)
+
+    def map(self, filename: str, contents: str) -> Any:
+        """See `App.map`."""
+        log_arguments(self._nonce, "map", filename, contents)
+        return self._app.map(filename, contents)
+
+    def reduce(self, key: str, values: list[str]) -> Any:
+        """See `App.reduce`."""
+        log_arguments(self._nonce, "reduce", key, values)
+        return self._app.reduce(key, values)
+
+
 class Witness:
     """A word count that prints lines such as `@nonce begin map "book-1.txt"`.
+
+    If it never sleeps, it also logs its arguments, which would distract from a test of timing.
 
     Args:
         nonce: A marker that distinguishes these lines from the student's output.
@@ -66,6 +99,7 @@ class Witness:
     def map(self, filename: str, contents: str) -> Iterator[tuple[str, str]]:
         """Emit each word with its count, and sleep after the first one."""
         self._log("begin", "map", filename)
+        self._log_arguments("map", filename, contents)
         counts = iter(Counter(contents.split()).items())
         for word, count in counts:
             yield word, str(count)
@@ -78,6 +112,7 @@ class Witness:
     def reduce(self, key: str, values: list[str]) -> str:
         """Sum the counts of a word."""
         self._log("begin", "reduce", key)
+        self._log_arguments("reduce", key, values)
         self._sleep("reduce", key)
         total = str(sum(map(int, values)))
         self._log("end", "reduce", key)
@@ -86,6 +121,10 @@ class Witness:
     def _log(self, event: str, kind: str, name: str) -> None:
         # A tagged line must be written in one piece; see `LineStream`.
         print(f"@{self._nonce} {event} {kind} {json.dumps(name)}\n", end="")
+
+    def _log_arguments(self, kind: str, name: str, data: object) -> None:
+        if not (self._naps or self._wild):
+            log_arguments(self._nonce, kind, name, data)
 
     def _sleep(self, kind: str, name: str) -> None:
         self._calls[kind] += 1

@@ -12,7 +12,7 @@ from autograder.cluster.errors import Unfinished
 from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis import files, liveness, scheduling
+from autograder.suites.mapreduce.diagnosis import data, files, liveness, scheduling
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
 from autograder.testing import Failure, Kind, NodeFault, Requirement, Violation
 
@@ -22,6 +22,8 @@ _Search = Callable[[Evidence], Iterator[Mistake]]
 _FALSE_MESSAGES = scheduling.invalid_task, files.wrong_report, files.early_report
 _LOST_DATA = *_FALSE_MESSAGES, scheduling.early_reduce, files.deleted_file
 _BAD_DATA = *_LOST_DATA, files.torn_file, files.shared_temporary, files.rewritten_in_place
+_MAP_SIDE = data.wrong_map_arguments, data.wrong_intermediates
+_PARTITIONS = data.copied_partitions, data.split_key, data.foreign_key
 _EXITS = *_FALSE_MESSAGES, scheduling.early_end, liveness.early_worker_exit
 _REPEATS = liveness.unreported_task, scheduling.early_reassignment, scheduling.early_repeat
 _STALLS = (
@@ -46,14 +48,16 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
     req.RUNS_ONCE: (*_FALSE_MESSAGES, *_REPEATS),
     req.MAPS_FIRST: _LOST_DATA,
     req.FILE_NAMES: _LOST_DATA,
-    req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, files.omitted_input),
+    req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, *_MAP_SIDE, data.wrong_reduce),
+    req.MAP_ARGUMENTS: (scheduling.invalid_task,),
+    req.MAPS_EVERY_INPUT: _LOST_DATA,
     req.ORDERED_VALUES: (scheduling.invalid_task,),
-    req.ONE_PARTITION: (scheduling.invalid_task, files.shared_temporary),
+    req.ONE_PARTITION: (scheduling.invalid_task, files.shared_temporary, *_PARTITIONS),
     req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary, files.rewritten_in_place),
     req.ATOMIC_FILES: (*_BAD_DATA, files.written_in_place),
 }
 # If the coordinator's messages were right, only the workers can have broken these.
-_ON_DATA = req.RIGHT_VALUES, req.ORDERED_VALUES, req.ATOMIC_FILES, req.FILE_NAMES
+_ON_DATA = req.RIGHT_VALUES, req.ORDERED_VALUES, req.ATOMIC_FILES, req.FILE_NAMES, req.MAP_ARGUMENTS
 _NO_EXCEPTION = "The program raises no unexpected exception."
 _NOT_FOUND = re.compile(r"FileNotFoundError: [^']*'(?:[^']*[/\\])?([^'/\\]+)'")
 # Exceptions that no earlier mistake explains.
@@ -119,9 +123,14 @@ def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
 
 
 def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
+    sentence, expected = mistake.sentence, mistake.requirement.expected
+    if run.coordinator != "coordinator":  # which is the ID of an earlier job's node
+        sentence = sentence.replace("the coordinator", run.coordinator)
+    is_on_data = run.steps and any(expected == each.expected for each in _ON_DATA)
+    by_worker = is_on_data or mistake.requirement in (req.ONE_PARTITION, req.OWN_PARTITION)
     return mistake.requirement.broken(
-        mistake_then_symptom(mistake.sentence, symptom),
+        mistake_then_symptom(sentence, symptom),
         at_fault=mistake.at_fault,
-        files=req.WORKER_FILES if run.steps and mistake.requirement in _ON_DATA else (),
+        files=req.WORKER_FILES if by_worker else (),
         involved=(*mistake.involved, run.coordinator),
     )

@@ -19,6 +19,7 @@ from autograder.suites.mapreduce.diagnosis.protocol import (
     read_step,
     read_steps,
 )
+from autograder.suites.mapreduce.inputs import Pair
 from autograder.suites.mapreduce.workers import Workers
 from autograder.testing import Event, Member, Requirement
 
@@ -96,6 +97,7 @@ class Evidence:
         contents: The inputs by name.
         n_reduce: The number of reduce tasks.
         snapshots: The files at earlier moments.
+        pairs: The pairs that `map` emits for each input, or none if they are unknown.
         not_found: The name of the file for which a worker raised `FileNotFoundError`, or "".
     """
 
@@ -104,6 +106,7 @@ class Evidence:
     contents: Mapping[str, str | bytes]
     n_reduce: int
     snapshots: Snapshots
+    pairs: list[list[Pair]]
     not_found: str = ""
 
     @property

@@ -15,6 +15,7 @@ from autograder.suites.mapreduce.inputs import count_words
 from autograder.suites.mapreduce.output import WrongOutput, check_contents
 
 _FEW_INPUTS = 8  # trying each input takes quadratic time
+_MANY_WORDS = 5  # with fewer in an input, another loss can give the same counts
 
 
 def deleted_file(run: Evidence) -> Iterator[Mistake]:
@@ -166,6 +167,8 @@ def unwritten_file(run: Evidence) -> Iterator[Mistake]:
 def omitted_input(run: Evidence) -> Iterator[Mistake]:
     """Find an input without which a word count's output would be right."""
     for number, name in enumerate(run.inputs if len(run.inputs) <= _FEW_INPUTS else ()):
+        if len(set(run.contents.get(name, "").split())) < _MANY_WORDS:
+            continue
         others = count_words({other: text for other, text in run.contents.items() if other != name})
         try:
             check_contents(run.job.folder, run.n_reduce, others)

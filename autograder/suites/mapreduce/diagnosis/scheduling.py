@@ -18,6 +18,7 @@ from autograder.suites.mapreduce.diagnosis.protocol import (
 )
 from autograder.suites.mapreduce.inputs import count_words
 
+_TIMEOUT = 10.0  # seconds
 # Times in seconds, with margins for the coordinator's own delays.
 _TOO_EARLY = 9.9  # for a reassignment
 _OVERDUE = 14.0  # the last chance for a worker that asks once a second
@@ -112,10 +113,11 @@ def early_reassignment(run: Evidence) -> Iterator[Mistake]:
             request = asked.get((step.worker, step.message.in_reply_to), step)
             workers = held.worker, step.worker
             if (report := reports.get(step.task)) and report.now < request.now:
+                late = _lateness(run, report)
                 yield Mistake(
-                    req.RUNS_ONCE,
+                    req.ACCEPTS_LATE_REPORTS if late else req.RUNS_ONCE,
                     f"{_assigned(step)}, although {report.worker}'s report of that task had "
-                    f"arrived at {report.now:.1f} s",
+                    f"already arrived at {report.now:.1f} s{late}",
                     run.coordinator if run.has_unique_names else "",
                     (report.worker, step.worker),
                 )
@@ -239,6 +241,18 @@ def _although(run: Evidence, task: Task, now: float, ends_phase: bool = True) ->
         [(repeated, times)] = counts.most_common(1)
         clues.append(f"it had received {times} reports for {repeated}")
     return f"{text} ({', and '.join(clues)})" if clues else text
+
+
+def _lateness(run: Evidence, report: Step) -> str:
+    """Describe a report that arrived after its task's timeout, or return ""."""
+    sent = [s for s in run.steps if s.sends(*ASSIGNMENTS) and s.task == report.task]
+    sent = [step for step in sent if step.now < report.now]
+    age = report.now - max((s.now for s in sent if s.worker == report.worker), default=report.now)
+    if age < _TIMEOUT:
+        return ""
+    text = f". That report was late: it came {age:.1f} s after the assignment to {report.worker}"
+    holder = sent[-1].worker
+    return text if holder == report.worker else f"{text}, and {holder} had the task by then"
 
 
 def _assigned(step: Step) -> str:
