@@ -92,12 +92,19 @@ def test_workbook_dates_on_every_sheet(tmp_path, options):
         (HEADER + "al,lock,,,2,5", "needs a reason"),
         (HEADER + "al,lock,,,2,5,Why", "more cells"),
         (HEADER + 'al,lock,,,2,"Why\ncy,lock,1 day', "unclosed"),
+        (HEADER + 'al,lock,,,2,"Why\ncy, lock, 1 day"', "'reason' may have an unclosed"),
+        (HEADER + "al,lock,1900-01-01 00:00:00", "48 hours"),
         ("al,lock,1 day\n" + HEADER, "to follow, a header"),
     ],
 )
 def test_errors(tmp_path, text, message):
     with pytest.raises(SettingsError, match=message):
         read(tmp_path, text)
+
+
+def test_a_reason_may_have_several_lines(tmp_path):
+    expected = in_toml('adjustments.al = {points = 2, reason = "Ill, excused by Jo, Monday"}')
+    assert read(tmp_path, HEADER + 'al,lock,,,2,"Ill, excused\nby Jo, Monday"') == expected
 
 
 def test_extra_columns_have_no_effect(tmp_path):

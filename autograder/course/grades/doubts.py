@@ -22,6 +22,7 @@ from autograder.course.grades.misplaced_work import (
     shared_uploads,
     stray_changes,
     ungraded_solutions,
+    work_in_backups,
 )
 from autograder.course.grades.mistyped_times import mistyped_due_date, mistyped_times
 from autograder.course.grades.policy import Hold
@@ -61,9 +62,13 @@ class Doubts:
             holds += ungraded_solutions(evidence, found) if loses_points else ()
         elif seen and not loses_points:
             is_archived = not (self.course / seen.batch / student).is_dir()
-            holds += seen.doubts if is_archived else ()
+            remedy = (
+                f"Restore {seen.batch}/{student}, or use confirm-time if you removed it on purpose"
+            )
+            holds += [each._replace(remedy=remedy) for each in seen.doubts if is_archived]
         else:
             holds += self._about_absence(student, loses_points)
+        holds += work_in_backups(evidence, student) if loses_points else ()
         holds += misdirected_uploads(evidence, student) if loses_points else ()
         if loses_points and (not found or evidence.main_platform):
             holds += self._loose_files

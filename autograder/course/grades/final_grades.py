@@ -7,6 +7,7 @@ nbgrader's score is the grade, provided that the two agree on the tests.
 from __future__ import annotations
 
 import math
+import os
 import shlex
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -35,6 +36,7 @@ from autograder.course.settings.course_toml import (
 from autograder.course.settings.nbgrader_dates import query_file
 from autograder.course.submissions.batches import batches_of, listed_batches, locate
 from autograder.course.submissions.import_log import read_log
+from autograder.course.submissions.students import file_name
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.shell import display_path
@@ -227,12 +229,16 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
             score = replace(score, penalty=0)
         is_absent = term.lab.assignment not in ledger.times.get(name, {})
         notes = ["nothing was submitted"] if is_absent else []
+        leftovers = ""
         if (
             name not in term.arrivals.located
             and (points := term.points.get(name))
             and points.has_files
         ):
             notes.append("the graded files were not found, so they were not checked for changes")
+            if not term.scores:
+                stem = term.directory / "students" / file_name(os.fsencode(name))
+                leftovers = f"{stem}.json and .html"
         if score.adjustments:
             total = f"{score.final:g} of {grade.max_points:g} points"
             notes.append(f"{total}: {score.tests:g} from tests, {score.adjustments}")
@@ -243,7 +249,14 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
         pending, note = " Also, ".join(grade.holds()), "; ".join(notes)
         pending = pending.replace(" STUDENT`", f" {shlex.quote(name)}`")
         yield FinalGrade(
-            name, grade.points, grade.max_points, pending, note, score.stale_cells > 0, is_absent
+            name,
+            grade.points,
+            grade.max_points,
+            pending,
+            note,
+            score.stale_cells > 0,
+            is_absent,
+            leftovers,
         )
 
 

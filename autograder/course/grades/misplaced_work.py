@@ -15,6 +15,8 @@ from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
 from autograder.course.lms.merging import lacking
 from autograder.course.submission_files import collect
+from autograder.course.submission_files.backups import find_backups, unwritten_files
+from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.selection import all_versions
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.findings import DISTANT_PAST
@@ -26,7 +28,7 @@ from autograder.course.submissions.receipts import (
     unchanged,
     work_digest,
 )
-from autograder.course.submissions.students import collect_own, is_real_directory
+from autograder.course.submissions.students import collect_own, is_real_directory, other_uploads
 from autograder.course.submissions.timestamps import TIMESTAMP, parse_date, timestamp_text
 from autograder.grading.fingerprints import is_handout_version
 
@@ -120,6 +122,18 @@ def ungraded_solutions(evidence: Evidence, found: Located) -> Iterator[Hold]:
         if _classes(text) & required and not (is_copy or _SET_ASIDE.search(name)):
             reason = f"another version of the code was graded instead of {name}"
             yield Hold(reason, f"Keep only the version that counts in {top}")
+
+
+def work_in_backups(evidence: Evidence, student: str) -> Iterator[Hold]:
+    """Yield a doubt for each required file whose code is only in a copy that is never graded."""
+    lab, found = evidence.lab, evidence.located.get(student)
+    usual = [batch / student / lab.assignment for batch in evidence.logs]
+    for top in filter(is_real_directory, [found.directory] if found else usual):
+        if files := unwritten_files(collect_own(top, lab).files, lab):
+            others = () if top.name == lab.assignment else other_uploads(top, lab)
+            contents = Contents(top, (), others, hidden=True)
+            for file, reason in find_backups(contents.files, contents.read, files, lab).items():
+                yield Hold(reason, f"If that code should count, save it as {top / Path(file).name}")
 
 
 def stray_changes(evidence: Evidence, found: Located) -> Iterator[Hold]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from datetime import datetime
+from itertools import islice
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -22,6 +23,9 @@ from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.roster_matching import Roster, words_of
 from autograder.course.lms.statuses import status_of
 from autograder.course.spreadsheets.cells import escape_cell
+from autograder.course.submission_files import collect
+from autograder.course.submission_files.backups import find_backups, unwritten_files
+from autograder.course.submission_files.directory import MAX_DIRECTORY_ENTRIES, PathParts
 from autograder.course.submissions.collection_times import last_collected, modified_at
 from autograder.course.submissions.findings import Doubt, Sighting, is_older
 from autograder.course.submissions.import_log import Unowned, read_log, write_log
@@ -154,15 +158,38 @@ class FindingsWriter:
         for each in outcomes:
             if each.student and each.submission:
                 owners[each.entry.parts[: len(each.submission.location) + 1]].add(each.student)
-        for each in outcomes:
-            if each.level >= Level.CHECK and not each.student:
-                parents = (each.entry.parts[:depth] for depth in range(1, len(each.entry.parts)))
-                students = next((owners[path] for path in parents if path in owners), set())
+        hidden: dict[str, list[tuple[int, Entry]]] = defaultdict(list)
+        for each in (each for each in outcomes if not each.student):
+            parents = (each.entry.parts[:depth] for depth in range(1, len(each.entry.parts)))
+            top = next((path for path in parents if path in owners), ())
+            students = owners.get(top, set())
+            for student in students:
+                hidden[student].append((len(top), each.entry))
+            if each.level >= Level.CHECK:
                 for student in students:
                     self._add(student, replace(self._doubt(student, each), since=self._time))
                 if not students:
                     unowned = Unowned([], each.reason, self._time)
                     self._log.unowned[short_path(each.entry.path)] = unowned
+        for student, entries in hidden.items():
+            self._check_backups(student, entries)
+
+    def _check_backups(self, student: str, skipped: list[tuple[int, Entry]]) -> None:
+        """Record work that is only in hidden files. Each entry comes with its submission's depth."""
+        listed = ((e.parts[depth:], e) for depth, top in skipped for e in top.hidden_files())
+        if not (entries := dict(islice(listed, MAX_DIRECTORY_ENTRIES))):
+            return
+
+        def read(path: PathParts, limit: int) -> bytes:
+            with entries[path].open() as opened:
+                return opened.read(limit)
+
+        lab, directory = self._lab, self._directory(student)
+        files = unwritten_files(collect(directory, lab).files, lab)
+        for file, reason in find_backups(entries, read, files, lab).items():
+            target = directory / Path(file).name
+            remedy = f"If that code should count, save it from the download as {target}"
+            self._add(student, Doubt(reason, remedy, missing=[file], since=self._time))
 
     def _code(self) -> dict[str, str]:
         """Return the digest of the code that was last imported for each of the download's students."""

@@ -37,6 +37,7 @@ class FinalGrade:
         note: An explanation of points that are not simply those of the tests.
         needs_review: Whether the instructor should look at the grade before uploading it.
         is_absent: Whether the grade is a zero because no submission was found.
+        leftovers: The result files, if they have outlived the submission.
     """
 
     student: str
@@ -46,6 +47,7 @@ class FinalGrade:
     note: str = ""
     needs_review: bool = False
     is_absent: bool = False
+    leftovers: str = ""
 
 
 class Change(NamedTuple):
@@ -193,7 +195,8 @@ def _match(
             shown = " and ".join(sorted(person.shown for person in owners))
             result.ambiguous.append(f"{grade.student} fits {shown}")
         else:
-            result.unknown.append(grade.student)
+            remedy = f": if this is no student, delete {grade.leftovers}, and grade again"
+            result.unknown.append(grade.student + (remedy if grade.leftovers else ""))
     for person, own in found.items():
         if len(own) > 1:
             names = " and ".join(grade.student for grade in own)

@@ -39,6 +39,9 @@ def read_checkoff_scores(file: Path, assignment: str) -> dict[str, float]:
             raise CourseError(
                 f"{file}: {student} has the score {text}. Write 85 for 85%, not 0.85."
             )
-        if scores.setdefault(student.removeprefix("'"), score) != score:
-            raise CourseError(f"{file}: {student} has two different scores for {assignment}.")
+        if (first := scores.setdefault(student.removeprefix("'"), score)) != score:
+            raise CourseError(
+                f"{file}: {student} has two different scores for {assignment}: "
+                f"{first:g} and {score:g}. Keep only the row that counts."
+            )
     return scores

@@ -72,6 +72,12 @@ def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> dateti
             zone = zone or due.tzinfo or UTC
             due = _localize(_wall_clock(due, zone) + days * DAY, zone)
         return due + timedelta(hours=amounts["hour"], minutes=amounts["minute"])
+    if str(value).startswith(
+        ("1899-", "190")
+    ):  # a spreadsheet stores 48:00 as a date near its epoch
+        raise ValueError(
+            'the cell looks like hours and minutes. Write a duration such as "48 hours"'
+        )
     if not isinstance(value, date) and not _TIME.fullmatch(str(value).strip()):
         raise ValueError(
             f'expected "2 days", "36 hours" or a time such as "2026-11-09 23:59", not {value!r:.60}'

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Mapping
 from datetime import datetime, tzinfo
 from pathlib import Path
 
+from autograder.catalog import assignment_named
 from autograder.course.settings.deadlines import parse_duration, parse_extension, parse_time
 from autograder.course.settings.policy import (
     ENTER_DUE,
@@ -65,12 +66,25 @@ def _is_extra(column: str) -> bool:
     return bool(_IDENTITY.fullmatch(column) or _NOTE.fullmatch(column))
 
 
+def _may_hide_cells(column: str, cell: str) -> bool:
+    """Return whether a cell may have swallowed others. Only prose may have several lines."""
+    if len(cell.splitlines()) < 2:
+        return column != "reason" and bool(_REST_OF_ROW.search(cell))
+    if column != "reason" and not _NOTE.fullmatch(column):
+        return True
+    fields = (each.strip(' "').lower() for each in re.split(r"[,;\r\n]", cell))
+    return bool(re.search(r"[,;]\S|\t|[,;] +[,;]", cell)) or any(map(assignment_named, fields))
+
+
 def _check_cells(row: Record) -> None:
     """Raise `ValueError` if an entry, or a part of one, may have slipped into another cell."""
     previous = ""
     for name, cell in row.items():
-        if len(cell.splitlines()) > 1 or (name != "reason" and _REST_OF_ROW.search(cell)):
-            raise ValueError("a cell has a line break, or an unclosed quotation mark")
+        if _may_hide_cells(name, cell):
+            raise ValueError(
+                f"the column {name!r} may have an unclosed quotation mark. "
+                "Close it, or write the cell on one line"
+            )
         is_decimal = previous == "adjustment" and _is_extra(name) and re.fullmatch(r"\d\d?", cell)
         if is_decimal and row[previous]:
             raise ValueError(f"{row[previous]},{cell} may be one number. Move the column {name!r}")
@@ -116,4 +130,7 @@ def _entries(
             raise ValueError(f"expected points such as 5 or -2.5, not {points!r:.60}")
         if not reason or reason.isdigit():  # digits remain of an unquoted decimal comma
             raise ValueError("an adjustment needs a reason, which the student reads")
-        yield "adjustments", Adjustment(float(points.replace(",", ".")), reason)
+        yield (
+            "adjustments",
+            Adjustment(float(points.replace(",", ".")), " ".join(reason.splitlines())),
+        )
