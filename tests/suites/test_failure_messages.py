@@ -54,7 +54,7 @@ def test_an_early_return_is_reported_with_the_replies_that_arrived(tmp_path: Pat
     root = apply(read(HERE / "quorum/unchanged_put_is_skipped.toml"), SOLUTIONS, tmp_path / "root")
     seen = run_on(root, suite_of("quorum")["test_put_waits_for_w_replicas"], host="inline").seen
     assert "returned although only n1 could receive its Store: " in seen
-    assert "had answered its Query, and no replica its Store; expected" in seen
+    assert "had answered its Query, and it had sent no Store; expected" in seen
 
 
 def test_the_plainest_case_has_a_label(tmp_path: Path) -> None:

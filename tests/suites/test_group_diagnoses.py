@@ -24,6 +24,9 @@ DROPS_ERRORS = edited(RSM, "future.set_exception(rejection)", "return")
         (DROPS_ERRORS, "follower_does_nothing", "5"),
         (FOLLOWER_SKIPS, "snapshot_takes_the_place_of_all", "Linearizability"),
         (stored("shards/copied_and_switched"), "shard_travels_back_and_forth", "2"),
+        (stored("raft/follows_only_its_candidate"), "rules_after_a_snapshot", "4"),
+        (stored("twopc/snapshot_omits_read_locks"), "shared_read_locks", "5"),
+        (stored("twopc/snapshot_is_merged"), "snapshot_replaces_the_state", "5"),
     ],
 )
 def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp_path):
@@ -31,3 +34,52 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
     outcome = run_on(root, suite_of(mutant.lab)[f"test_{test}"], USUAL_SEED, host="inline")
     assert outcome.failure.rule.key == rule, outcome.seen
     assert outcome.failure.at_fault
+
+
+@pytest.mark.parametrize(
+    ("mutant", "test", "fact"),
+    [
+        (
+            edited("raft/raft.py", "self._restart_timer()\n        if not", "if not"),
+            "tries_again",
+            "no RequestVote with a new term in the remaining",
+        ),
+        (
+            edited("raft/raft.py", ">= own_last", "> own_last"),
+            "one_vote_a_term",
+            "empty like its own",
+        ),
+        (
+            edited(
+                "raft/log.py",
+                "tuple(self._entries[index - self.snapshot_index :])",
+                "tuple(self._entries[index:])",
+            ),
+            "killed_at_a_snapshot",
+            "is missing after compact(",
+        ),
+        (
+            edited("replicated/once.py", "-{node.random.getrandbits(64):016x}", ""),
+            "retry_is_the_same_operation",
+            "Two clerks used the same name",
+        ),
+        (
+            edited("shards/server.py", "config > self._shards", "config >= self._shards"),
+            "log_says_when_a_shard_leaves",
+            "a duplicate Install(config=2) at B.",
+        ),
+        (
+            edited(
+                "twopc/coordinator.py",
+                "asyncio.gather(*(self._send_until_acknowledged(group, request) for group in groups))",
+                "self._send_until_acknowledged(groups[0], request)",
+            ),
+            "decision_is_resent",
+            "sent only to A, never to B",
+        ),
+    ],
+)
+def test_a_failure_states_the_step_that_preceded_it(mutant, test, fact, tmp_path):
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of(mutant.lab)[f"test_{test}"], USUAL_SEED, host="inline")
+    assert fact in outcome.seen

@@ -122,10 +122,14 @@ class Monitor:
         """Describe the replies that an operation has received."""
         self._read_trace()
         stored = set[str]().union(*operation.acknowledged.values())
-        queried, acknowledged = (
-            rules.names(n) or "no replica" for n in (operation.replies, stored)
+        calls = (call for call in self._calls.values() if operation in call.operations)
+        phases = {"Query" if call.stored is None else "Store" for call in calls}
+        return ", and ".join(
+            f"{rules.names(replicas) or 'no replica'} had answered its {phase}"
+            if phase in phases
+            else f"it had sent no {phase}"
+            for phase, replicas in (("Query", {*operation.replies}), ("Store", stored))
         )
-        return f"{queried} had answered its Query, and {acknowledged} its Store"
 
     # ---- messages --------------------------------------------------------------------------------
 

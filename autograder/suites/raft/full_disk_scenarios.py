@@ -267,8 +267,7 @@ async def timeout_on_a_full_disk(harness: Harness) -> None:
             )
     await harness.next(
         RequestVote,
-        what="n1's disk has space again, but it did not start an election",
-        unmet=req.RESUMES,
+        what="n1 heard from no leader once its disk had space again, but did not start an election",
     )
 
 

@@ -63,13 +63,16 @@ class Harness(ScriptedPeers):
         self._leader: Leader | None = None  # the leader whose entries the server accepted last
         self._reports: list[list[Any]] = []
         self._numbers = count(1)
+        self._voted_for: dict[int, str] = {}  # by term
+        self._snapshot_at_append = 0  # `_snapshot_end` when the server last accepted entries
+        self._restarted_since_append = False
         cluster.trace.watchers.append(self._on_event)
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "start":
             self._reports = []
         elif event.kind == "crash":
-            self.restarted = True
+            self.restarted = self._restarted_since_append = True
         elif event.kind == "told":
             report = msgspec.json.decode(event.detail)
             self._reports.append(report)
@@ -81,6 +84,10 @@ class Harness(ScriptedPeers):
     async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, update `log` if the server accepts it, and return the reply."""
         reply = await super().ask(peer, request, timeout)
+        if isinstance(reply, Vote) and reply.vote_granted:
+            self._voted_for[request.term] = peer
+        elif isinstance(request, AppendEntries) and request.entries and reply.success:
+            self._snapshot_at_append, self._restarted_since_append = self._snapshot_end, False
         if reply.term <= request.term and accepted(reply):
             self.log.receive(request)
             self.compacted = max(self.compacted, self.log.installed)
@@ -111,28 +118,41 @@ class Harness(ScriptedPeers):
     ) -> None:
         """Send `AppendEntries` whose previous entry the server has acknowledged, and require success."""
         reply = await self.append(peer, term, *entries, after=after, commit=commit)
-        acknowledged = ", because it had acknowledged that entry" if after[0] else ""
-        if not reply.success:
-            raise self._wrong_rejection(reply, term, after[0]).broken(
-                f"n1 replied {reply} to AppendEntries of term {term} with "
-                f"{wire.describe_previous(after)}; expected success{acknowledged}",
-                details={"index": after[0]},
-            )
-
-    def _wrong_rejection(self, reply: Appended, term: int, previous: int) -> Requirement:
-        """Classify a rejection, which shows a lost entry only if it asks for that entry again."""
+        if reply.success:
+            return
+        index = after[0]
+        reason = ", because it had acknowledged that entry" if index else ""
         if reply.term != term:
-            return req.FOLLOWS if reply.term > term else req.ADOPTS_TERM
-        if self._snapshot_end and previous <= self._snapshot_end:
-            return req.ACCEPTS_AFTER_SNAPSHOT
-        return self._lost_entries() if 0 < reply.next_index <= previous else req.ACCEPTS_ENTRIES
-
-    def _lost_entries(self) -> Requirement:
-        return (
-            req.KEEPS_ENTRIES_DESPITE_FAULTS
-            if self.restarted or self._snapshot_end
-            else req.KEEPS_ENTRIES
+            unmet = req.FOLLOWS if reply.term > term else req.ADOPTS_TERM
+        elif self._snapshot_end < index and 0 < reply.next_index <= index:
+            unmet, loss = self._lost_entry(index)  # the server asks for the entry again
+            reason += loss
+        elif self._voted_for.get(term, peer) != peer:
+            unmet = req.ACCEPTS_ENTRIES
+            reason += f"\nThe leader is {peer}, and n1 had voted for {self._voted_for[term]}."
+        elif self._snapshot_end and index <= self._snapshot_end:
+            unmet = req.ACCEPTS_AFTER_SNAPSHOT
+        else:
+            unmet = req.ACCEPTS_ENTRIES
+        raise unmet.broken(
+            f"n1 replied {reply} to AppendEntries of term {term} with "
+            f"{wire.describe_previous(after)}; expected success{reason}",
+            details={"index": index},
         )
+
+    def _lost_entry(self, index: int) -> tuple[Requirement, str]:
+        """Return the requirement for a missing entry, and a line on a snapshot since the last append."""
+        end = self._snapshot_end
+        if self._snapshot_at_append < end < index:
+            step = (
+                f"InstallSnapshot up to {end}" if end == self.log.installed else f"compact({end})"
+            )
+            if self._snapshot_at_append:
+                step += f" on a log that already had a snapshot up to {self._snapshot_at_append}"
+            if self._restarted_since_append:
+                step += ", and a restart"
+            return req.KEEPS_ENTRIES_AFTER_SNAPSHOT, f"\nEntry {index} is missing after {step}."
+        return req.KEEPS_ENTRIES_DESPITE_FAULTS if self.restarted or end else req.KEEPS_ENTRIES, ""
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:
         """Make n2 the leader of a new term, append commands to the server's log, and return that term.
@@ -296,9 +316,10 @@ class Harness(ScriptedPeers):
         """Check that the server's log ends where `log` does."""
         last = await self.last_entry()
         if last != self.log.last:
-            raise self._wrong_last_entry(last).broken(
+            unmet, loss = self._wrong_last_entry(last)
+            raise unmet.broken(
                 f"n1's RequestVote shows that its log ends with {describe_entry(last)}; expected "
-                f"{describe_entry(self.log.last)}, given the requests that it accepted",
+                f"{describe_entry(self.log.last)}, given the requests that it accepted{loss}",
                 details={
                     "index": last[0],
                     "other_index": self.log.last[0],
@@ -306,10 +327,12 @@ class Harness(ScriptedPeers):
                 },
             )
 
-    def _wrong_last_entry(self, last: tuple[int, int]) -> Requirement:
+    def _wrong_last_entry(self, last: tuple[int, int]) -> tuple[Requirement, str]:
         if 0 < self._snapshot_end == self.log.last[0]:
-            return req.LOG_AFTER_SNAPSHOT
-        return self._lost_entries() if last[0] >= 0 and self.log.has(*last) else req.MERGES_ENTRIES
+            return req.LOG_AFTER_SNAPSHOT, ""
+        if last[0] >= 0 and self.log.has(*last):
+            return self._lost_entry(last[0] + 1)
+        return req.MERGES_ENTRIES, ""
 
     async def compact(self) -> None:
         """Make the server take a snapshot of all committed commands, unless it has one."""

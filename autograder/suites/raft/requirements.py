@@ -1,7 +1,7 @@
 """The rules of the `raft` handout, and the requirements that the suite's checks cite.
 
-A rule of the paper's Figure 2 cites the invariant that it protects. A check after a restart or a
-snapshot cites that invariant too, unless it can tell that the restart or the snapshot did the harm.
+A rule of the paper's Figure 2 cites the invariant that it protects, if the mistake is unsafe. A check
+after a restart or a snapshot cites that invariant too, unless it can tell that this event did the harm.
 """
 
 from autograder.failure import INVARIANTS
@@ -74,6 +74,17 @@ KEEPS_LEADING = Requirement(
     Kind.PROGRESS,
     "A leader that reaches a majority stays the leader until it sees a later term.",
 )
+ADOPTS_TERM = Requirement(
+    ELECTIONS,
+    Kind.DEVIATION,
+    "A server that sees a later term in a request or a reply first adopts that term and becomes a "
+    "follower (Figure 2).",
+)
+REJECTS_OLD_TERM = Requirement(
+    ELECTIONS,
+    Kind.DEVIATION,
+    "A server rejects a request of an earlier term, and replies with its own term (Figure 2).",
+)
 ELECTION_COST = Requirement(
     ELECTIONS,
     Kind.COST,
@@ -100,7 +111,7 @@ FOLLOWS = Requirement(
 STABLE_LEADER = Requirement(
     HEARTBEATS,
     Kind.PROGRESS,
-    "Without faults, the leader's heartbeats prevent any further election.",
+    "Without faults, no server starts another election: neither a follower nor the leader itself.",
 )
 
 # ---- rule 3 --------------------------------------------------------------------------------------
@@ -281,17 +292,6 @@ ONE_VOTE_DESPITE_FAULTS = _safety(
     "keeps it across a restart or a failed write (rule 6).",
 )
 TERM_NEVER_DECREASES = _safety(ELECTION_SAFETY, "A server's term never decreases.")
-ADOPTS_TERM = Requirement(
-    ELECTION_SAFETY,
-    Kind.DEVIATION,
-    "A server that sees a later term in a request or a reply first adopts that term and becomes a "
-    "follower.",
-)
-REJECTS_OLD_TERM = Requirement(
-    ELECTION_SAFETY,
-    Kind.DEVIATION,
-    "A server rejects a request of an earlier term, and replies with its own term.",
-)
 
 # ---- Log Matching --------------------------------------------------------------------------------
 
@@ -332,6 +332,11 @@ KEEPS_ENTRIES_DESPITE_FAULTS = _safety(
     LEADER_COMPLETENESS,
     "A server keeps every entry that it has acknowledged, even across a restart or a snapshot, "
     "unless the current leader sends a conflicting one.",
+)
+KEEPS_ENTRIES_AFTER_SNAPSHOT = _safety(
+    LEADER_COMPLETENESS,
+    "A snapshot removes only the entries up to its index. The acknowledged entries after it stay in "
+    "the log, in memory and on disk.",
 )
 REJECTS_OLD_LEADER = _safety(
     LEADER_COMPLETENESS, "A server accepts no AppendEntries from the leader of an earlier term."

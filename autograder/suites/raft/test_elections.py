@@ -95,9 +95,12 @@ async def test_tries_again(cluster: Cluster) -> None:
         )
     waits = [later - earlier for earlier, later in pairwise([0.0, *times])]
     if max(waits) >= MAX_ELECTION_TIMEOUT + MARGIN:
+        n = waits.index(max(waits))
+        event = f"n1's election for term {terms[n - 1]} got no replies" if n else "n1 had no leader"
         raise req.STARTS_ELECTION.broken(
-            f"n1 started {len(elections)} elections that got no replies, and once waited "
-            f"{max(waits):.3f} s for a new term; expected at most {MAX_ELECTION_TIMEOUT:g} s"
+            f"{event}, and it sent no RequestVote with a new term in the "
+            f"{'remaining' if n == len(terms) else 'next'} {waits[n]:.1f} s of the test; expected one "
+            f"within {MAX_ELECTION_TIMEOUT:g} s"
         )
     for peer in harness.peers:
         last = max((each.now for each in harness.received if each.peer == peer), default=0.0)
@@ -240,7 +243,8 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
     vote = await harness.vote("n2", harness.next_term())
     if not vote.vote_granted:
         raise req.GRANTS_VOTE.broken(
-            f"n1 replied {vote} to the very first candidate; expected it to grant the vote"
+            f"n1 replied {vote} to the very first candidate, whose log is empty like its own; "
+            "expected it to grant the vote"
         )
     await vote_scenarios.one_vote(harness, nothing)
     for become in cases(cluster, term_scenarios.ACTIVE_ROLES):

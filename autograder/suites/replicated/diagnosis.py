@@ -17,6 +17,7 @@ from autograder.suites.support.exchanges import (
     Exchange,
     describe_attempts,
     find_exchange,
+    find_wrong_id,
     read_exchanges,
 )
 from autograder.suites.support.requests import (
@@ -233,6 +234,9 @@ def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
     else:
         requirement = req.OPERATION_ONCE if operation.name == "append" else req.LINEARIZABLE
     at_fault = operation.client if requirement.rule == req.CLERK else ""
+    if requirement.rule == req.EXACTLY_ONCE and (mistake := find_wrong_id(cluster, operation)):
+        at_fault, description = mistake
+        message += f"\n{description}"
     return requirement.broken(message, error.evidence, at_fault=at_fault)
 
 

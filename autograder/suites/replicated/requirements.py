@@ -214,8 +214,8 @@ RESTORES_TABLE = Requirement(
 OPERATION_ONCE = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,
-    "Each operation has its own client name and number, which its retries share, and the servers "
-    "execute it once.",
+    "Each operation has its own client name and number, which its retries share. The servers "
+    "execute it once, and give a retry the original's result.",
     "exactly-once execution",
 )
 ACCEPTS_LATEST = Requirement(

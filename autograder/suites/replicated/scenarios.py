@@ -209,9 +209,11 @@ async def entries_outlive_the_term(group: KVGroup) -> None:
 
 async def leader_is_reelected(group: KVGroup) -> None:
     """Check that a request of an earlier term fails, and does not affect the next one at its index."""
-    for at_once in cases(
-        group.cluster, {"the next entry waits": False, "it commits at once": True}
-    ):
+    commits = {
+        "nothing commits after the reelection": False,
+        "a new put commits at the same index": True,
+    }
+    for at_once in cases(group.cluster, commits):
         key = group.new_key()
         for args in (("put", key, "lost", 0), ("get", key)):
             lost = await group.send(*args)

@@ -8,6 +8,7 @@ from dataclasses import replace
 from typing import Any
 
 from autograder.checkers import MAYBE, Operation
+from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import shard_of
@@ -24,12 +25,14 @@ from autograder.suites.support.requests import (
     UNAVAILABLE,
     WRONG_GROUP,
     RequestFailed,
+    describe,
     is_result,
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.testing import Cluster, Requirement, Violation
 
 _STEPS = "freeze", "install", "delete"
+_MAX_CHANGES = 4  # that a failure lists
 _RESTORED = (
     " A snapshot must preserve the state for this, and `restore` must replace all older state."
 )
@@ -64,9 +67,35 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     requirement = _server_requirement(error, exchange, earlier)
     if earlier and earlier[0].arrived < exchange.restored:
         requirement = replace(requirement, expected=requirement.expected + _RESTORED)
+    message = f"{error}{_describe_changes(exchange, earlier)}"
     return requirement.broken(
-        str(error), at_fault=route.server, involved=[route.client], details={"shard": shard}
+        message, at_fault=route.server, involved=[route.client], details={"shard": shard}
     )
+
+
+def _describe_changes(exchange: Exchange, earlier: list[Exchange]) -> str:
+    """Return a line with the last puts and steps before a request, or "" if there were none."""
+    changes = [each for each in _answered(earlier) if each.request.type != "get"]
+    names = ", ".join(_describe_change(each, changes) for each in changes[-_MAX_CHANGES:])
+    return names and f"\nBefore it, shard {_shard(exchange)} last got, in order: {names}."
+
+
+def _describe_change(change: Exchange, others: list[Exchange]) -> str:
+    body, group = change.request.body, _group(change)
+    if change.request.type == "put":
+        error = f" ({describe(change.reply['code'])})" if change.reply.get("code") else ""
+        kind = "retried put" if _is_retry(change, others) else "put"
+        return f"a {kind} of {short(body['value'])} at {group}{error}"
+    name = f"{change.request.type.title()}(config={body['config']}) at {group}"
+    if not _is_old(change, others):
+        return name
+    own = (each for each in others if each.arrived < change.arrived and _group(each) == group)
+    is_late = any(each.request.body.get("config", 0) > body["config"] for each in own)
+    return f"a {'late' if is_late else 'duplicate'} {name}"
+
+
+def _answered(exchanges: list[Exchange]) -> list[Exchange]:
+    return [each for each in exchanges if each.reply.get("code") not in (UNAVAILABLE, DEPOSED)]
 
 
 def _server_requirement(
@@ -80,7 +109,7 @@ def _server_requirement(
         return req.ACKNOWLEDGES_OLD if _is_old(exchange, earlier) else req.ACKNOWLEDGES
     if has_result and exchange.request.type == "get" and not exchange.places("submitted"):
         return req.RESULT_FROM_LOG
-    answered = [each for each in earlier if each.reply.get("code") not in (UNAVAILABLE, DEPOSED)]
+    answered = _answered(earlier)
     recent = _since_last_get(exchange, answered)
     own = [each for each in recent if _group(each) == _group(exchange)]
     old = own[-1].request.type if own and _is_old(own[-1], answered) else ""
@@ -111,7 +140,9 @@ def _wrong_data(
     installs = (e for e in recent if e.request.type == "install" and not _is_old(e, earlier))
     has_moved = any(installs) and any(each.request.type == "freeze" for each in earlier)
     has_retry = any(_is_retry(each, earlier) for each in recent)
-    if any(_is_old(each, earlier) for each in recent) and not has_retry:
+    if any(_is_old(each, earlier) for each in recent):
+        if has_retry:
+            return req.LATEST_DATA
         return req.KEEPS_FROZEN_DATA if has_moved else req.IGNORES_OLD_STEP
     if has_moved or has_retry:
         return req.MOVES_DATA if has_moved else req.PUT_ONCE

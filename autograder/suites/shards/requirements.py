@@ -102,6 +102,13 @@ KEEPS_FROZEN_DATA = Requirement(
     "late.",
     "the durability of shards",
 )
+LATEST_DATA = Requirement(
+    LINEARIZABILITY,
+    Kind.SAFETY,
+    "A key reflects each successful put once, even after a retried put and a duplicate or late step "
+    "of a move.",
+    "linearizability",
+)
 STORE_RESULT = Requirement(
     LINEARIZABILITY,
     Kind.SAFETY,

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from autograder.checkers import Operation
+from autograder.suites.support.pending import operation_name
 from autograder.testing import Cluster, Event, Message
 from labs.node import KeyDoesNotExist, PreconditionFailed
 
@@ -122,6 +123,33 @@ def find_exchange(exchanges: list[Exchange], route: Route) -> Exchange | None:
     return next(
         (each for each in later if (each.request.src, each.request.dest) == route[:2]), None
     )
+
+
+def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str] | None:
+    """Find a write to an operation's key whose client name and number were reused or changed.
+
+    Return its clerk and a description.
+    """
+    history = [*cluster.history]
+    writes: dict[str, Operation] = {}  # the first one with each ID
+    ids: dict[int, str] = {}  # the first ID of each write, by its position in the history
+    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
+        position = message.operation
+        if message.type not in ("put", "append") or position is None or position >= len(history):
+            continue
+        write, body = history[position], message.body
+        if write.args[:2] != (body.get("key"), body.get("value")):
+            continue
+        id = f"client name {body.get('client')!r:.60} and number {body.get('number')!r:.30}"
+        other, first_id = writes.setdefault(id, write), ids.setdefault(position, id)
+        if write.args[:1] != failed.args[:1] or (other is write and first_id == id):
+            continue
+        name, other_name = (operation_name(e.client, e.name, *e.args) for e in (write, other))
+        if other is write:
+            return write.client, f"{name} was sent with {first_id}, and again with {id}."
+        shared = "" if other.client == write.client else "Two clerks used the same name: "
+        return write.client, f"{shared}{other_name} and {name} were both sent with {id}."
+    return None
 
 
 def describe_attempts(cluster: Cluster, operation: Operation) -> str:

@@ -42,7 +42,7 @@ class Interleaving:
         for _ in rounds:
             for _ in range(_STEPS):
                 await self._step()
-            await self._tc.interrupt()
+            await self._tc.interrupt(is_random=True)
             await self._check(_KEYS)
         for transaction in [*self._prepared]:
             await self._decide(transaction)

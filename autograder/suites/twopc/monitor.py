@@ -114,8 +114,8 @@ class Monitor:
                         begin,
                         f"{transaction} is still open at {group}, where it "
                         f"{list_accesses(transaction, group)}, {limit:g} s after {since}{outage}: "
-                        f"{self._progress(transaction, group)}; expected the coordinator to resend the "
-                        "decision, which releases the locks, until it is acknowledged (rule 8)",
+                        f"{self._progress(transaction, group)}; expected {group} to receive and "
+                        "acknowledge the decision, which releases the locks (rule 8)",
                     )
 
     def stalled(self, transaction: Transaction, usual: Requirement) -> Requirement:
@@ -159,7 +159,14 @@ class Monitor:
             )
         decision = self.decisions.get(transaction)
         known = f", although {decision}" if decision else ""
-        return f"{group} was sent Prepare but has received no Commit or Abort{known}"
+        if group in transaction.last_sent:
+            ago = self._cluster.now - transaction.last_sent[group] / 1e6
+            sent = f"the decision was last sent to it {ago:.1f} s ago"
+        elif others := " and ".join(transaction.last_sent):
+            sent = f"the decision was sent only to {others}, never to {group}"
+        else:
+            sent = "no decision was sent to any group"
+        return f"{group} was sent Prepare but has received no Commit or Abort{known}; {sent}"
 
     def _on_event(self, event: Event) -> None:
         sighting = self.ledger.observe(event)

@@ -54,11 +54,16 @@ class ParticipantMonitor:
 
     It assumes that a request takes effect as soon as it reaches any server, so it reports only replies
     that no order of the concurrent requests allows. The ledger must observe each event first.
+
+    Attributes:
+        passed_without_faults: Whether an earlier variant has run the same requests under one leader.
     """
 
     def __init__(self, cluster: Cluster, ledger: Ledger, group: Group) -> None:
         self._cluster, self._ledger, self._group = cluster, ledger, group
+        self.passed_without_faults = False
         self._servers = {*group.names}
+        self._restored: set[str] = set()  # the servers that have restored a snapshot
         self._arrivals: dict[tuple[str, str, int | None], _Arrival] = {}
         self._elections: Counter[str] = Counter()
         self._latest: dict[str, int] = {}  # the highest number of each client that has arrived
@@ -78,7 +83,12 @@ class ParticipantMonitor:
         if broken in (req.VOTES_YES, req.READABLE, req.RELEASES) and self._late.intersection(keys):
             broken = req.LATE_PREPARE
         if self._elections.total() > 1 and broken.rule != req.LOG:
-            broken = replace(broken, expected=broken.expected + _ACROSS_FAULTS)
+            # Each script that checks a `Get` after a snapshot has first seen a lock being released.
+            kept_old_lock = broken is req.READABLE and server in self._restored
+            rule = req.LOG if self.passed_without_faults or kept_old_lock else broken.rule
+            broken = replace(broken, rule=rule, expected=broken.expected + _ACROSS_FAULTS)
+            if self.passed_without_faults:
+                sentence += "\nThe same requests got correct replies without faults."
         return broken.broken(
             sentence,
             at_fault=suspect(self._cluster, server),
@@ -102,6 +112,8 @@ class ParticipantMonitor:
             return
         if (message := event.message) is None:
             self._elections[event.node] += event.detail.startswith('["leading"')
+            if event.detail.startswith('["installed"'):
+                self._restored.add(event.node)
         elif event.kind == "deliver" and message.type in _REQUESTS:
             self._on_request(message)
         elif event.kind == "send" and (problem := self._problem(message)):

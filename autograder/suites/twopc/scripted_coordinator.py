@@ -100,9 +100,10 @@ class ScriptedCoordinator:
         """Return the name that a transaction has in diagrams, once it has been sent."""
         return self._ledger.find(Body(transaction.client, transaction.number)).name
 
-    async def interrupt(self) -> None:
-        """Inject this variant's fault."""
+    async def interrupt(self, *, is_random: bool = False) -> None:
+        """Inject this variant's fault. `is_random` means that each variant sends different requests."""
         if self._fault and self._fault.strike:
+            self._monitor.passed_without_faults = not is_random and self._fault.strike is not _wait
             await self._fault.strike(self.group)
 
     # ---- requests --------------------------------------------------------------------------------

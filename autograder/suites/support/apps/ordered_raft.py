@@ -11,6 +11,7 @@ because a program that tolerates the conversion keeps its points.
 from __future__ import annotations
 
 import json
+from functools import partial
 from typing import Any
 
 from labs.node import Node, Part, Unavailable
@@ -22,6 +23,12 @@ Place = load("raft/machine.py:Place")
 ORDER = "order_of_the_test"  # a method of the node, for `Cluster.ask`
 SNAPSHOT_FILE = "raft.snapshot"  # written by the test, which saves the round trips to the disk
 ENTRY_OVERHEAD = 20  # bytes of the log for each entry, in addition to its command
+
+
+class HiddenMethod(partial[Any]):
+    """A method that the test adds to a node, and that reports omit from the node's state."""
+
+    _is_test_equipment = True
 
 
 class Ordered(Part):
@@ -37,7 +44,7 @@ class Ordered(Part):
         self._rejects_snapshots = self._rejects_commands = False
         self._no_room: Unavailable | None = None  # the last error of `compact`
         self.term, self.leads = 0, False
-        setattr(node, ORDER, self.order)
+        setattr(node, ORDER, HiddenMethod(self.order))
         try:
             saved = node.disk.open(SNAPSHOT_FILE).read()
         except FileNotFoundError:

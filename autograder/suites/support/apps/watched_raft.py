@@ -11,6 +11,7 @@ from labs.node.hosts.load import load
 from labs.node.hosts.sessions import notify_test
 
 STATUS = "order_of_the_test"  # a method of the node, for `Cluster.ask`; diagrams hide this name
+HiddenMethod = load(f"{Path(__file__).parent}/ordered_raft.py:HiddenMethod")
 require_json = load(f"{Path(__file__).parent}/watched_rsm.py:require_json")
 
 
@@ -24,7 +25,7 @@ class Raft:
         async def status() -> tuple[int, bool]:
             return self._raft.term, bool(self._raft.leads)
 
-        setattr(node, STATUS, status)
+        setattr(node, STATUS, HiddenMethod(status))
         notify_test(node, "rsm", "watched")
         self._node = node
         self._led = 0  # the last term in which it accepted a command
