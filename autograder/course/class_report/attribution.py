@@ -20,9 +20,8 @@ def attribute(
         if test.failure:
             rule = _broken_rule(lab, test.failure, citations[test.name])
             # A test on the student's own layers may have failed because of another lab.
-            found.setdefault(rule if original_name(test.name) == test.name else None, []).append(
-                test
-            )
+            is_original = original_name(test.name) == test.name
+            found.setdefault(rule if is_original else None, []).append(test)
     return found
 
 

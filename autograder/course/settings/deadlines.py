@@ -72,9 +72,8 @@ def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> dateti
             zone = zone or due.tzinfo or UTC
             due = _localize(_wall_clock(due, zone) + days * DAY, zone)
         return due + timedelta(hours=amounts["hour"], minutes=amounts["minute"])
-    if str(value).startswith(
-        ("1899-", "190")
-    ):  # a spreadsheet stores 48:00 as a date near its epoch
+    # A spreadsheet stores 48:00 as a date near its epoch.
+    if re.match(r"(?:1899|190\d)-", str(value)):
         raise ValueError(
             'the cell looks like hours and minutes. Write a duration such as "48 hours"'
         )

@@ -137,8 +137,8 @@ class _Workbook:
             may_be_filtered |= element.tag in _FILTERS
             if element.tag == "row":
                 if rows[-1]:
-                    plain = HiddenRow if _is_hidden(element.attributes) else list
-                    types.append(StruckRow if is_struck else plain)
+                    is_hidden = _is_hidden(element.attributes)
+                    types.append(StruckRow if is_struck else HiddenRow if is_hidden else list)
                     rows.append({})
                 column, is_struck = 0, False
             elif element.tag == "c":

@@ -58,9 +58,8 @@ def _copies(
         for path in sorted(sources, key=lambda path: stem not in names[path])[:_MAX_FILES]:
             with suppress(ReadError, *ZIP_ERRORS):
                 text = normalize(read(path, SIZE_LIMIT))[0]
-                if (
-                    re.search(definition, text) and b"\0" not in text
-                ):  # an archive may contain a stub
+                is_archive = b"\0" in text  # which may contain a stub
+                if re.search(definition, text) and not is_archive:
                     yield path, file, text
 
 
