@@ -92,6 +92,8 @@ def find_column(
         found = [
             n for n in graded if _mentions(titles[n], names) and not _OTHER_WORK.search(titles[n])
         ]
+        milestones = {name + normalize_name(each) for name in names for each in lab.milestones}
+        found = [n for n in found if not _is_just(titles[n], milestones)] or found
         found = found or [n for n in free if unaccented_name(titles[n]) in GRADE]
         is_guess = not all(_is_just(titles[n], names) for n in found)
     found = [n for n in found if n in graded] or found

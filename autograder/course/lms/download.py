@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 import zipfile
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -25,6 +26,7 @@ MAX_FILES = 200_000
 MAX_DEPTH = 32  # directories
 _SYSTEM_FILES = {"thumbs.db", "desktop.ini"}
 _HIDDEN = "hidden or system file"
+_REPORT = re.compile(r"student-[A-Za-z]*_\d+_(?:\d+|assignsubmission_file)_[\w-]+-report\.html")
 _LINK = "links are not followed"
 _TOO_DEEP = f"more than {MAX_DEPTH} directories deep"
 
@@ -63,6 +65,11 @@ class Entry:
         return is_python(name) or is_notebook(name) or is_archive(name)
 
     @property
+    def is_feedback(self) -> bool:
+        """Whether the file is named like a report that `autograder feedback` has packed."""
+        return bool(_REPORT.fullmatch(self.parts[-1]))
+
+    @property
     def is_clutter(self) -> bool:
         """Whether this is a hidden or tool-generated entry, which is skipped without a warning."""
         return self.skipped == _HIDDEN
@@ -75,6 +82,11 @@ class Download:
     source: Path
     is_zip: bool
     entries: list[Entry] = field(default_factory=list)
+
+    @property
+    def is_feedback(self) -> bool:
+        """Whether it has only reports, and is therefore no evidence about submissions."""
+        return {each.is_feedback for each in self.entries if not each.is_clutter} == {True}
 
     @property
     def clones(self) -> set[PathParts]:

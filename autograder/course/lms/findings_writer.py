@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from itertools import islice
 from pathlib import Path
@@ -12,10 +13,10 @@ from msgspec.structs import replace
 
 from autograder.catalog import Lab
 from autograder.course.lms.directory_submissions import DIRECTORIES, FILES
-from autograder.course.lms.download import Download, Entry
+from autograder.course.lms.download import Download, DownloadError, Entry, opened
 from autograder.course.lms.download_times import DownloadTimes
 from autograder.course.lms.git_clones import last_commit_date
-from autograder.course.lms.merging import may_be_code
+from autograder.course.lms.merging import contents_digest, may_be_code
 from autograder.course.lms.ownership import Assignment
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.report import Level, Outcome
@@ -148,8 +149,10 @@ class FindingsWriter:
         old, owners = self._log.unowned, defaultdict(set)
         asked = {path: old.get(path, Unowned()) for path in questions}
         for question in self._assignment.questions:
-            candidates = Unowned(sorted(map(folder_name, question.candidates)))
+            digest = question.digest or contents_digest(question.submission.entries)
+            candidates = Unowned(sorted(map(folder_name, question.candidates)), digest=digest)
             asked |= {escape_cell(each.path): candidates for each in question.submission.entries}
+        self._expire_dismissals(asked)
         self._log.unowned = asked | {
             path: each
             for path, each in old.items()
@@ -174,6 +177,16 @@ class FindingsWriter:
         for student, entries in hidden.items():
             self._check_backups(student, entries)
 
+    def _expire_dismissals(self, asked: Mapping[str, Unowned]) -> None:
+        """Reopen the dismissed doubts of students who may own a new or changed file."""
+        old = self._log.unowned
+        new = [
+            e for at, e in asked.items() if at not in old or old[at].digest not in ("", e.digest)
+        ]
+        for student, found in self._log.students.items():
+            if found.confirmed and any(not found.sighting or student in e.candidates for e in new):
+                self._log.update(student, confirmed=[])
+
     def _check_backups(self, student: str, skipped: list[tuple[int, Entry]]) -> None:
         """Record work that is only in hidden files. Each entry comes with its submission's depth."""
         listed = ((e.parts[depth:], e) for depth, top in skipped for e in top.hidden_files())
@@ -181,8 +194,8 @@ class FindingsWriter:
             return
 
         def read(path: PathParts, limit: int) -> bytes:
-            with entries[path].open() as opened:
-                return opened.read(limit)
+            with entries[path].open() as file:
+                return file.read(limit)
 
         lab, directory = self._lab, self._directory(student)
         files = unwritten_files(collect(directory, lab).files, lab)
@@ -228,6 +241,8 @@ class FindingsWriter:
         entries = {_identity(each.entry) for each in outcomes}
         has_code = any(may_be_code(each.entry) for each in outcomes)
         old = [each for each in self._log.of(student).doubts if each.entry not in entries]
+        if {each.reason for each in old if each.entry} & {each.reason for each in new}:
+            self._log.update(student, confirmed=[])  # another file has the same name and problem
         is_fresh = student not in self._existing
         kept = [each for each in old if (each.is_lasting and not is_fresh) or not has_code]
         self._log.update(student, doubts=kept)
@@ -294,6 +309,9 @@ class FindingsWriter:
 
 def record_refusal(downloads: Sequence[Path], into: Path, lab: Lab) -> None:
     """Record that an import has failed, if its downloads may have had newer work."""
+    with suppress(DownloadError), opened(downloads) as listed:
+        if all(each.is_feedback for each in listed):
+            return
     log = read_log(into, lab)
     time = modified_at(each for each in downloads if each.is_dir() or is_archive(each.name))
     if log.downloads and all(each.saved.latest < time for each in log.downloads.values()):

@@ -15,6 +15,7 @@ from autograder.course.lms.roster_matching import Roster
 from autograder.course.submission_files.directory import PathParts
 
 Skipped = list[tuple[Entry, str]]  # each with the reason
+FEEDBACK = "a report from `autograder feedback`, not a submission"
 
 
 def group(
@@ -55,6 +56,8 @@ def _group_one(
 ) -> Iterator[Submission]:
     skipped += [(entry, entry.skipped) for entry in download.entries if entry.skipped]
     usable = [entry for entry in download.entries if not entry.skipped]
+    skipped += [(entry, FEEDBACK) for entry in usable if entry.is_feedback]
+    usable = [entry for entry in usable if not entry.is_feedback]
     answered = {entry for entry in usable if has_answer(entry.path)}
     left = [entry for entry in usable if entry not in answered]
     levels = zip(*(entry.parts[:-1] for entry in usable), strict=False)

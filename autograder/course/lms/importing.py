@@ -10,7 +10,7 @@ from pathlib import Path
 from autograder.catalog import Lab
 from autograder.course.lms.download import Download, DownloadError
 from autograder.course.lms.findings_writer import FindingsWriter
-from autograder.course.lms.grouping import Skipped, group
+from autograder.course.lms.grouping import FEEDBACK, Skipped, group
 from autograder.course.lms.ownership import Assigner, Assignment
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.receipt_writer import Recorder
@@ -74,6 +74,10 @@ def import_downloads(
         CourseError: A receipt is damaged. Nothing was changed.
     """
     roster = Roster(people)
+    feedback = [each for each in downloads if each.is_feedback]
+    notes = [f"{each.source} was left out: each file is {FEEDBACK}." for each in feedback]
+    if not (downloads := [each for each in downloads if not each.is_feedback]):
+        raise DownloadError(f"{notes[0]} Import the platform's download instead.")
     mentioned, skipped = group(downloads, roster, answers.has_answer)
     submissions = [each for each in mentioned if each.files]
     if not submissions:
@@ -89,17 +93,17 @@ def import_downloads(
     targets = {student: into / student / lab.assignment for student in sorted(assignment.attempts)}
     recorder.check(targets.values())
     writer = Writer(into, lab, results, recorder)
-    withdrawn = list(_misassigned(report, submissions, assignment))
+    withdrawn = list(_misassigned(report, submissions, assignment, answers))
     findings.begin(withdrawn)
     for student in withdrawn:
         findings.withdraw(student, writer.withdraw(student))
     outcomes = []
     for student, attempts in sorted(assignment.attempts.items()):
         outcomes += writer.write(student, attempts)
-    outcomes += _unassigned(assignment, skipped, answers.file)
+    outcomes += _unassigned(assignment, skipped, answers.file, feedback)
     flags = {student: recorder.late_flag(target) for student, target in targets.items()}
     answers.save(assignment.questions, add_lab_column=bool(assignment.unconfirmed))
-    sources = {entry: download.source for download in downloads for entry in download.entries}
+    sources = {e: each.source for each in (*downloads, *feedback) for e in each.entries}
     report.write(outcomes, flags, sources, writer.rewritten)
     findings.add_roster(people, submissions, roster_file)
     current = {
@@ -112,27 +116,30 @@ def import_downloads(
     findings.finish()
     platforms = list(dict.fromkeys(submission.platform for submission in submissions))
     late = recorder.overdue | {student: flag for student, flag in flags.items() if flag}
-    notes = [*recorder.notes(), *writer.notes]
+    notes += [*recorder.notes(), *writer.notes]
     return Imported(
         platforms, assignment, outcomes, late, notes, report.file, recorder.receipts, withdrawn
     )
 
 
 def _misassigned(
-    report: Report, submissions: Sequence[Submission], assignment: Assignment
+    report: Report, submissions: Sequence[Submission], assignment: Assignment, answers: Answers
 ) -> Iterator[str]:
     """Yield the students who received a file in an earlier import but no longer own it."""
 
     def paths(some: Sequence[Submission]) -> set[str]:
         return {escape_cell(entry.path) for submission in some for entry in submission.entries}
 
-    present = paths(submissions)
+    present = paths([each for each in submissions if not answers.expired(each.place)])
     for student, earlier in report.earlier_files().items():
         if (earlier & present) - paths(assignment.attempts.get(student, [])):
             yield student
 
 
-def _unassigned(assignment: Assignment, skipped: Skipped, owners: Path) -> Iterator[Outcome]:
+def _unassigned(
+    assignment: Assignment, skipped: Skipped, owners: Path, feedback: Sequence[Download]
+) -> Iterator[Outcome]:
+    yield from (Outcome(entry, LEFT_OUT, FEEDBACK) for each in feedback for entry in each.entries)
     for question in assignment.questions:
         for entry in question.submission.entries:
             yield Outcome(entry, QUESTION, question.why, submission=question.submission)

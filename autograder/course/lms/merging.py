@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import errno
 import filecmp
+import hashlib
 import os
 import re
 import tempfile
@@ -111,6 +112,17 @@ def _is_unused_code(directory: Path, outcome: Outcome, merged: Mapping[str, byte
 def may_be_code(entry: Entry) -> bool:
     """Return whether a file may hold or link to code, even in a format that the autograder cannot read."""
     return entry.is_gradable or bool(_UNREADABLE_CODE.search(entry.path))
+
+
+def contents_digest(entries: Sequence[Entry]) -> str:
+    """Return a short digest of the files that may be code, or of all files if there is no code."""
+    sha = hashlib.sha256()
+    for entry in sorted([*filter(may_be_code, entries)] or entries, key=lambda each: each.parts):
+        sha.update(b"%d:" % entry.size)
+        with suppress(_DamagedError):
+            for chunk in _chunks(entry) if entry.size <= MAX_FILE_BYTES else ():
+                sha.update(chunk)
+    return sha.hexdigest()[:12]
 
 
 def _checked(outcome: Outcome, parts: PathParts, merged: Mapping[str, bytes], lab: Lab) -> Outcome:

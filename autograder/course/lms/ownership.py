@@ -10,12 +10,14 @@ from pathlib import Path
 from typing import NamedTuple
 
 from autograder.catalog import LABS
-from autograder.course.lms.directory_submissions import FILES
+from autograder.course.lms.directory_submissions import CLONES, FILES
+from autograder.course.lms.download import Entry
+from autograder.course.lms.merging import contents_digest
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.report import Report
 from autograder.course.lms.roster import folder_name
 from autograder.course.lms.roster_matching import EQUAL, UNKNOWN, Match, Roster
-from autograder.course.lms.whose_csv import NOBODY, Answers, Question
+from autograder.course.lms.whose_csv import CHANGED, NOBODY, Answers, Question
 from autograder.course.spreadsheets.column_labels import normalize_id
 
 _SEPARATOR = re.compile(r"\s*[,;]\s*")  # between the members of a team
@@ -62,11 +64,14 @@ class Assigner:
         self._lab = lab
         self._result = Assignment()
         self._accounts: set[str] = set()
+        self._entries: dict[str, list[Entry]] = defaultdict(list)
 
     def assign(self, submissions: Sequence[Submission]) -> Assignment:
         """Decide who owns each submission."""
         _remove_group_prefix(submissions, self._roster)
         self._accounts = {submission.account for submission in submissions}
+        for submission in submissions:
+            self._entries[submission.place] += submission.entries
         claims: dict[str, dict[Submission, _Claim]] = defaultdict(dict)
         for submission in submissions:
             for claim in self._claims(submission):
@@ -81,6 +86,16 @@ class Assigner:
         claims = [_Claim(key, submission, m.by_name) for m in matches for key in m.owners]
         doubts = [match for match in matches if match.question]
         answer = self._answer(submission, doubts, {claim.key for claim in claims})
+        discards_work = answer == NOBODY and claims and not doubts
+        if answer and (discards_work or _is_anonymous(submission)):
+            self._answers.bind(submission.place, contents_digest(self._entries[submission.place]))
+        if old := self._answers.expired(submission.place):
+            owners = {claim.key for claim in claims}
+            for name in {*self._names(old)} - {NOBODY}:
+                owners.update([person.key for person in self._roster.look_up(name)] or [name])
+            self._result.unconfirmed.pop(submission.place, None)
+            self._ask(submission, f"{CHANGED} {old}", sorted(owners))
+            return []
         if not answer:
             hints = self._answers.for_other_labs(submission.place)
             for doubt in doubts:
@@ -167,7 +182,9 @@ class Assigner:
         return keys
 
     def _ask(self, submission: Submission, why: str, candidates: Collection[str]) -> None:
-        self._result.questions.append(Question(submission, why, candidates))
+        is_bound = _is_anonymous(submission) or self._answers.expired(submission.place)
+        digest = contents_digest(self._entries[submission.place]) if is_bound else ""
+        self._result.questions.append(Question(submission, why, candidates, digest))
 
     def _settle(self, claims: list[_Claim]) -> list[_Claim]:
         """Decide which of the submissions that match one student to accept as their attempts.
@@ -192,6 +209,12 @@ class Assigner:
                     why += ", and their order is unknown"
                 self._ask(claim.submission, why, [claim.key])
         return accepted + added
+
+
+def _is_anonymous(submission: Submission) -> bool:
+    """Return whether a path identifies no account, so that anyone's work may have it next time."""
+    is_named = submission.match and submission.match.owners
+    return not (submission.owners or is_named or submission.platform == CLONES)
 
 
 def _is_one_sender(claims: Sequence[_Claim]) -> bool:

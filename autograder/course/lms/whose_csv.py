@@ -1,11 +1,13 @@
 """`whose.csv`, the table in which the instructor specifies the owners of ambiguous submissions.
 
 An answer applies to one lab, because teams change. Earlier releases wrote no `lab` column; their
-answers are read as having an empty lab.
+answers are read as having an empty lab. If an answer applies only to certain contents, its `why` cell
+ends with their digest. A column of its own would break scripts that append rows.
 """
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass
@@ -20,6 +22,8 @@ from autograder.course.spreadsheets.csv_table import TableError, read_tables
 
 HEADER = "file", "why", "one of", "lab", "student"
 NOBODY = "-"
+CHANGED = "its contents have changed since you answered"
+_DIGEST = re.compile(r" ?\[contents (\w+)\]")
 
 _Row = dict[str, str]
 
@@ -31,6 +35,7 @@ class Question:
     submission: Submission
     why: str
     candidates: Collection[str] = ()
+    digest: str = ""  # of the contents, if the answer will apply only to them
 
 
 class Answers:
@@ -72,7 +77,23 @@ class Answers:
 
     def has_answer(self, place: str) -> bool:
         """Return whether an owner was entered for the submission `place`, for this lab or no lab."""
-        return bool(self.for_this_lab(place) or self.without_lab(place))
+        return bool(self.for_this_lab(place) or self.without_lab(place) or self.expired(place))
+
+    def bind(self, place: str, digest: str) -> None:
+        """Tie an answer to the contents with this digest, or clear it if it was for other contents."""
+        for row in self._find(place, self._lab) or self._find(place, ""):
+            if not (bound := _DIGEST.search(row["why"])):
+                row["why"], self._changed = _with_digest(row["why"], digest), True
+            elif row["student"] and bound[1] != digest:
+                if not row["lab"]:  # the answer may still be right for another lab
+                    self._rows.append(row := row | {"lab": self._lab})
+                    self._by_place[_cell(place)].append(row)
+                row.update(why=f"{CHANGED} {row['student']}", student="")
+
+    def expired(self, place: str) -> str:
+        """Return the answer that `bind` has cleared, or "" once there is a new one."""
+        rows = [] if self.for_this_lab(place) else self._find(place, self._lab)
+        return next(filter(None, map(_cleared_answer, rows)), "")
 
     def for_other_labs(self, place: str) -> list[str]:
         """Return hints for the instructor: the owners entered for `place` in other labs."""
@@ -90,7 +111,11 @@ class Answers:
 
     def save(self, questions: Sequence[Question], add_lab_column: bool) -> None:
         """Replace this lab's open questions. All answers and all other labs' rows are kept."""
-        rows = [row for row in self._rows if row["student"] or row["lab"] not in ("", self._lab)]
+        rows = [
+            row
+            for row in self._rows
+            if row["student"] or _cleared_answer(row) or row["lab"] not in ("", self._lab)
+        ]
         if not (questions or add_lab_column or self._changed):
             return
         by_place: dict[str, list[Question]] = defaultdict(list)
@@ -98,13 +123,23 @@ class Answers:
             by_place[question.submission.place].append(question)
         for place, asked in by_place.items():
             row = next(iter(self._find(place, self._lab)), {"file": place, "lab": self._lab})
-            row["why"] = "; ".join(dict.fromkeys(question.why for question in asked))
+            why = "; ".join(dict.fromkeys(question.why for question in asked))
+            row["why"] = _with_digest(why, asked[0].digest)
             row["one of"] = ", ".join(dict.fromkeys(k for each in asked for k in each.candidates))
-            rows += [] if row.get("student") else [row]
+            rows += [] if row.get("student") or _cleared_answer(row) else [row]
         columns = list(dict.fromkeys([*HEADER, *(label for row in rows for label in row)]))
         with writing_csv(self.file) as sheet:
             sheet.writerow(map(escape_cell, columns))
             sheet.writerows([escape_cell(row.get(label, "")) for label in columns] for row in rows)
+
+
+def _with_digest(why: str, digest: str) -> str:
+    return f"{why} [contents {digest}]".strip() if digest else why
+
+
+def _cleared_answer(row: _Row) -> str:
+    why = _DIGEST.sub("", row["why"])
+    return why.removeprefix(CHANGED).strip() if why.startswith(CHANGED) else ""
 
 
 def _cell(text: str) -> str:

@@ -6,12 +6,15 @@ import csv
 import io
 import json
 import random
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner, Result
 
+from autograder.catalog import LABS
 from autograder.cli.marks import marks_command
+from autograder.course.lms.columns import find_column
 from autograder.course.spreadsheets.csv_table import Table, parse_cells, read_table
 from tests.course.lms.imports import ROSTERS, SAMPLES
 
@@ -125,6 +128,12 @@ def test_moodle_writes_a_grade_in_several_forms() -> None:
     Path("book.csv").write_text(f"{head}zoneill,-,-,\n")
     mark("book.csv", "--out-of", "10")
     assert Path("book.csv").read_text() == f"{head}zoneill,7.5,-,\n"
+
+
+def test_the_column_of_a_declared_milestone_is_not_the_labs() -> None:
+    rows = [["Username", "lock-first (8)", "Lock (9)"], ["zoneill", "", ""]]
+    column = find_column(rows, 0, [1], replace(LABS["lock"], milestones=("first",)), "")
+    assert (column.title, column.is_guess) == ("Lock (9)", False)
 
 
 def test_two_matching_columns_need_a_choice() -> None:
