@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 import click
@@ -100,6 +101,7 @@ def marks_command(
     unassigned = sorted({path for log in logs for path in log.unowned})
     if not any(log.downloads for log in logs):  # earlier releases kept no log
         unassigned = files_without_owner(results / name / FILE_NAME)
+    lab = replace(lab, milestones=tuple(settings.of(lab.name).milestones))
     try:
         planned = plan(table.rows, grades, lab, column, out_of)
     except TableError as error:

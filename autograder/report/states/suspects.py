@@ -11,7 +11,7 @@ from autograder.failure import Failure
 def suspects_first(states: States, failure: Failure | None, relevant: Sequence[str]) -> list[str]:
     """Return one node of each program that may be at fault, followed by the other `relevant` nodes.
 
-    A program is represented by its most relevant node, or else by the one that ran last.
+    A program is represented by its most relevant node, or else by the node that ran last.
     """
 
     def rank(id: str) -> tuple[bool, int, int]:

@@ -1,6 +1,6 @@
 """The rules of the `replicated` handout, and the requirements that the suite's checks cite.
 
-`support/rsm_requirements.py` has those that later labs also check. The fake Raft stores the log, so
+`support/rsm_requirements.py` has the rules that later labs share. The fake Raft stores the log, so
 a program can break the invariant Durability only through its snapshots, which rule 6 covers.
 """
 

@@ -18,7 +18,7 @@ from autograder.testing import Failure, Kind, NodeFault, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]
 
-# In each list, a mistake precedes those that it can provoke in a correct program.
+# In each list, a mistake precedes the mistakes that it can provoke in a correct program.
 _FALSE_MESSAGES = scheduling.invalid_task, files.wrong_report, files.early_report
 _LOST_DATA = *_FALSE_MESSAGES, scheduling.early_reduce, files.deleted_file
 _BAD_DATA = *_LOST_DATA, files.torn_file, files.shared_temporary, files.rewritten_in_place

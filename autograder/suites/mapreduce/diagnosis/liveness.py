@@ -21,13 +21,13 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
     unfinished_until = math.inf if run.missing() else max(first_calls.values(), default=0.0)
     for worker in sorted(run.job.workers, key=exit_time):
         ended = exit_time(worker)
-        sent, heard = _messages(run, worker.id, "send"), _messages(run, worker.id, "deliver")
-        is_dismissed = run.steps and any(message.type == "exit" for _, message in heard)
+        sent, received = _messages(run, worker.id, "send"), _messages(run, worker.id, "deliver")
+        is_dismissed = run.steps and any(message.type == "exit" for _, message in received)
         if ended >= min(unfinished_until, exit_time(run.job.coordinator)) or is_dismissed:
             continue
         times = {message.msg_id: now for now, message in sent if message.msg_id is not None}
         prompt = [
-            now for now, m in heard if now - times.get(m.in_reply_to or -1, now) < _PROMPT_REPLY
+            now for now, m in received if now - times.get(m.in_reply_to or -1, now) < _PROMPT_REPLY
         ]
         answered = max(prompt, default=0.0)
         trying = ended - min((now for now in times.values() if now >= answered), default=ended)
@@ -36,16 +36,16 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
         sentence = f"{worker.id} left the unfinished job at {ended:.1f} s"
         if worker.exit_status and worker.exit_status.code:
             sentence += " with an error"
-        if heard and heard[-1][1].type == "error":
-            text = fields_of(heard[-1][1]).get("text")
+        if received and received[-1][1].type == "error":
+            text = fields_of(received[-1][1]).get("text")
             sentence += f", after the coordinator had replied with the error {text!a:.200}"
-        elif trying and not (heard and ended - heard[-1][0] < 0.01):
+        elif trying and not (received and ended - received[-1][0] < 0.01):
             sentence += f", after trying to reach the coordinator for only {trying:.1f} s"
-        elif heard:
-            when, last = heard[-1]
+        elif received:
+            when, last = received[-1]
             sentence += f"; the last message that it had received was {last.type} at {when:.1f} s"
         yield Mistake(
-            req.STAYS, sentence, worker.id if run.steps or not heard else "", (worker.id,)
+            req.STAYS, sentence, worker.id if run.steps or not received else "", (worker.id,)
         )
 
 
