@@ -26,8 +26,8 @@ class Status(enum.Enum):
 def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
     """Return the status of a lab's rules in the handout's order, or {} if no verdict records any.
 
-    A rule is not broken if a test that enforces it has passed, and every such test that did not pass
-    has cited another rule. A safety failure also breaks the rule that states its guarantee.
+    A rule is not broken only if all of its tests that ran have passed, because a run that fails on
+    another rule may have broken both. A safety failure also breaks the rule that states its guarantee.
     """
     if lab not in LABS or not LABS[lab].has_suite:
         return {}
@@ -38,7 +38,7 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
     for test in sorted(tests, key=lambda test: test.verdict is not Verdict.PASS):
         if test.verdict is Verdict.PASS:
             statuses |= dict.fromkeys(test.enforces, Status.NOT_BROKEN)
-        elif not cited_rule(test) and (test.counts or test.is_attempted):
+        elif test.counts or test.is_attempted:
             statuses |= dict.fromkeys(test.enforces, Status.NOT_REACHED)
     for test in sorted(tests, key=lambda test: test.counts):
         cited = cited_rule(test)

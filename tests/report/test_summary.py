@@ -45,11 +45,12 @@ def printed(lab: LabVerdict) -> str:
 @pytest.mark.parametrize(
     ("other", "status"),
     [
-        (verdict("b", STALLED), Status.NOT_BROKEN),
+        (verdict("b", STALLED), Status.NOT_REACHED),
+        (verdict("b"), Status.NOT_BROKEN),
         (verdict("b", UNSAFE), Status.BROKEN),
         (verdict("b", replace(UNSAFE, rule=TWO)), Status.BROKEN),
         (verdict("b", UNSAFE, optional=True, max_points=0), Status.BROKEN_IF_OPTIONAL),
-        (verdict("b", replace(UNSAFE, rule=replace(ONE, lab="kv"))), Status.NOT_BROKEN),
+        (verdict("b", replace(UNSAFE, rule=replace(ONE, lab="kv"))), Status.NOT_REACHED),
         (verdict("b", Failure(Kind.UNCLASSIFIED)), Status.NOT_REACHED),
         (verdict("b", replace(UNSAFE, rule=None)), Status.BROKEN),
         (verdict("b", STUB), Status.NOT_REACHED),
