@@ -77,9 +77,41 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
             "decision_is_resent",
             "sent only to A, never to B",
         ),
+        (
+            edited("raft/raft.py", "peer, previous + len(entries))", "peer, log.last_index)"),
+            "far_away_followers",
+            "which covered the log up to index",
+        ),
+        (
+            edited("raft/raft.py", "_votes = {self.node.id}", "_votes.add(self.node.id)"),
+            "majority_elects",
+            "In the earlier term",
+        ),
+        (
+            edited(RSM, "compact(place.index,", "compact(place.index - 1,"),
+            "snapshot_is_the_whole_store",
+            "had called compact with the index",
+        ),
+        (
+            edited(
+                "quorum/replica.py",
+                "timestamp > self._entry(request.key).timestamp",
+                "timestamp[0] > self._entry(request.key).timestamp[0]",
+            ),
+            "power_failure_after_a_reply",
+            "has never reported the expected entry",
+        ),
     ],
 )
 def test_a_failure_states_the_step_that_preceded_it(mutant, test, fact, tmp_path):
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of(mutant.lab)[f"test_{test}"], USUAL_SEED, host="inline")
     assert fact in outcome.seen
+
+
+def test_the_output_of_a_test_application_does_not_displace_the_students(tmp_path):
+    mutant = edited("mapreduce/worker.py", "range(task.n_map)", "print('mine') or range(1)")
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("mapreduce")["test_word_count"], USUAL_SEED, host="inline")
+    lines = outcome.seen.partition("the nodes printed:\n")[2].splitlines()
+    assert {line.split()[-1] for line in lines} == {"mine"}

@@ -25,7 +25,7 @@ def excerpt(members: Iterable[Member], room: int, hint: str = PYTEST_HINT) -> li
     """
     shown, omitted = [], 0
     for member in members:
-        omitted += max(0, sum(note.kind in _PRINTED for note in member.notes) - LAST_LINES)
+        omitted += max(0, sum(map(_is_own_output, member.notes)) - LAST_LINES)
         shown += [(note.now, member.id, note.text) for note in notes_to_show(member.notes)]
     if not shown:
         return []
@@ -45,9 +45,14 @@ def excerpt(members: Iterable[Member], room: int, hint: str = PYTEST_HINT) -> li
 
 def notes_to_show(log: list[Note]) -> list[Note]:
     """Return a node's last lines of output and all of its warnings."""
-    printed = [note for note in log if note.kind in _PRINTED]
+    printed = [note for note in log if _is_own_output(note)]
     return printed[-LAST_LINES:] + [note for note in log if note.kind == "advice"]
 
 
+def _is_own_output(note: Note) -> bool:
+    """Return whether a note is a line that the student's code printed, and not a test's program."""
+    return note.kind in _PRINTED and not TAG.match(note.text)
+
+
 def _shorten(text: str) -> str:
-    return TAG.sub("", text[:_LINE_LENGTH]) + ("…" if len(text) > _LINE_LENGTH else "")
+    return text[:_LINE_LENGTH] + ("…" if len(text) > _LINE_LENGTH else "")

@@ -41,6 +41,7 @@ class Replica:
         self._limit = limit
         self._cluster = cluster
         self._stored: set[tuple[str, Entry]] = set()
+        self._reported: set[tuple[str, Entry]] = set()
 
     async def store(self, key: str, entry: Entry) -> None:
         """Send a `Store`, which the replica must acknowledge."""
@@ -55,7 +56,9 @@ class Replica:
         except DECODE_ERRORS as error:
             why = explain(body, QueryOk, "reply", error)
             raise NodeFault(self.member.id, f"sent an invalid reply to a Query: {why}") from None
-        return Entry(reply.timestamp, reply.value)
+        entry = Entry(reply.timestamp, reply.value)
+        self._reported.add((key, entry))
+        return entry
 
     async def must_have(self, key: str, *allowed: Entry, after: str = "") -> Entry:
         """Send a `Query`, whose reply must be one of the `allowed` entries."""
@@ -64,8 +67,19 @@ class Replica:
             raise self._broken_by(key, entry).broken(
                 f"{self.member.id} reported {entry} for key {short(key)}"
                 f"{f' after {after}' if after else ''}; expected {' or '.join(map(str, allowed))}"
+                + self._doubt(key, entry, allowed)
             )
         return entry
+
+    def _doubt(self, key: str, wrong: Entry, allowed: tuple[Entry, ...]) -> str:
+        """Return a caveat if the replica may have kept the wrong entry even without a restart."""
+        was_seen = any((key, entry) in self._reported for entry in allowed)
+        if self.member.starts == 1 or was_seen or (key, wrong) not in self._stored:
+            return ""
+        return (
+            f"\n{self.member.id} has never reported the expected entry: either it did not keep that "
+            "entry in the first place (rule 1), or the restart lost it."
+        )
 
     def _broken_by(self, key: str, wrong: Entry) -> Requirement:
         if self.member.starts > 1:

@@ -277,16 +277,38 @@ class Figure3:
 
     def _check_committed(self, server: str, index: int, term: int) -> None:
         holders = self._holders.get((index, term), set())
-        count = f"{len(holders)} of {len(self.machines)} servers"
-        acknowledged_by = f"only {count} ({', '.join(sorted(holders))})" if holders else "no server"
         if 2 * len(holders) <= len(self.machines):
+            others = ", ".join(sorted(holders - {server}))
+            known = f"only {others}" if others else "no other server"
             unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.COMMITS_BY_MAJORITY
             raise unmet.broken(
-                f"§5.3: {server} applied entry {index} of term {term}, which {acknowledged_by} had sent or "
-                "acknowledged; a majority must store an entry before it is applied",
+                f"§5.3: {server} applied entry {index} of term {term} when, in a group of "
+                f"{len(self.machines)}, {known} had confirmed that entry; "
+                f"a majority must store an entry before it is applied{self._last_replies(server)}",
                 involved=[server, *sorted(holders)],
                 details={"index": index, "action": "applied"},
             )
+
+    def _last_replies(self, server: str) -> str:
+        """Describe each follower's last reply to a server, if it is the latest leader."""
+        if self._leaders.get(self._term) != server:
+            return ""
+        last: dict[str, str] = {}
+        for event in self._cluster.trace.events:
+            if (event.kind, event.node) != ("deliver", server) or not (reply := event.message):
+                continue
+            asked = self._requests.get((server, reply.in_reply_to))
+            if asked and reply.type != "error" and not isinstance(asked.body, RequestVote):
+                verb = "accepted" if reply.body.get("success", True) else "rejected"
+                last[reply.src] = (
+                    f"{verb} {type(asked.body).__name__} of term {asked.body.term}, which covered "
+                    f"the log up to index {asked.body.last[0]}"
+                )
+        replies = "; ".join(
+            f"{', '.join(peer for peer in sorted(last) if last[peer] == text)} {text}"
+            for text in sorted({*last.values()})
+        )
+        return f"\nThe followers' last replies to {server}: {replies or 'none, apart from votes or errors'}."
 
     def _has_wrong_term(self, index: int, term: int) -> bool:
         """Return whether leaders sent the command that was applied at an index only with other terms."""

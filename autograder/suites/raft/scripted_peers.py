@@ -138,6 +138,14 @@ class ScriptedPeers:
             error = NotSupported(f"{message.dest} has no handler for {message.type!r}")
             self._send_error(message.dest, message.msg_id, error)
 
+    def _earlier_votes(self, term: int) -> str:
+        """Describe the last votes that the server got before a term, and whether it asked again."""
+        asked = any(isinstance(r.body, RequestVote) and r.body.term == term for r in self.received)
+        since = "" if asked else f" No peer has received a RequestVote of term {term}."
+        last = max((each for each in self._voters if each < term), default=0)
+        voters = ", ".join(sorted(self._voters.get(last, ())))
+        return voters and f"\nIn the earlier term {last}, {voters} had voted for it.{since}"
+
     def _respond(self, request: ReceivedRequest) -> None:
         term = request.body.term
         self._term = max(self._term, term)
@@ -147,7 +155,7 @@ class ScriptedPeers:
             raise req.LEADS_BY_MAJORITY.broken(
                 f"n1 sent {type(request.body).__name__} as the leader of term {term} with at most "
                 f"{len(voters)} of {len(self.peers) + 1} votes ({', '.join(voters)}); a leader needs "
-                f"{self.majority}",
+                f"{self.majority}{self._earlier_votes(term)}",
                 involved=voters,
                 details={"led": term, "voted_in": term},
             )

@@ -30,10 +30,12 @@ from autograder.suites.support.requests import (
     is_result,
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
-from autograder.testing import Cluster, Requirement, Verdict, Violation
+from autograder.testing import Cluster, Kind, Requirement, Verdict, Violation
 from labs.node import CallTimeout
 
 _NO_RESULT = Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.UNDOCUMENTED_ERROR, Symptom.NEEDLESS_MAYBE
+# A server of step 3 also imports clerk.py, but runs none of it.
+_SERVER_FILES = "replicated/once.py", "replicated/server.py", "replicated/rsm.py"
 
 
 def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
@@ -43,7 +45,9 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     exchanges = read_exchanges(cluster)
     if (exchange := find_exchange(exchanges, route)) is None:
         requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
-        return requirement.broken(str(error), error.evidence, at_fault=route.server)
+        return requirement.broken(
+            str(error), error.evidence, at_fault=route.server, files=_SERVER_FILES
+        )
     earlier = [e for e in exchanges if e.arrived < exchange.arrived and e.key == exchange.key]
     if not is_result(error.outcome):
         requirement = _missing_result(cluster, error, exchange, earlier)
@@ -57,9 +61,32 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
         requirement = _wrong_once_result(exchange, earlier)
     else:
         requirement = _wrong_result(cluster, error, exchange, earlier)
+    compaction = _describe_compaction(cluster, exchange) if is_result(error.outcome) else ""
     return requirement.broken(
-        str(error), error.evidence, at_fault=route.server, involved=[route.client]
+        f"{error}{compaction}",
+        error.evidence,
+        at_fault=route.server,
+        files=_SERVER_FILES,
+        involved=[route.client],
     )
+
+
+def _describe_compaction(cluster: Cluster, exchange: Exchange) -> str:
+    """Describe the origin of a restored snapshot, if its index was not the last applied one."""
+    if not exchange.restored:
+        return ""
+    _, last = json.loads(cluster.trace.events[exchange.restored].detail)
+    applied: dict[str, int] = {}
+    for event in cluster.trace.events[: exchange.restored]:
+        match json.loads(event.detail) if event.kind == "told" else None:
+            case ["committed" | "installed", index, *_]:
+                applied[event.node] = index
+            case ["compacted", index, _] if index == last < applied.get(event.node, 0):
+                return (
+                    f"\n{event.node} had called compact with the index {last} after `apply` received "
+                    f"entry {applied[event.node]}."
+                )
+    return ""
 
 
 def _missing_result(
@@ -169,23 +196,44 @@ def _unlogged(cluster: Cluster, exchange: Exchange, error: Violation) -> Violati
         f"{exchange.key!r} with a result, although it had applied {applied}.",
         error.evidence,
         at_fault=request.dest,
+        files=_SERVER_FILES,
     )
 
 
 def diagnose_history(cluster: Cluster, error: Exception) -> Violation | None:
-    """Blame a server on the fake Raft for a history that is not linearizable, if it skipped the log."""
+    """Blame a server on the fake Raft for a wrong history, if it skipped the log."""
     record = record_of(error)
-    if not (isinstance(error, Violation) and record and record.rule == req.LINEARIZABILITY):
+    rules = req.LINEARIZABILITY, req.EXACTLY_ONCE
+    if not (isinstance(error, Violation) and record and record.rule in rules):
         return None
-    for exchange in filter(_skipped_log, reversed(read_exchanges(cluster))):
+    if record.kind is not Kind.SAFETY:
+        return None
+    exchanges = read_exchanges(cluster)
+    for exchange in filter(_skipped_log, reversed(exchanges)):
         request, now = exchange.request, cluster.trace.events[exchange.replied].now
-        if "number" not in request.body and any(
+        if ("number" not in request.body or _was_lost(cluster, exchange, exchanges)) and any(
             (each.node, each.name, each.args[0]) == (request.src, request.type, exchange.key)
             and each.invoked <= now <= (each.returned or now)
             for each in error.evidence
         ):
             return _unlogged(cluster, exchange, error)
     return None
+
+
+def _was_lost(cluster: Cluster, exchange: Exchange, exchanges: list[Exchange]) -> bool:
+    """Return whether a request of step 3 lost its entry, and no other attempt at it can have committed."""
+    if not _was_replaced(exchange):
+        return False
+    body = exchange.request.body
+    places = [
+        ["committed", *place]
+        for each in exchanges
+        if all(each.request.body.get(name) == body.get(name) for name in ("client", "number"))
+        for place in each.places("submitted")
+    ]
+    return not any(
+        e.kind == "told" and json.loads(e.detail)[:3] in places for e in cluster.trace.events
+    )
 
 
 def diagnose_clerk(group: FakeGroup, error: Exception) -> Violation | None:

@@ -214,8 +214,8 @@ RESTORES_TABLE = Requirement(
 OPERATION_ONCE = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,
-    "Each operation has its own client name and number, which its retries share. The servers "
-    "execute it once, and give a retry the original's result.",
+    "An operation that returns has been executed exactly once, and returns the result of that "
+    "execution.",
     "exactly-once execution",
 )
 ACCEPTS_LATEST = Requirement(

@@ -34,11 +34,11 @@ class Shape(NamedTuple):
 
 UPDATE = Shape("AB", "AB")
 SHAPES = {
-    "it updates A and B": UPDATE,
-    "it only reads at A": Shape("A", "B"),
-    "it writes nothing": Shape("AB", ""),
-    "it has only one group": Shape("A", "A"),
-    "it writes at three groups": Shape("", "ABZ"),
+    "the transaction updates A and B": UPDATE,
+    "the transaction only reads at A": Shape("A", "B"),
+    "the transaction writes nothing": Shape("AB", ""),
+    "the transaction has only one group": Shape("A", "A"),
+    "the transaction writes at three groups": Shape("", "ABZ"),
 }
 
 

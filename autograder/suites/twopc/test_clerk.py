@@ -227,7 +227,7 @@ async def test_get_and_commit(cluster: Cluster) -> None:
         "it reads and writes": ({"alice": 3, "zoe": 0}, {"alice": "1", "bob": ""}),
         "it writes the value that it has read": ({"alice": 3}, {"alice": "10"}),
         "it reads nothing": ({}, {"bob": "2"}),
-        "it writes nothing": ({"alice": 3, "zoe": 2}, {}),
+        "the transaction writes nothing": ({"alice": 3, "zoe": 2}, {}),
         "it only reads one key": ({"alice": 3}, {}),
     }
     for checks, writes in cases(cluster, transactions):
@@ -271,7 +271,7 @@ async def test_commit_is_retried(cluster: Cluster) -> None:
     """After a timeout the outcome is unknown, so the clerk resends the same transaction until it knows."""
     servers, [clerk] = _Servers(cluster), await start_clerks(cluster, 1)
     losses = {"the request is lost": "transact", "the reply is lost": "transact_ok"}
-    writes = {"": {"bob": "20"}, "it writes nothing": {}}
+    writes = {"": {"bob": "20"}, "the transaction writes nothing": {}}
     for servers.commits, lost, values in cases(cluster, pairwise(_OUTCOMES, losses, writes)):
         with lose(cluster, COORDINATOR, lost):
             call = asyncio.ensure_future(servers.commit(clerk, {"alice": 3}, values))

@@ -204,7 +204,9 @@ async def test_duplicate_transact(cluster: Cluster) -> None:
         with lose(cluster, "B", "prepare", *DECISIONS):  # the reply needs no group
             await peers.outcome(transaction, PROMPT)
         await _duplicate_earlier(peers, transaction, "" if no else "B")
-    for no, shape in cases(cluster, pairwise(OUTCOMES, SHAPES | {"it has no keys": Shape("", "")})):
+    for no, shape in cases(
+        cluster, pairwise(OUTCOMES, SHAPES | {"the transaction has no keys": Shape("", "")})
+    ):
         await peers.run(transaction := peers.new(no, shape=shape))
         with (
             req.REPEATS_OUTCOME.checking(details=focus(transaction)),
