@@ -61,6 +61,31 @@ TRUST_MAYBE = """try:
                 self._held = version + 1
                 return"""
 FACTS = {
+    "missing_key": (
+        SERVER,
+        "if entry is None and",
+        "self._entries.setdefault(request.key, GetOk('', 0))\n        if entry is None and",
+        "for this key: KeyDoesNotExist to c1's put",
+    ),
+    "killed_clients": (
+        CLERK,
+        "except CallTimeout:",
+        f"except RPCError:\n                {SLEEP}(0.5)",
+        "received KeyDoesNotExist.\nThe test then failed",
+    ),
+    "killed_holder": (LOCK, "holder == _FREE", "holder == _FREE or version", "on version 1: PutOk"),
+    "failing": (
+        "storage/file.py",
+        "file.fsync()",
+        "pass",
+        "append store.json.new; replace store.json.new to store.json; sync the directory.",
+    ),
+    "power_lost_at_every_moment": (
+        "storage/file.py",
+        "file.fsync()",
+        "pass",
+        "bytes of store.json)",
+    ),
     "pace": (
         CLERK,
         "request = Put",

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Iterator
 
 from autograder.checkers import Operation
@@ -10,6 +10,7 @@ from autograder.checkers.history import format_call, short
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST
+from autograder.suites.support.last_requests import describe_requests
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import (
     Body,
@@ -40,7 +41,9 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         return Mistake(req.KEEPS_RETRYING, at_fault="" if is_relayed else clerk)
     if timed_out(error):
         if sessions:
-            return wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, clerk)
+            delay = wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, clerk)
+            requests = describe_requests(wire, evidence[0]) if evidence else ""
+            return delay._replace(proof=delay.proof or requests)
         had_invalid = any(call.body.number < 1 for call in wire.calls)
         return Mistake(req.SURVIVES_INVALID if had_invalid else req.SERVER_REPLIES)
     # Requests from a clerk's long-lived task cannot be matched to their operations.
@@ -129,6 +132,7 @@ def _wrong_replies(wire: Wire) -> Iterator[Mistake]:
     results: dict[Body, str] = {}
     uncertain: dict[str, bool] = defaultdict(bool)  # a failed write may have been applied
     ignored: dict[str, list[tuple[Body, bool]]] = defaultdict(list)  # since the key was last read
+    earlier: deque[Body] = deque(maxlen=2)
     for call, reply in wire.replies if wire.server in wire.cluster.members else ():
         request, actual = call.body, reply.value or reply.old
         if request.type not in _OPERATIONS or request.number < 1 or not request.client:
@@ -153,7 +157,10 @@ def _wrong_replies(wire: Wire) -> Iterator[Mistake]:
                 results[request] = actual
                 values[request.key] = actual + request.value
         if found:
-            yield Mistake(found[0], f"{wire.server} {found[1]}.", wire.server)
+            before = "; then ".join(map(_describe, earlier))
+            before = before and f"\nThe requests just before the wrong reply: {before}."
+            yield Mistake(found[0], f"{wire.server} {found[1]}.{before}", wire.server)
+        earlier.append(request)
 
 
 def _broken_by_error(reply: Body, is_copy: bool) -> Requirement:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from itertools import groupby
 
 from autograder.checkers import MAYBE, Operation
+from autograder.checkers.history import short
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.server_audit import arguments, describe_reply, describe_request
 from autograder.suites.support.rates import longest_gap
@@ -60,7 +61,12 @@ class Attempts:
             for call in self._from_own_task:
                 if not _matches(call, operation):
                     return self._blame_request(req.OWN_REQUEST, call)
-        return Mistake(broken, str(self), operation.client) if broken else None
+        if broken is None:
+            return None
+        outcome = "returned" if operation.name == "put" else f"returned {short(operation.result)}"
+        if operation.error is not None:
+            outcome = f"raised {Body(code=operation.error).name}"
+        return Mistake(broken, f"{self} The {operation.name} then {outcome}.", operation.client)
 
     def _wrong_request(self) -> Mistake | None:
         operation, history = self._operation, self._wire.cluster.history
@@ -134,7 +140,8 @@ class Attempts:
         fates, first = [], 1
         for fate, group in groupby(map(_fate, self.calls, self._replies)):
             last = first + len([*group]) - 1
-            which = f"attempt {first}" if first == last else f"each of attempts {first} to {last}"
+            span = f"{first} {'and' if last == first + 1 else 'to'} {last}"
+            which = f"attempt {first}" if first == last else f"attempts {span} each"
             fates.append(f"{which if len(self.calls) > 1 else 'the only attempt'} {fate}")
             first = last + 1
         return f"For {subject}, {'; '.join(fates[-_MAX_FATES:]) or 'the clerk sent no request'}."
@@ -149,5 +156,5 @@ def _fate(call: Call, reply: Body | None) -> str:
     if reply:
         return f"received {describe_reply(reply)}"
     if call.lost:
-        return "was lost" if call.arrived is None else "arrived, but its reply was lost"
+        return "got lost" if call.arrived is None else "arrived, but the reply was lost"
     return "had no reply yet"

@@ -39,7 +39,8 @@ RIGHT_REJECTION = Requirement(
 MISSING_KEY = Requirement(
     VERSIONS,
     Kind.SAFETY,
-    "A get raises KeyDoesNotExist if and only if no put has created the key.",
+    "A get raises KeyDoesNotExist if and only if no put of the key has succeeded. Neither a get "
+    "nor a rejected put creates a key.",
     "linearizability",
 )
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterator
+from itertools import groupby, takewhile
 from typing import NamedTuple
 
 from autograder.checkers import Operation, VersionedStore, check
@@ -12,6 +13,8 @@ from autograder.suites.kv import requirements as req
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, most_serious
 from autograder.testing import Requirement, Verdict
+
+_MAX_EARLIER = 3  # requests that a message lists before the wrong reply
 
 
 class _Past(NamedTuple):
@@ -135,7 +138,20 @@ def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
             broken = req.ATOMIC_WRITE
             why = f"while it was still handling {rival.sender}'s {describe_request(rival.body)}"
     what = f"{describe_reply(reply)} to {call.sender}'s {describe_request(request)}"
-    return Mistake(broken, f"{wire.server} replied {what}, {why}.", wire.server)
+    proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply)}"
+    return Mistake(broken, proof, wire.server)
+
+
+def _describe_earlier(wire: Wire, call: Call, wrong: Body) -> str:
+    """List the last requests before a wrong reply: those for its key, if there are any."""
+    earlier = [*takewhile(lambda pair: pair[1] is not wrong, wire.replies)]
+    same_key = [pair for pair in earlier if pair[0].body.key == call.body.key]
+    texts = (
+        f"{describe_reply(reply)} to {other.sender}'s {describe_request(other.body)}"
+        for other, reply in same_key or earlier
+    )
+    shown = "; then ".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
+    return shown and f"\nBefore that, for {'this key' if same_key else 'other keys'}: {shown}."
 
 
 def _broken_by_put(request: Body, reply: Body, past: _Past) -> Requirement:

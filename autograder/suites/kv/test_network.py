@@ -43,7 +43,8 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     lost = store.lost("put_ok")
     req.DOCUMENTED_OUTCOME.check(
         Result.MAYBE in results or not lost,
-        f"no put raised Maybe, although {lost} PutOk replies were lost; expected at least one Maybe",
+        f"no put raised Maybe, although the network lost {lost} of the PutOk replies; "
+        "expected at least one Maybe",
     )
 
 

@@ -14,6 +14,7 @@ from typing import NamedTuple
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.suites.support.last_requests import brief, describe_requests
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of
 from autograder.testing import Requirement
@@ -76,7 +77,7 @@ class Write(NamedTuple):
         if self.precedes_cancel:
             sender = self.operation.client  # in its acquire, or in the release that follows it
         return (
-            f"{sender} put {short(self.body.value)} on version {self.body.version} "
+            f"{sender} put {brief(self.body.value)} on version {self.body.version} "
             f"of the key {short(self.body.key)} at {self.now / 1e6:.4f} s, which was {outcome}"
         )
 
@@ -125,7 +126,14 @@ class Audit:
             earlier.body.key,
             earlier.body.version + 1,
         )
-        return self._blame(cause, f"{earlier}. Then {later}", later.operation if is_next else None)
+        if is_next:
+            waited = (later.sent - later.operation.invoked) / 1e6
+            proof = (
+                f"{earlier}. {later.operation.client} overwrote it at {later.now / 1e6:.4f} s, "
+                f"after trying for {waited:.3f} s"
+            )
+            return self._blame(cause, proof, later.operation)
+        return self._blame(cause, f"{earlier}. Then {later}", shown=later.operation)
 
     def _intrusion(self, holder: Operation, until: int) -> Mistake | None:
         """Find a put by anything but an acquire that replaced the holder's value up to `until`."""
@@ -151,7 +159,7 @@ class Audit:
             if any(
                 (w.operation.client, w.body.value) == (culprit.client, value) for w in self._writes
             ):
-                proof += f". {holder.client} and {culprit.client} both put {short(value)}"
+                proof += f". {holder.client} and {culprit.client} both put {brief(value)}"
         if write.precedes_cancel:
             return self._blame(Cause.OVERWRITTEN, proof, culprit)
         if puts[0] is not write and puts[0].maybe and not puts[0].retried:
@@ -164,7 +172,7 @@ class Audit:
         calls = [call for call in self._wire.calls if call.operation is acquire]
         values = {write.body.value for write in _of(other, self._applied)}
         if puts and puts[-1].body.value in values:
-            proof = f"{other.client} and {acquire.client} both put {short(puts[-1].body.value)}"
+            proof = f"{other.client} and {acquire.client} both put {brief(puts[-1].body.value)}"
             return self._blame(Cause.SAME_VALUE, proof, acquire)
         if puts and puts[-1].is_late:
             return self._blame(Cause.NO_PUT, str(puts[-1]), acquire)
@@ -177,12 +185,12 @@ class Audit:
         if puts:
             proof = f"{puts[-1]}. It returned without an applied put"
         if calls and (reply := calls[-1].reply_during(acquire)) and reply.value in values:
-            proof += f", after reading {short(reply.value)}, which {other.client} had stored"
+            proof += f", after reading {brief(reply.value)}, which {other.client} had stored"
         return self._blame(Cause.NO_PUT, proof, acquire)
 
     def long_wait(self) -> Mistake | None:
         """Explain why an acquire has missed its deadline."""
-        history = self._wire.cluster.history
+        history, now = self._wire.cluster.history, self._wire.cluster.engine.now
         pending = [o for o in history if o.name == "acquire" and o.returned is None]
         if not (waiters := [*filter(self._is_running, pending)]):
             return None
@@ -191,28 +199,25 @@ class Audit:
         if not calls:
             return self._blame(Cause.STILL_WAITING, f"{_describe(waiter)} has sent no request")
         writes = [write for write in self._applied if write.body.key == calls[-1].body.key]
-        proof = f"{waiter.client} sent its last request at {calls[-1].sent / 1e6:.3f} s"
-        reads = [reply for call in calls for _, reply in call.received if reply.type == "get_ok"]
-        if reads:
-            proof += f", and last read {short(reads[-1].value)} at version {reads[-1].version}"
+        proof = f"{waiter.client} has waited for {(now - waiter.invoked) / 1e6:.3f} s"
         puts, changed = _of(waiter, self._writes), writes[-1].now if writes else 0
         if puts and not puts[-1].applied and puts[-1].now >= changed:
             proof = f"{puts[-1]}. {proof}"
         if not writes:
-            return self._blame(Cause.STILL_WAITING, proof)
+            return self._blame(Cause.STILL_WAITING, proof, shown=waiter)
         if all(write.operation.args != waiter.args for write in writes):
             proof = f"{writes[-1]}. {_describe(waiter)} reads the same key"
             return self._blame(Cause.SHARED_KEY, proof, waiter)
         last = [write for write in writes if write.operation.args == waiter.args][-1]
         # Leases that their owners do not recognize expire and replace each other.
         ignored = [*takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes))]
-        if ignored and self._wire.cluster.engine.now - ignored[-1].now > _SETTLED:
+        if ignored and now - ignored[-1].now > _SETTLED:
             proof = f"{ignored[-1]}. That acquire is still waiting"
             return self._blame(Cause.IGNORED_MAYBE, proof, ignored[-1].operation)
         if len(writes) > 1 and last is writes[-1] and last.body.value == writes[-2].body.value:
             proof = f"That put left the value unchanged. {proof}"
         proof = f"The last change: {last}. {proof}"
-        return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof)
+        return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof, shown=waiter)
 
     def _stuck(self, last: Write) -> Mistake | None:
         """Find the reason why the client that changed the lock last still blocks it."""
@@ -233,10 +238,19 @@ class Audit:
     def _is_running(self, operation: Operation) -> bool:
         return self._wire.cluster.members[operation.node].running
 
-    def _blame(self, cause: Cause, proof: str, culprit: Operation | None = None) -> Mistake:
+    def _blame(
+        self,
+        cause: Cause,
+        proof: str,
+        culprit: Operation | None = None,
+        shown: Operation | None = None,
+    ) -> Mistake:
+        """Return a mistake whose proof ends with the last requests of `culprit` or `shown`."""
         # The wire does not show the outcomes that the student's clerk has reported to the lock.
         at_fault = culprit.client if culprit and not _is_own_store(self._wire) else ""
-        return Mistake(self._requirements[cause], f"{proof}.", at_fault)
+        shown = culprit or shown
+        requests = describe_requests(self._wire, shown, _describe(shown)) if shown else ""
+        return Mistake(self._requirements[cause], f"{proof}.\n{requests}".strip(), at_fault)
 
 
 def find_mistake(

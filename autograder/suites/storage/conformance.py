@@ -354,7 +354,8 @@ def describe_outcome(error: RPCError | None) -> str:
     """Describe a result of `error_of` as "succeeded" or "raised ..."."""
     if error is None:
         return "succeeded"
-    return f"raised {type(error).__name__} (code {error.code}: {error})"
+    names = {DAMAGED: "StorageDamaged", FAILED: "StorageFailed"}
+    return f"raised {names.get(error.code, type(error).__name__)} (code {error.code}: {error})"
 
 
 def short(value: object) -> str:

@@ -181,10 +181,25 @@ def power_failures(disk: SimulatedDisk, random: Random, number: int) -> Iterator
             yield crashed
 
 
+def describe_unsynced(disk: SimulatedDisk) -> str:
+    """Describe the data that no fsync has made durable, as a parenthesis, or return ""."""
+    files = ", ".join(
+        f"{len(file.data) - file.synced:,} of the {len(file.data):,} bytes of {name}"
+        for name, file in disk.files().items()
+        if file.synced < len(file.data)
+    )
+    return files and f" (unsynced at the crash: {files})"
+
+
 def files_of(disk: SimulatedDisk) -> Files:
     """Return the names and contents of a disk's files."""
     files = Disk(disk.perform)
     return tuple((name, files.open(name).read()) for name in files.names())
+
+
+def _at_risk(crashed: SimulatedDisk, point: CrashPoint) -> str:
+    """Describe a crash point's unsynced data, unless the crash was a kill, which loses none."""
+    return "" if crashed is point.disk else describe_unsynced(point.disk)
 
 
 class RecoveryChecker:
@@ -217,14 +232,16 @@ class RecoveryChecker:
         except RPCError as error:
             evidence = self._store.record_crash(point.at, crash, point.put)
             raise unexpected(error, "recover").broken(
-                f"when {crash}, the storage failed to open: {error}", evidence
+                f"when {crash}, the storage failed to open: {error}{_at_risk(disk, point)}",
+                evidence,
             ) from None
         if recovered not in (allowed := self._states[point.done : point.done + 2]):
             is_miscounted = any(has_inflated_version(recovered, state) for state in allowed)
             requirement = req.STORED_ENTRIES if is_miscounted else req.CRASH_SAFE
             evidence = self._store.record_crash(point.at, crash, point.put)
             raise requirement.broken(
-                f"when {crash}, {self._describe_loss(recovered, point.done)}", evidence
+                f"when {crash}, {self._describe_loss(recovered, point.done)}{_at_risk(disk, point)}",
+                evidence,
             )
         return recovered
 

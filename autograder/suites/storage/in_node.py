@@ -2,20 +2,28 @@
 
 from __future__ import annotations
 
-from itertools import takewhile
+from itertools import groupby, takewhile
 from pathlib import Path
 from typing import Any
 
 from autograder.checkers import Operation
-from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.violation import record_of
+from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import DAMAGED as DAMAGED
 from autograder.suites.storage.conformance import FAILED as FAILED
-from autograder.suites.storage.conformance import Entries, Entry, unexpected
-from autograder.testing import Cluster, Session
+from autograder.suites.storage.conformance import Entries, Entry, describe_outcome, unexpected
+from autograder.suites.support.wire import cites, evidence_of
+from autograder.testing import Cluster, Kind, Session, Violation
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
 STORAGE = {"$class": "storage/file.py:FileStorage"}
+_ACTIONS = {
+    "open": "opening the storage",
+    "recover": "reopening the storage",
+    "items_before": "items or the put after it",
+}
+_MAX_STEPS = 8  # disk operations that a message lists for one call
 
 
 class NodeStorage:
@@ -31,14 +39,43 @@ class NodeStorage:
         self._session = session
         self.member = session.member
         self.simulated = session.member.disk
-        cluster.trace.diagnoses.append(self._diagnose)
+        cluster.trace.diagnoses += [self._diagnose, self._add_disk_operations]
 
     def _diagnose(self, error: Exception) -> Exception | None:
         """Cite a requirement for an error of the storage that no check has caught."""
         own = [op for op in self._cluster.history if op.client == self._session.id]
         if not (isinstance(error, RPCError) and own and own[-1] == self._cluster.history[-1]):
             return None
-        return unexpected(error, own[-1].name).broken(failure_message(error))
+        action = _ACTIONS.get(own[-1].name, own[-1])
+        return unexpected(error, own[-1].name).broken(f"{action} {describe_outcome(error)}")
+
+    def _add_disk_operations(self, error: Exception) -> None:
+        """Extend a message about lost or torn data with the disk operations that wrote the data."""
+        record = record_of(error)
+        if not (isinstance(error, Violation) and record and record.kind is Kind.SAFETY):
+            return
+        if record.rule not in (req.DURABILITY, req.THE_FILE):
+            return
+        own = [op for op in self._cluster.history if op.client == self._session.id]
+        puts = [op for op in own if op.name == "put" and op.returned is not None]
+        shown = [("the last successful put", op) for op in puts if op.error is None][-1:]
+        if cited := [n for n, op in enumerate(puts) if op in evidence_of(error)]:
+            shown = [(f"put {cited[0] + 1} without a crash", puts[cited[0]])]
+        elif puts and puts[-1].error is not None and self._steps(puts[-1]):
+            shown.append(("the failed put", puts[-1]))
+        if cites(error, req.DURABLE_READ):
+            shown += [("the last reopening", op) for op in own if op.name == "recover"][-1:]
+        lines = (f"Disk operations of {name}: {self._steps(op) or 'none'}." for name, op in shown)
+        error.args = ("\n".join([str(error), *lines]),)
+
+    def _steps(self, operation: Operation) -> str:
+        during = range(operation.invoked, operation.returned or self.now)
+        events = (e for e in self._cluster.trace.events if e.kind == "disk" and e.now in during)
+        own = (e.detail.removeprefix("disk.").strip() for e in events if e.node == self.member.id)
+        steps = ["sync the directory" if step == "sync" else step for step, _ in groupby(own)]
+        if len(steps) > _MAX_STEPS:
+            steps[:-_MAX_STEPS] = ["..."]
+        return "; ".join(steps)
 
     async def open(self) -> None:
         """Create a new storage object on the disk, without closing an earlier one."""

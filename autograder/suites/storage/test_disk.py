@@ -15,6 +15,7 @@ from autograder.suites.storage.conformance import (
 )
 from autograder.suites.storage.crash_simulation import (
     OPERATION_PHRASES,
+    describe_unsynced,
     power_failures,
     record_steps,
 )
@@ -95,10 +96,14 @@ async def test_failing(cluster: Cluster) -> None:
         for copy in after:
             disk.become(copy)
             crash = "the process was killed" if copy is after[0] else "the power failed"
-            set_fault(cluster, f"{crash} after a put on a failing disk")
+            unsynced = "" if copy is after[0] else describe_unsynced(after[0])
+            set_fault(cluster, f"{crash} after the second put{unsynced}")
+            cluster.injected(
+                f"the disk had failed at {' and '.join(map(repr, failing))} in that put"
+            )
             recovered = await store.recover()
             if "k" not in recovered:
-                set_fault(cluster, crash)
+                set_fault(cluster, crash + unsynced)
                 raise req.CRASH_SAFE.broken(
                     f"when {crash}, the first put of 'k' was lost, although it had been "
                     "acknowledged while the disk was working"

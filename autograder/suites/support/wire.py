@@ -12,7 +12,7 @@ import msgspec
 
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import error_name
-from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of, timed_out
 from autograder.testing import Cluster, Kind, Message, NodeFault, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
 
@@ -234,6 +234,9 @@ def explain_failures(
             return None
         evidence = evidence_of(error)
         sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
+        is_indirect = not evidence and not cites(error, mistake.requirement)
+        if is_indirect and mistake.at_fault and mistake.proof not in str(error):
+            sentence = mistake_then_symptom(mistake.proof, error)
         involved = [*(operation.client for operation in evidence), server]
         return mistake.requirement.broken(
             sentence, evidence, at_fault=mistake.at_fault, involved=involved
