@@ -308,7 +308,9 @@ class Figure3:
             f"{', '.join(peer for peer in sorted(last) if last[peer] == text)} {text}"
             for text in sorted({*last.values()})
         )
-        return f"\nThe followers' last replies to {server}: {replies or 'none, apart from votes or errors'}."
+        return (
+            f"\nThe followers' last replies to {server}: {replies or 'none but votes or errors'}."
+        )
 
     def _has_wrong_term(self, index: int, term: int) -> bool:
         """Return whether leaders sent the command that was applied at an index only with other terms."""
