@@ -31,6 +31,7 @@ from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import adjusted_students, open_term
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.tables import Tables
+from autograder.course.grades.unused_edits import edited_grades
 from autograder.course.runner.batch import Grader, grade_all
 from autograder.course.runner.dask_workers import MAX_IN_FLIGHT, connect_to_workers
 from autograder.course.runner.grade_one import grade_files
@@ -119,7 +120,11 @@ def grade_class_command(
         with _open_grader(scheduler, config) as (config, grade, default_parallelism):
             store, jobs = ResultStore(results / name), jobs or default_parallelism
             console.print(Text(line(source, MAX_SENTENCE)))
-            for warning in [*security_warnings(config), *skipped]:
+            edits = [
+                f"{each}. Grading discards this edit; enter it as an adjustment."
+                for each in edited_grades(store.folder)
+            ]
+            for warning in [*security_warnings(config), *skipped, *edits]:
                 console.print(Text(line(warning, MAX_SENTENCE), "yellow"))
             file = course or Path(settings.folder, "course.toml")
             recorded = portable_path(file, results.parent) if file.exists() else ""

@@ -25,6 +25,7 @@ from autograder.course.grades.final_grades import (
     settings_of,
 )
 from autograder.course.grades.policy import Policy
+from autograder.course.grades.unused_edits import edited_grades, unimported_answers
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
 from autograder.course.lms.roster import people_in
@@ -97,9 +98,10 @@ def marks_command(
         ignored, differs = (
             ("", False) if course else ignored_settings(settings, lab, results, database)
         )
-        logs = [read_log(batch, lab) for batch in batches_of(results, name)]
-    unassigned = sorted({path for log in logs for path in log.unowned})
-    if not any(log.downloads for log in logs):  # earlier releases kept no log
+        logs = {batch: read_log(batch, lab) for batch in batches_of(results, name)}
+        edits, answers = [*edited_grades(results / name)], [*unimported_answers(logs, name)]
+    unassigned = sorted({path for log in logs.values() for path in log.unowned})
+    if not any(log.downloads for log in logs.values()):  # earlier releases kept no log
         unassigned = files_without_owner(results / name / FILE_NAME)
     lab = replace(lab, milestones=tuple(settings.of(lab.name).milestones))
     try:
@@ -124,6 +126,10 @@ def marks_command(
     problems = [*_column_problems(planned), *_student_problems(planned, overwrite)]
     problems += _listed(
         "Files without an owner; answer in whose.csv or repair them, and import again", unassigned
+    )
+    problems += _listed("Answers that have no effect until you import again", answers)
+    problems += _listed(
+        "Edits that have no effect; enter them as adjustments, and grade again", edits
     )
     problems += _listed("Problems in the settings", warnings)
     if problems:

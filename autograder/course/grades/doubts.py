@@ -26,6 +26,7 @@ from autograder.course.grades.misplaced_work import (
 )
 from autograder.course.grades.mistyped_times import mistyped_due_date, mistyped_times
 from autograder.course.grades.policy import Hold
+from autograder.course.grades.teams import team_corrections
 from autograder.course.lms.download import Entry
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
@@ -57,6 +58,7 @@ class Doubts:
         if found:
             holds += [*self._about_files(student, found), *self._about_class]
             holds += copied_timestamp(evidence, found)
+            holds += team_corrections(evidence, student, loses_points)
             holds += [*shared_uploads(evidence, found), *stray_changes(evidence, found)]
             holds += [*mistyped_times(evidence, student), *lost_batch(evidence, found, self.course)]
             holds += ungraded_solutions(evidence, found) if loses_points else ()

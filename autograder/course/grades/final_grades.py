@@ -34,6 +34,7 @@ from autograder.course.settings.course_toml import (
     read_settings,
 )
 from autograder.course.settings.nbgrader_dates import query_file
+from autograder.course.settings.unnamed_tables import unnamed_scores
 from autograder.course.submissions.batches import batches_of, listed_batches, locate
 from autograder.course.submissions.import_log import read_log
 from autograder.course.submissions.students import file_name
@@ -215,7 +216,7 @@ def check_policy(
         students.update(read_scores(database, lab.assignment).students)
     for batch in batches_of(results, lab.assignment):
         students.update(name for name, each in read_log(batch, lab).students.items() if each.listed)
-    return policy.warnings(students)
+    return [*policy.warnings(students), *unnamed_scores(settings, lab.assignment, policy.checkoff)]
 
 
 def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:

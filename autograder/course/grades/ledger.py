@@ -30,6 +30,7 @@ class Ledger(msgspec.Struct):
         settings: The path of the settings file, or "".
         suite: The version of the suite that wrote the tables.
         zeros: For each final zero, the time up to which the student's uploads were known.
+        earlier: The earned and final points in former tables, which identify a stale copy of one.
     """
 
     statements: dict[str, Statement] = {}
@@ -41,6 +42,15 @@ class Ledger(msgspec.Struct):
     settings: str = ""
     suite: str = ""
     zeros: dict[str, Moment] = {}
+    earlier: dict[str, list[tuple[float, float]]] = {}
+
+    def remember(self, old: Ledger) -> None:
+        """Fill in `earlier` from the ledger that this one replaces."""
+        self.earlier = dict(old.earlier)
+        for name, new in self.statements.items():
+            was = old.statements.get(name, new)
+            if was.max_points and (was.earned, was.points) != (new.earned, new.points):
+                self.earlier[name] = sorted({*old.earlier.get(name, ()), (was.earned, was.points)})
 
     def batch(self, student: str, course: Path) -> Path:
         """Return the directory in which a student's submission was last found."""

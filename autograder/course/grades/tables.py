@@ -103,6 +103,7 @@ class Tables:
             Arrivals(self.settings, self.lab, folder.parent, batches), folder, is_grading=True
         )
         ledger = term.grades()
+        ledger.remember(term.reported)
         ledger.settings, ledger.suite = self.settings_file, suite_version()
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
         header = header_row(included_tests(self.settings, self.lab), self.policy is not None)

@@ -12,6 +12,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.catalog import Lab
+from autograder.course.files import portable_path
 from autograder.course.lms.directory_submissions import DIRECTORIES, FILES
 from autograder.course.lms.download import Download, DownloadError, Entry, opened
 from autograder.course.lms.download_times import DownloadTimes
@@ -23,6 +24,7 @@ from autograder.course.lms.report import Level, Outcome
 from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.roster_matching import Roster, words_of
 from autograder.course.lms.statuses import status_of
+from autograder.course.lms.whose_csv import Answers
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.submission_files import collect
 from autograder.course.submission_files.backups import find_backups, unwritten_files
@@ -73,6 +75,11 @@ class FindingsWriter:
         """Forget the files that a student had received by mistake."""
         self._log.update(student, sighting=None, doubts=[], withdrawn=line(message, MAX_SENTENCE))
 
+    def add_answers(self, answers: Answers) -> None:
+        """Record the answers that this import has read, so that later edits can be recognized."""
+        self._log.answers = answers.entered()
+        self._log.answers_file = portable_path(answers.file, self._into.parent)
+
     def add_roster(
         self, people: Sequence[Person], submissions: Sequence[Submission], file: Path | None
     ) -> None:
@@ -99,6 +106,9 @@ class FindingsWriter:
         by_student, before = defaultdict(list), self._code()
         for each in outcomes:
             by_student[each.student].append(each)
+        teams = defaultdict(set)
+        for student, attempts in self._assignment.attempts.items():
+            teams[attempts[-1].place].add(student)
         for student, attempts in self._assignment.attempts.items():
             own, old = by_student[student], self._log.of(student).sighting
             doubts = [*self._doubts(student, own), *([lost[student]] if student in lost else [])]
@@ -106,6 +116,7 @@ class FindingsWriter:
             if student in receipts:
                 new = self._sighting(student, attempts, receipts[student])
                 new = replace(new, was_late=new.was_late or bool(receipts[student].late))
+                new = replace(new, teammates=sorted(teams[attempts[-1].place] - {student}))
                 self._log.update(student, sighting=new)
                 if old and student in self._existing and old.files != new.files:
                     self._check_order(student, attempts[-1], old)

@@ -97,9 +97,7 @@ def import_downloads(
     findings.begin(withdrawn)
     for student in withdrawn:
         findings.withdraw(student, writer.withdraw(student))
-    outcomes = []
-    for student, attempts in sorted(assignment.attempts.items()):
-        outcomes += writer.write(student, attempts)
+    outcomes = [each for name in targets for each in writer.write(name, assignment.attempts[name])]
     outcomes += _unassigned(assignment, skipped, answers.file, feedback)
     flags = {student: recorder.late_flag(target) for student, target in targets.items()}
     answers.save(assignment.questions, add_lab_column=bool(assignment.unconfirmed))
@@ -113,6 +111,7 @@ def import_downloads(
     findings.add_empty([each for each in mentioned if not each.files], roster)
     findings.add_mentions(roster)
     findings.add_unowned(outcomes, files_without_owner(report.file))
+    findings.add_answers(answers)
     findings.finish()
     platforms = list(dict.fromkeys(submission.platform for submission in submissions))
     late = recorder.overdue | {student: flag for student, flag in flags.items() if flag}

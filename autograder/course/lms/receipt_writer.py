@@ -89,7 +89,7 @@ class Recorder:
     def notes(self) -> Iterator[str]:
         """Yield messages about how the times were chosen."""
         if self._needs_zone and not self._zone:
-            yield "Times were read in this computer's time zone, because course.toml sets no timezone."
+            yield "Times were read in this computer's time zone, because no timezone is set."
         if self._needs_worksheet and not self._has_times:
             yield _NO_WORKSHEET + (_ASSUMED if self._assumes_on_time else "")
         if self._repeated:

@@ -20,7 +20,12 @@ from autograder.catalog import assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader.guard import refusal
 from autograder.course.nbgrader.paths import step_directory
-from autograder.course.settings.course_toml import CourseSettings, SettingsError, read_settings
+from autograder.course.settings.course_toml import (
+    CourseSettings,
+    SettingsError,
+    read_settings,
+    reject_misnamed_settings,
+)
 from autograder.course.settings.nbgrader_dates import Query, query_file
 from autograder.grading.notebook import cells
 
@@ -49,6 +54,7 @@ def load_course_settings(folder: Path, query: Query | None = None) -> CourseSett
     """
     file = folder / "course.toml"
     if not os.path.lexists(file):
+        reject_misnamed_settings(folder)
         return CourseSettings(folder=str(folder))
     return read_settings(file, query)
 

@@ -34,7 +34,10 @@ def read_checkoff_scores(file: Path, assignment: str) -> dict[str, float]:
         match = _SCORE.fullmatch(text)
         score = float(match[1].replace(",", ".")) if match else -1
         if not 0 <= score <= 100:
-            raise CourseError(f"{file}: {student} has the score {text!r}. Expected 0 to 100.")
+            raise CourseError(
+                f"{file}: {student} has the score {text!r}. Expected 0 to 100. "
+                "Enter 0 for a missed check-off, or leave the cell empty to hold the grade."
+            )
         if 0 < score <= 1 and "%" not in text:  # probably a fraction
             raise CourseError(
                 f"{file}: {student} has the score {text}. Write 85 for 85%, not 0.85."

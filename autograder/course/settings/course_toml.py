@@ -54,6 +54,10 @@ from autograder.text_files import NotText, floats_to_ints, parse_toml
 from autograder.verdict import Grade, LabVerdict
 
 _FILE_NAME = "course.toml"
+_NEAR_NAME = re.compile(
+    r"courses?( ?\(\d+\)| \d)?\.(toml|tml|tom|tmol|toml\.toml)( ?\(\d+\))?(\.txt|\.rtf)? *",
+    re.IGNORECASE,
+)
 _MAX_FILE_BYTES = 1 << 20
 _TOML_TYPE_NAMES = {
     "object": "a table",
@@ -383,6 +387,16 @@ class LoadedSettings(NamedTuple):
     message: str
 
 
+def reject_misnamed_settings(folder: Path) -> None:
+    """Raise `SettingsError` if a directory without `course.toml` has a file with nearly that name."""
+    for file in sorted(folder.glob("[Cc]*")):
+        if _NEAR_NAME.fullmatch(file.name):
+            raise SettingsError(
+                f"{display_path(file)} has no effect, because the settings must be in {_FILE_NAME}. "
+                "Rename it, or move it to another directory to use the default settings."
+            )
+
+
 def find_settings(
     named: Path | None, folders: Sequence[Path], gradebook: Query | None = None
 ) -> LoadedSettings:
@@ -402,6 +416,8 @@ def find_settings(
         if os.path.lexists(directory / _FILE_NAME)  # a broken link is an error
     ]
     if not files:
+        for directory in folders:
+            reject_misnamed_settings(directory)
         return LoadedSettings(
             CourseSettings(), f"There is no {_FILE_NAME}, so the default settings and points apply."
         )

@@ -67,6 +67,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
         was_late: Whether any download marked that code as late. A new due date removes the mark.
         status_at: The time of the worksheet that came with the first download.
         committed: In a Git clone, the date of the last commit that changed the code.
+        teammates: The other students who received the same upload.
     """
 
     platform: str
@@ -78,6 +79,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     was_late: bool = False
     status_at: Moment | None = None
     committed: Moment | None = None
+    teammates: list[str] = []
 
 
 class Findings(msgspec.Struct, frozen=True, omit_defaults=True):
