@@ -31,11 +31,12 @@ def mistyped_times(evidence: Evidence, student: str) -> Iterator[Hold]:
             f"{format_time(due, zone)}",
             "Correct due or submitted_at",
         )
-    arrived = uploaded or (download.latest if download else None)
+    first = seen.first if (seen := evidence.sighting(student)) else download
+    arrived = uploaded or (first.latest if first else None)
     is_too_late = entered and arrived and entered > max(due, arrived + HOUR)
     if entered and is_too_late and evidence.digest(student) in (v.files for v in receipt.versions):
         reason = f"submitted_at is {format_time(entered, zone)}, but the code arrived before that"
-        yield Hold(reason, "Correct it, or import a new download")
+        yield Hold(reason, "Correct it, or import a download with the newer code")
     if uploaded and not entered and student not in evidence.rules.extensions:
         yield from _about_due(evidence, student, uploaded, due)
     if time and time > due and (entered or uploaded or receipt.late):

@@ -45,7 +45,7 @@ def unnamed_scores(
     """Yield a warning for each unnamed table with check-off scores that differ from those `used`."""
     folder, rules = Path(settings.folder), settings.policies().get(assignment)
     named = (rules.checkoff_scores if rules else None) or settings.checkoff_scores
-    remedy = f"Copy its rows to {named}" if named else "Set checkoff_scores and checkoff_weight"
+    remedy = f"Update {named} with its rows" if named else "Set checkoff_scores and checkoff_weight"
     for file in _smallest(_tables_in(folder) + _tables_in(folder / "checkoff" / assignment)):
         with suppress(CourseError):  # another kind of table
             is_named = named and file.resolve() == (folder / named).resolve()

@@ -54,13 +54,13 @@ class Client:
     """A handle for a client in a client process. `kind` is "lock" or "lease", for failure messages."""
 
     def __init__(
-        self, session: Session, kind: str = "lock", handles_errors: Requirement = req.HANDLES_ERRORS
+        self, session: Session, kind: str = "lock", handles_errors: Requirement | None = None
     ) -> None:
         self.id = session.id
         self.member: Member = session.member
         self._session = session
         self._kind = kind
-        self._handles_errors = handles_errors
+        self._handles_errors = handles_errors or req.HANDLES_ERRORS
 
     async def invoke(self, operation: str, name: str, type: Any = None) -> Any:
         """Run an operation on the named lock, and raise `Violation` if it raises an `RPCError`."""

@@ -59,7 +59,7 @@ async def test_conflicting_transactions(cluster: Cluster) -> None:
                 both = [*map(store.begin, store.clients, pair)]
                 with req.ENDS.checking():
                     await cluster.until(
-                        lambda: len({message.src for message in requests.messages}) == len(both),  # noqa: B023
+                        lambda: len({sent.src for sent in requests.messages}) == len(both),  # noqa: B023
                         10,
                         "both clerks read their keys and send Transact",
                     )

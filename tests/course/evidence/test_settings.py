@@ -96,3 +96,10 @@ def test_marks_names_an_ignored_settings_file(line, code):
     done = run("marks --lab lock --into roster.csv")
     assert (done.exit_code, "./course.toml was ignored" in done.output) == (code, True)
     assert run("marks --lab lock --into roster.csv --course fall/course.toml").exit_code == 0
+
+
+def test_a_later_download_of_the_same_upload_does_not_excuse_a_late_entry():
+    configure('submitted_at.alee = "2020-11-11 23:59"')
+    for day in 10, 13:
+        collect(zipped({LATE: GOOD} | BKIM, day))
+        assert grade() == HELD
