@@ -101,5 +101,5 @@ def test_marks_names_an_ignored_settings_file(line, code):
 def test_a_later_download_of_the_same_upload_does_not_excuse_a_late_entry():
     configure('submitted_at.alee = "2020-11-11 23:59"')
     for day in 10, 13:
-        collect(zipped({LATE: GOOD} | BKIM, day))
+        collect(zipped({LATE: GOOD}, day))
         assert grade() == HELD
