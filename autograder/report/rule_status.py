@@ -20,6 +20,7 @@ class Status(enum.Enum):
     BROKEN = "Broken"
     BROKEN_IF_OPTIONAL = "Broken only in optional tests"
     NOT_BROKEN = "Not broken in these runs"
+    PARTLY_REACHED = "Partly reached"
     NOT_REACHED = "Not reached"
 
 
@@ -39,7 +40,7 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
         if test.verdict is Verdict.PASS:
             statuses |= dict.fromkeys(test.enforces, Status.NOT_BROKEN)
         elif test.counts or test.is_attempted:
-            statuses |= dict.fromkeys(test.enforces, Status.NOT_REACHED)
+            statuses |= dict.fromkeys(statuses.keys() & test.enforces, Status.PARTLY_REACHED)
     for test in sorted(tests, key=lambda test: test.counts):
         cited = cited_rule(test)
         if test.failure is None or (cited and cited.lab != lab):

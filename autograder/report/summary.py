@@ -63,7 +63,8 @@ def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
     """Group the tests that did not pass by their problem, with the gravest problem first.
 
     Each group starts with the test to show in full: the shortest failure of the gravest kind,
-    preferably one that names a program. Equally grave groups keep the order of `tests`.
+    preferably one that names a program and needs few faults, which could distract. Equally
+    grave groups keep the order of `tests`.
 
     Tests that this system cannot run are omitted; see `describe_unavailable`. So are optional tests
     that were not attempted; see `describe_optional`.
@@ -84,18 +85,23 @@ def _problem(test: TestVerdict) -> object:
     return failure.stub or failure.rule or (failure.kind, exception)
 
 
-def gravity(test: TestVerdict) -> tuple[bool, bool, int]:
-    """Return the sort key of a group's first test. Stubs come late, so that they hide no bug."""
+def _rank(test: TestVerdict) -> tuple[bool, bool, int]:
+    """Rank a failure by its kind. Stubs come late, so that they hide no bug."""
     return not test.counts, is_stub(test), test.failure.kind.rank if test.failure else len(Kind)
+
+
+def gravity(test: TestVerdict) -> tuple[int, ...]:
+    """Return the sort key of a group's first test. A problem that needs no fault is more basic."""
+    return *_rank(test), bool(test.failure and test.failure.faults)
 
 
 def preference(test: TestVerdict) -> tuple[int, ...]:
     """Return the sort key that selects the test of a group to show in full."""
     if test.failure is None or test.failure.stub:
-        return gravity(test)
+        return _rank(test)
     names_program = test.failure.at_fault or test.failure.files
     is_hidden = not test.command  # students cannot repeat it
-    return *gravity(test), is_hidden, not names_program, test.events
+    return *_rank(test), is_hidden, not names_program, len(test.failure.faults), test.events
 
 
 def is_stub(test: TestVerdict) -> bool:

@@ -45,16 +45,16 @@ def printed(lab: LabVerdict) -> str:
 @pytest.mark.parametrize(
     ("other", "status"),
     [
-        (verdict("b", STALLED), Status.NOT_REACHED),
+        (verdict("b", STALLED), Status.PARTLY_REACHED),
         (verdict("b"), Status.NOT_BROKEN),
         (verdict("b", UNSAFE), Status.BROKEN),
         (verdict("b", replace(UNSAFE, rule=TWO)), Status.BROKEN),
         (verdict("b", UNSAFE, optional=True, max_points=0), Status.BROKEN_IF_OPTIONAL),
-        (verdict("b", replace(UNSAFE, rule=replace(ONE, lab="kv"))), Status.NOT_REACHED),
-        (verdict("b", Failure(Kind.UNCLASSIFIED)), Status.NOT_REACHED),
+        (verdict("b", replace(UNSAFE, rule=replace(ONE, lab="kv"))), Status.PARTLY_REACHED),
+        (verdict("b", Failure(Kind.UNCLASSIFIED)), Status.PARTLY_REACHED),
         (verdict("b", replace(UNSAFE, rule=None)), Status.BROKEN),
-        (verdict("b", STUB), Status.NOT_REACHED),
-        (verdict("b", verdict=Verdict.UNKNOWN), Status.NOT_REACHED),
+        (verdict("b", STUB), Status.PARTLY_REACHED),
+        (verdict("b", verdict=Verdict.UNKNOWN), Status.PARTLY_REACHED),
     ],
 )
 def test_status_of_a_rule_with_one_passing_test(other: TestVerdict, status: Status) -> None:
@@ -68,6 +68,13 @@ def test_an_exception_is_quoted_above_a_graver_problem() -> None:
     text = printed(sum_up("lock", [crash, verdict("b", UNSAFE)], []))
     assert text.index("Exception (problem 2): saw a") < text.index("Problem 1")
     assert "Exception (" not in printed(sum_up("lock", [crash], []))
+
+
+def test_a_failure_without_faults_comes_first() -> None:
+    plain = replace(UNSAFE, rule=TWO, faults=())
+    tests = [verdict("a", UNSAFE), verdict("b", replace(UNSAFE, rule=TWO))]
+    groups = group_failures([*tests, verdict("c", plain, events=99)])
+    assert [[test.name for test in group] for group in groups] == [["c", "b"], ["a"]]
 
 
 def test_older_verdicts_list_no_rules() -> None:
