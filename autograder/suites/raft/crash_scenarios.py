@@ -77,6 +77,7 @@ async def _must_remember(harness: Harness, term: int, votes: dict[int, str], eve
     if status.term < term:
         raise req.SAVES_TERM.broken(
             f"{event}; now it is in term {status.term}; expected at least {term}"
+            + harness.snapshot_since(term)
         )
     for voted_in, candidate in votes.items():
         vote = await harness.vote("n4", voted_in, (harness.log.last[0] + 9, voted_in))

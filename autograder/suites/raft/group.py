@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -124,7 +124,8 @@ class Group:
             is_stable = not self.sent(since, "request_vote")
             unmet = req.REPAIRS if rejects and is_stable else req.ALL_APPLY
             return unmet.broken(
-                f"{', '.join(names)} did not apply {short(command)} within {timeout:g} s",
+                f"{', '.join(names)} did not apply {short(command)} within {timeout:g} s"
+                + (self._last_rejection(since, ids(lagging)) if unmet is req.REPAIRS else ""),
                 involved=names,
                 details={"command": short(command)},
             )
@@ -236,6 +237,22 @@ class Group:
             wire.read(each) for each in self._messages(since) if (each.src, each.dest) == link
         )
         return sum(isinstance(body, wire.Appended) and not body.success for body in bodies)
+
+    def _last_rejection(self, since: float, followers: Sequence[str]) -> str:
+        """Return a line on the last `AppendEntries` that one of the followers rejected."""
+        rejected: dict[tuple[str, str, int | None], wire.Appended] = {}
+        for each in self._messages(since):  # newest first
+            body = wire.read(each)
+            if isinstance(body, wire.Appended) and not body.success and each.src in followers:
+                rejected[each.dest, each.src, each.in_reply_to] = body
+            elif isinstance(body, wire.AppendEntries) and (
+                reply := rejected.get((each.src, each.dest, each.msg_id))
+            ):
+                return (
+                    f"\nIn the last rejected exchange, {each.src} sent {wire.describe_request(body)}; "
+                    f"{each.dest} replied {reply}."
+                )
+        return ""
 
     def sent_bytes(self, since: float) -> int:
         """Return the number of bytes that the servers have sent since a time."""

@@ -66,6 +66,7 @@ class Harness(ScriptedPeers):
         self._voted_for: dict[int, str] = {}  # by term
         self._snapshot_at_append = 0  # `_snapshot_end` when the server last accepted entries
         self._restarted_since_append = False
+        self._snapshot_before: dict[int, int] = {}  # its end before the first reply of each term
         cluster.trace.watchers.append(self._on_event)
 
     def _on_event(self, event: Event) -> None:
@@ -83,7 +84,9 @@ class Harness(ScriptedPeers):
 
     async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, update `log` if the server accepts it, and return the reply."""
+        snapshot = max(self._snapshot_end, self._recovered_snapshot)
         reply = await super().ask(peer, request, timeout)
+        self._snapshot_before.setdefault(reply.term, snapshot)
         if isinstance(reply, Vote) and reply.vote_granted:
             self._voted_for[request.term] = peer
         elif isinstance(request, AppendEntries) and request.entries and reply.success:
@@ -349,8 +352,23 @@ class Harness(ScriptedPeers):
         if term < self._replied_in:
             raise req.SAVES_TERM.broken(
                 f"n1 replied in term {self._replied_in}, and after a restart it is in term {term}; "
-                "expected it to save its term before it replies"
+                f"expected at least {self._replied_in}{self.snapshot_since(self._replied_in)}"
             )
+
+    def snapshot_since(self, term: int) -> str:
+        """Return a line on a recovered snapshot that the server saved in or after a lost term."""
+        end = self._recovered_snapshot
+        if end <= self._snapshot_before.get(term, end):
+            return ""
+        return (
+            f"\nn1 saved a snapshot up to entry {end} between the first request that it answered in "
+            f"term {term} and the restart. It recovered the snapshot, but not the term."
+        )
+
+    @property
+    def _recovered_snapshot(self) -> int:
+        """The last index of the snapshot with which the state machine began, or 0."""
+        return next((int(each[1]) for each in self._reports[:1] if each[0] == "restored"), 0)
 
     @contextmanager
     def full_disk(self, room: int = 0) -> Iterator[None]:

@@ -76,7 +76,8 @@ def not_caught_up(
         unmet = req.SENDS_COMMIT_INDEX if peer.has(*place) else req.REPAIRS
     return unmet.broken(
         f"{name} {event}, but its log ends with {describe_entry(peer.last)} and its commit "
-        f"index is {peer.commit}; expected it to commit {describe_entry(place)} {within}",
+        f"index is {peer.commit}; expected it to commit {describe_entry(place)} {within}"
+        + harness.last_exchange(name),
         involved=[name],
         details={"index": place[0], "other_index": peer.last[0]},
     )
@@ -198,7 +199,8 @@ async def majority(harness: Harness, interlude: Step) -> None:
     def failure(within: str) -> Violation:
         number, clause = _holders(harness, "y")
         unmet = req.REPAIRS if number < harness.majority else req.COMMITS
-        return unmet.broken(f"n1 did not apply 'y', {clause}, {within}")
+        exchanges = "".join(map(harness.last_exchange, sorted(ready)))
+        return unmet.broken(f"n1 did not apply 'y', {clause}, {within}{exchanges}")
 
     await harness.wait(lambda: "y" in harness.commands, ELECTION_LIMIT, failure)
     await must_converge(harness, follow, "z")

@@ -56,7 +56,7 @@ GRANTS_VOTE = Requirement(
     ELECTIONS,
     Kind.PROGRESS,
     "A server that has voted for no other server in a term grants its vote to a candidate whose log "
-    "is at least as up-to-date: by last term, and then by last index.",
+    "is at least as up-to-date: by last term, and then by last index (§5.4.1).",
 )
 VOTER_WAITS = Requirement(
     ELECTIONS, Kind.PROGRESS, "A server restarts its election timer when it grants a vote."
@@ -136,7 +136,8 @@ ALL_APPLY = Requirement(
 LATENCY = Requirement(
     COMMANDS,
     Kind.COST,
-    "On a fast network, a leader applies a command within 30 ms, even if a minority is unavailable.",
+    "On a fast network, a leader that reaches a majority sends, commits and applies a command within "
+    "30 ms.",
 )
 BATCH_COST = Requirement(
     COMMANDS, Kind.COST, "Eleven commands cost a group of three at most 42 requests."
@@ -190,10 +191,10 @@ TRUE_PLACE = _safety(
 
 SAVES_TERM = _safety(
     PERSISTENCE,
-    "A server saves its term before it replies in that term, and recovers it after a crash.",
+    "Once a server has replied in a term, it recovers that term or a later one after any crash.",
 )
 SAVES_VOTE = _safety(
-    PERSISTENCE, "A server saves its vote before it acts on it, and recovers it after a crash."
+    PERSISTENCE, "Once a server has acted on its vote, it recovers that vote after any crash."
 )
 SAVES_ENTRIES = _safety(
     PERSISTENCE,
@@ -321,7 +322,7 @@ LEADER_HAS_COMMITTED = _safety(
 ELECTION_RESTRICTION = _safety(
     LEADER_COMPLETENESS,
     "A server votes only for a candidate whose log is at least as up-to-date as the entries that it "
-    "has stored: by last term, and then by last index.",
+    "has stored: by last term, and then by last index (§5.4.1).",
 )
 KEEPS_ENTRIES = _safety(
     LEADER_COMPLETENESS,

@@ -115,6 +115,9 @@ class ScriptedPeers:
         self._term = 0  # the highest term in any message
         self._replied_in = 0  # the highest term in the server's replies
         self._voters: dict[int, set[str]] = {}  # the peers that voted for the server, by term
+        self._answered: dict[
+            str, tuple[ReceivedRequest, Reply | RPCError]
+        ] = {}  # the last, by peer
         self._clients = {peer: Client(cluster, peer) for peer in self.peers}
         cluster.trace.diagnoses.append(ScriptedFigure3(cluster, "n1", self.peers).find_cause)
         for peer in self.peers:
@@ -162,6 +165,7 @@ class ScriptedPeers:
         answer = self.responder(request)
         if isinstance(answer, RPCError):
             self.cluster.injected(f"{request.peer} replies with an error: {answer}")
+            self._answered[request.peer] = request, answer
             self._send_error(request.peer, request.msg_id, answer)
         elif answer is not None:
             self.reply(request, answer)
@@ -169,9 +173,25 @@ class ScriptedPeers:
     def reply(self, asked: ReceivedRequest, answer: Reply) -> None:
         """Send a peer's reply to a request, however long ago the request arrived."""
         self._term = max(self._term, answer.term)
+        self._answered[asked.peer] = asked, answer
         if isinstance(answer, Vote) and answer.vote_granted:
             self._voters.setdefault(answer.term, set()).add(asked.peer)
         self._send(asked.peer, {**as_dict(answer), "in_reply_to": asked.msg_id})
+
+    def last_exchange(self, peer: str) -> str:
+        """Return a line on the server's last request to a peer, and on the reply."""
+        requests = [each for each in self.received if each.peer == peer]
+        if not requests:
+            return f"\n{peer} has received no request."
+        last = requests[-1]
+        asked, answer = self._answered.get(peer, (None, None))
+        repeats = sum(each.body == last.body for each in requests)
+        return (
+            f"\nThe last request to {peer}, {self.cluster.now - last.now:.2f} s ago, was "
+            f"{wire.describe_request(last.body)}; {peer} "
+            + (f"replied {answer!r}." if asked == last else "did not reply.")
+            + (f" n1 sent that request {repeats} times." if repeats > 1 else "")
+        )
 
     def reply_slowly(self, asked: ReceivedRequest, answer: Reply) -> None:
         """Send a peer's reply almost as late as the handout allows."""
@@ -287,7 +307,10 @@ class ScriptedPeers:
         """
 
         def failure(within: str) -> Violation:
-            return unmet.broken(f"{what if isinstance(what, str) else what()} {within}", **facts)
+            message = f"{what if isinstance(what, str) else what()} {within}"
+            if unmet in (req.REPAIRS, req.SENDS_SNAPSHOT):
+                message += "".join(map(self.last_exchange, facts.get("involved") or self.peers))
+            return unmet.broken(message, **facts)
 
         await self.wait(holds, timeout, failure)
 

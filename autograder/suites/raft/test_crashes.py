@@ -20,6 +20,7 @@ from autograder.suites.raft.harness import Harness, start
 from autograder.suites.raft.scripted_peers import agree, attempt, silence
 from autograder.suites.raft.starting_states import RESTARTED, Scenario, State, scenarios
 from autograder.suites.raft.timing import REACTION_TIME
+from autograder.suites.raft.vote_scenarios import must_refuse
 from autograder.suites.raft.wire import AppendEntries, Entry, RequestVote, Vote, describe_entry
 from autograder.testing import Cluster, Member, cases, enforces, points, variants
 
@@ -98,14 +99,7 @@ async def test_log_survives(cluster: Cluster) -> None:
             details={"index": 2},
         )
     await _restart_after(harness, cluster.lose_power)
-    vote = await harness.vote("n3", 250, (4, 100))
-    if vote.vote_granted:
-        raise req.ELECTION_RESTRICTION.broken(
-            "n1 acknowledged entry 3 of term 200, and after a power loss it voted for n3, whose log ends "
-            "with entry 4 of term 100; expected a rejection",
-            involved=["n3"],
-            details={"index": 3, "voted_in": 250},
-        )
+    await must_refuse(harness, 250, (4, 100))
     await harness.must_accept("n2", 300, after=(3, 200), commit=3)
     await harness.must_apply("a", "b", "c")
     await follower_scenarios.odd_commands(harness, Harness.restart)

@@ -18,7 +18,7 @@ from autograder.suites.raft import (
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import INVARIANTS
-from autograder.suites.raft.harness import start
+from autograder.suites.raft.harness import Harness, start
 from autograder.suites.raft.scripted_peers import ReceivedRequest, agree
 from autograder.suites.raft.stale_reply_scenarios import stale_replies
 from autograder.suites.raft.starting_states import (
@@ -184,26 +184,30 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
     await harness.elect(lambda asked: None if asked.peer == "n3" else follow(asked))
     await asyncio.sleep(1.0)
     began = cluster.now
+    submitted: dict[int, float] = {}
     for n in range(20):
+        submitted[n] = cluster.now
         await harness.submit(n)
         await harness.must_apply(*range(n + 1))
     took = (cluster.now - began) / 20
     if took >= COMMIT_LIMIT:
         raise req.LATENCY.broken(
-            f"with n3 silent, n1 took {1000 * took:.0f} ms on average to apply a command; expected at "
-            "most 30 ms"
+            f"n1 took {1000 * took:.0f} ms on average to apply a command; expected at most 30 ms"
+            + _first_sends(harness, submitted)
         )
+    submitted.clear()
     began = cluster.now
     for n in range(20, 40, 2):
         await harness.submit(n)
         await asyncio.sleep(_AT_ONCE)
+        submitted[n + 1] = cluster.now
         await harness.submit(n + 1)
         await harness.must_apply(*range(n + 2))
     took = (cluster.now - began) / 10 - _AT_ONCE
     if took >= COMMIT_LIMIT:
         raise req.LATENCY.broken(
             f"n1 took {1000 * took:.0f} ms on average to apply a command that was submitted 0.1 ms after "
-            "another; expected at most 30 ms"
+            f"another; expected at most 30 ms{_first_sends(harness, submitted)}"
         )
     await asyncio.sleep(COMMIT_LIMIT)  # it may announce its new commit index
     began_idle = len(harness.received)
@@ -444,3 +448,20 @@ def _carries(request: ReceivedRequest, command: str) -> bool:
     """Return whether a request carries this command."""
     body = request.body
     return isinstance(body, AppendEntries) and command in [entry.command for entry in body.entries]
+
+
+def _first_sends(harness: Harness, submitted: dict[int, float]) -> str:
+    """Return a line on how long the commands, submitted at these times, took to reach n2."""
+    delays: dict[int, float] = {}
+    for now, peer, body, _ in harness.received:
+        if peer == "n2" and isinstance(body, AppendEntries):
+            for command, began in submitted.items():
+                if any(entry.command == command for entry in body.entries):
+                    delays.setdefault(command, now - began)
+    if not delays:
+        return ""
+    mean = 1000 * sum(delays.values()) / len(delays)
+    return (
+        f"\nOn average, the entry was first sent to n2 about {mean:.0f} ms after `submit`. n2 replied "
+        "at once, which makes a majority without a reply from n3."
+    )

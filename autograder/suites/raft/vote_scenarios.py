@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
 from autograder.suites.raft.starting_states import Step
 from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
-from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry
+from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry, describe_previous
 from autograder.testing import Requirement
+from labs.node import RPCError
 
 
 async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
@@ -24,12 +26,33 @@ async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
     if not vote.vote_granted:
         raise req.GRANTS_VOTE.broken(
             f"n1 replied {vote} to the first candidate of term {term}, whose log ends with "
-            f"{describe_entry(last)}; expected it to grant the vote, because its own log ends with "
-            f"{describe_entry(harness.log.last)}",
+            f"{describe_entry(last)}; expected it to grant the vote, as the log that n1 acknowledged "
+            f"ends with {describe_entry(harness.log.last)} (§5.4.1)",
             involved=[peer],
             details={"index": harness.log.last[0]},
         )
     return term
+
+
+async def must_refuse(harness: Harness, term: int, last: tuple[int, int]) -> None:
+    """Check that the server refuses its vote to n3, whose log is less up-to-date and ends at `last`."""
+    own = harness.log.last
+    if not (await harness.vote("n3", term, last)).vote_granted:
+        return
+    evidence = ""
+    with suppress(RPCError, AssertionError):  # tell a lost entry from a wrong comparison
+        reply = await harness.append("n3", term, after=own)
+        if reply.success:
+            evidence = "\nn1 still had its entry: it then accepted a heartbeat with "
+        elif reply.term == term:
+            evidence = "\nn1 may have lost its entry: it then rejected a heartbeat with "
+    raise req.ELECTION_RESTRICTION.broken(
+        f"n1 had acknowledged a log that ends with {describe_entry(own)}, but it voted in term {term} "
+        f"for n3, whose log ends with {describe_entry(last)}; expected a rejection"
+        + (evidence and f"{evidence}{describe_previous(own)}."),
+        involved=["n3"],
+        details={"index": own[0], "voted_in": term},
+    )
 
 
 async def one_vote(harness: Harness, interlude: Step) -> None:
@@ -169,13 +192,7 @@ async def _compare_logs(harness: Harness) -> None:
     for last in ((index - 1, term), (index + 5, term - 1), (index, term - 1), (0, 0)):
         new = harness.next_term()
         for _ in range(2):  # the second time, the term is no longer new
-            vote = await harness.vote("n3", new, last)
-            if vote.vote_granted:
-                raise req.ELECTION_RESTRICTION.broken(
-                    f"n1's log ends with {describe_entry(own)}, but it voted in term {new} for a "
-                    f"candidate whose log ends with {describe_entry(last)}; expected a rejection",
-                    details={"index": index, "voted_in": new},
-                )
+            await must_refuse(harness, new, last)
     vote = await harness.vote("n4", new, own)
     if not vote.vote_granted and vote.term == new:
         raise req.GRANTS_VOTE.broken(

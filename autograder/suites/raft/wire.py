@@ -131,3 +131,15 @@ def describe_entry(place: tuple[int, int]) -> str:
 def describe_previous(place: tuple[int, int]) -> str:
     """Format the previous entry of an `AppendEntries` request, for a failure message."""
     return f"prevLogIndex={place[0]}, prevLogTerm={place[1]}"
+
+
+def describe_request(request: Request) -> str:
+    """Summarize a request without its commands or data, for a failure message."""
+    name = f"{type(request).__name__} of term {request.term}"
+    if isinstance(request, AppendEntries):
+        previous = describe_previous((request.prev_log_index, request.prev_log_term))
+        entries = f"entries up to {request.last[0]}" if request.entries else "no entries"
+        return f"{name} with {previous}, leaderCommit={request.leader_commit} and {entries}"
+    if isinstance(request, InstallSnapshot):
+        return f"{name} up to {describe_entry(request.last)}"
+    return name
