@@ -31,6 +31,12 @@ def test_misordered_values_are_distinguished_from_wrong_ones(found: str, message
     assert str(raised.value) == message
 
 
+@pytest.mark.parametrize(("found", "order"), [("a|b|c", "sorted by value"), ("c|a|b", "reverse")])
+def test_a_recognizable_order_is_named(found: str, order: str) -> None:
+    with pytest.raises(WrongOutput, match=order):
+        check_values({"k": found}, {"k": "b|a|c"})
+
+
 @pytest.mark.parametrize(
     ("name", "test", "message"),
     [
@@ -40,6 +46,21 @@ def test_misordered_values_are_distinguished_from_wrong_ones(found: str, message
             """(it contains '{"a": null}'), and opening it succeeded; expected StorageDamaged""",
         ),
         ("storage/damage_without_a_name", test_file.test_damaged, "the error to name the file"),
+        (
+            "replicated/gets_skip_the_log",
+            suite_of("replicated")["test_group_of_one"],
+            "submitted no log entry",
+        ),
+        (
+            "replicated/gets_skip_the_log",
+            suite_of("replicated")["test_disk_is_full"],
+            "submitted no entry",
+        ),
+        (
+            "mapreduce/worker_gives_up_at_the_first_loss",
+            suite_of("mapreduce")["test_long_silence"],
+            "get_task, only once",
+        ),
     ],
 )
 def test_a_failure_describes_the_observed_behavior(

@@ -26,6 +26,7 @@ from autograder.suites.mapreduce.output import (
     check_names,
     check_outputs_exist,
     invalid_names,
+    join_names,
     missing_outputs,
 )
 from autograder.suites.mapreduce.workers import Workers
@@ -185,7 +186,7 @@ class Job(Workers):
             states = "; ".join(map(self._state, (self.coordinator, *self.workers)))
             is_empty = not (self._expected_output() or self.coordinator.running)
             raise (req.EMPTY_OUTPUTS if is_empty else req.PROGRESSES).broken(
-                f"{' and '.join(self.missing())} did not appear within {within:g} s ({states})",
+                f"{join_names(self.missing())} did not appear within {within:g} s ({states})",
                 involved=(self.coordinator.id,),
             )
         self.done_at = min(self.done_at, self.cluster.now)
@@ -294,7 +295,7 @@ class Job(Workers):
             names = [member.id for member in self.running()]
             ended = (self.coordinator.ended_at or 0) / 1e6
             raise req.WORKER_EXITS.broken(
-                f"{' and '.join(names)} {'was' if len(names) == 1 else 'were'} still running at "
+                f"{join_names(names)} {'was' if len(names) == 1 else 'were'} still running at "
                 f"{self.cluster.now:.1f} s, and the coordinator had been down since {ended:.1f} s; "
                 f"expected every worker to exit within {GIVE_UP_LIMIT:g} s",
                 at_fault="" if self.coordinator.running else names[0],

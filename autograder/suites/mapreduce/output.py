@@ -91,7 +91,7 @@ def check_outputs_exist(folder: Path, n_reduce: int, broken: Requirement = req.P
     """Raise `WrongOutput` if an output file is missing."""
     if missing := missing_outputs(folder, n_reduce):
         raise WrongOutput(
-            f"{' and '.join(missing)} {'is' if len(missing) == 1 else 'are'} missing", broken
+            f"{join_names(missing)} {'is' if len(missing) == 1 else 'are'} missing", broken
         )
 
 
@@ -163,6 +163,23 @@ def unescape(text: str) -> str:
     return re.sub(r"\\[\\tnr]", lambda escape: _UNESCAPED[escape[0]], text)
 
 
+def join_names(names: list[str]) -> str:
+    """Join one or more names as in "a, b and c"."""
+    *others, last = names
+    return f"{', '.join(others)} and {last}" if others else last
+
+
+def _name_order(values: list[str], expected: list[str]) -> str:
+    """Name the order of misordered values, if exactly one common mistake gives it."""
+    orders = {
+        "sorted by value": sorted(expected),
+        "sorted by descending value": sorted(expected, reverse=True),
+        "in reverse order": expected[::-1],
+    }
+    names = [name for name, order in orders.items() if order == values]
+    return names[0] if len(names) == 1 else "in the wrong order"
+
+
 def check_values(found: Mapping[str, str], expected: Mapping[str, str]) -> None:
     """Raise `WrongOutput` for a missing key, an unexpected key or a wrong value."""
     wrong = [key for key in expected if key in found and found[key] != expected[key]]
@@ -183,9 +200,10 @@ def check_values(found: Mapping[str, str], expected: Mapping[str, str]) -> None:
     if wrong:
         key = wrong[0]
         actual, wanted = _quote_difference(found[key], expected[key])
-        if sorted(found[key].split(_SEPARATOR)) == sorted(expected[key].split(_SEPARATOR)):
+        values, in_order = found[key].split(_SEPARATOR), expected[key].split(_SEPARATOR)
+        if sorted(values) == sorted(in_order):
             raise WrongOutput(
-                f"reduce received the values of the key {_quote(key)} in the wrong order: "
+                f"reduce received the values of the key {_quote(key)} {_name_order(values, in_order)}: "
                 f"{actual}; expected {wanted}",
                 req.ORDERED_VALUES,
             )

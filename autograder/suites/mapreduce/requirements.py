@@ -176,6 +176,11 @@ FILES_BEFORE_REPORT = Requirement(
     "A worker reports a task only after all of the task's files exist.",
     "complete output",
 )
+EMPTY_BEFORE_REPORT = Requirement(
+    COMPLETION,
+    Kind.DEVIATION,
+    "A reduce task creates its file before it is reported, even if it has no output (rule 2).",
+)
 REPORTS_OWN_TASK = Requirement(
     REPORTS,
     Kind.SAFETY,

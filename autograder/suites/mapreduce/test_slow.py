@@ -10,6 +10,7 @@ from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
+from autograder.suites.mapreduce.output import join_names
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
 from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, First, enforces, points
@@ -91,7 +92,7 @@ async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
     exited = [member.id for member in (job.coordinator, *job.workers) if not member.running]
     req.STAYS.check(
         not exited,
-        f"{' and '.join(exited)} had exited by {cluster.now:.1f} s, while a reduce was running; "
+        f"{join_names(exited)} had exited by {cluster.now:.1f} s, while a reduce was running; "
         "expected every process to run until the job is done",
         involved=exited,
     )

@@ -9,7 +9,7 @@ from __future__ import annotations
 import json
 
 from autograder.checkers import MAYBE, Operation, VersionedStore, check
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.fakes import FakeGroup
 from autograder.suites.support import rsm_requirements as rsm
@@ -24,9 +24,11 @@ from autograder.suites.support.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
+    OK,
     OLD_REQUEST,
     UNAVAILABLE,
     RequestFailed,
+    describe,
     is_result,
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
@@ -41,7 +43,7 @@ _SERVER_FILES = "replicated/once.py", "replicated/server.py", "replicated/rsm.py
 def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     """Cite a requirement for a request that the test has sent to a scripted group."""
     if not isinstance(error, RequestFailed) or (route := error.request.route) is None:
-        return None
+        return _diagnose_missing_snapshot(cluster, error)
     exchanges = read_exchanges(cluster)
     if (exchange := find_exchange(exchanges, route)) is None:
         requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
@@ -51,6 +53,15 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     earlier = [e for e in exchanges if e.arrived < exchange.arrived and e.key == exchange.key]
     if not is_result(error.outcome):
         requirement = _missing_result(cluster, error, exchange, earlier)
+    elif _is_unsubmitted(exchange, earlier):  # the scenario's reason assumes an entry
+        return req.WAITS_FOR_ENTRY.broken(
+            f"{error.request.name} ended with {describe(error.outcome or OK)}, although "
+            f"{route.server} had submitted no log entry for it",
+            error.evidence,
+            at_fault=route.server,
+            files=_SERVER_FILES,
+            involved=[route.client],
+        )
     elif _skipped_log(exchange) and not _is_duplicate(exchange, earlier):
         requirement = req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY
     elif skipped := _find_unlogged_write(earlier):
@@ -69,6 +80,18 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
         files=_SERVER_FILES,
         involved=[route.client],
     )
+
+
+def _diagnose_missing_snapshot(cluster: Cluster, error: Exception) -> Violation | None:
+    """Cite rule 1 if the last request, which should have brought on a snapshot, skipped the log."""
+    record = record_of(error)
+    if not record or record.rule != req.SNAPSHOTS or record.kind is not Kind.PROGRESS:
+        return None
+    exchanges = read_exchanges(cluster)
+    if not exchanges or not _is_unsubmitted(exchanges[-1], exchanges):
+        return None
+    message = mistake_then_symptom(_describe_unlogged(cluster, exchanges[-1]), error)
+    return req.LEADER_SERVES.broken(message, at_fault=record.at_fault, files=_SERVER_FILES)
 
 
 def _describe_compaction(cluster: Cluster, exchange: Exchange) -> str:
@@ -166,6 +189,13 @@ def _skipped_log(exchange: Exchange) -> bool:
     return exchange.has_result and not _applied_new_entry(exchange)
 
 
+def _is_unsubmitted(exchange: Exchange, others: list[Exchange]) -> bool:
+    """Return whether a server sent a result for a new request without submitting any entry."""
+    return exchange.has_result and not (
+        exchange.places("submitted") or _is_duplicate(exchange, others)
+    )
+
+
 def _was_replaced(exchange: Exchange) -> bool:
     indexes = [index for index, _ in exchange.places("committed")]
     return any(index in indexes for index, _ in exchange.places("submitted"))
@@ -186,16 +216,24 @@ def _find_unlogged_write(exchanges: list[Exchange]) -> Exchange | None:
     return next((each for each in writes if not _is_duplicate(each, exchanges)), None)
 
 
-def _unlogged(cluster: Cluster, exchange: Exchange, error: Violation) -> Violation:
-    """Report a result that did not come from the log, followed by the failure that it explains."""
+def _describe_unlogged(cluster: Cluster, exchange: Exchange) -> str:
     request, now = exchange.request, cluster.trace.events[exchange.replied].now / 1e6
-    is_replaced = _was_replaced(exchange)
-    applied = "an entry of another term at its index" if is_replaced else "no entry for it"
-    return (req.MATCHES_TERM if is_replaced else req.WAITS_FOR_ENTRY).broken(
-        f"{error}\nAt {now:.3f} s, {request.dest} replied to {request.src}'s {request.type} of "
-        f"{exchange.key!r} with a result, although it had applied {applied}.",
+    verb = "applied" if exchange.places("submitted") else "submitted"
+    entry = (
+        "an entry of another term at its index" if _was_replaced(exchange) else "no entry for it"
+    )
+    return (
+        f"At {now:.3f} s, {request.dest} replied to {request.src}'s {request.type} of "
+        f"{exchange.key!r} with a result, although it had {verb} {entry}."
+    )
+
+
+def _unlogged(cluster: Cluster, exchange: Exchange, error: Violation) -> Violation:
+    """Report a failure, and the result that explains it by not coming from the log."""
+    return (req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY).broken(
+        f"{error}\n{_describe_unlogged(cluster, exchange)}",
         error.evidence,
-        at_fault=request.dest,
+        at_fault=exchange.request.dest,
         files=_SERVER_FILES,
     )
 

@@ -102,7 +102,7 @@ async def test_refusals_are_answers(cluster: Cluster) -> None:
 async def test_group_of_one(cluster: Cluster) -> None:
     """A group of one server works, although its Raft may apply a command before `submit` returns."""
     group = await start_kv(cluster, size=1)
-    server, because = group.leader, "Raft applied its entry during `submit`"
+    server, because = group.leader, "a group of one applies each entry during `submit`"
     await group.request(server, "put", "x", "a", 0).expect(OK, because=because)
     in_order = f"that is its result after the earlier requests ({because})"
     await group.request(server, "put", "x", "b", 0).expect(MISMATCH, because=in_order)

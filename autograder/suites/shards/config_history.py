@@ -45,6 +45,7 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
                 f"at {put.now:.3f} s, {put.client} {problem}", failure_message(error)
             ),
             at_fault=put.client,
+            files=req.CONTROLLER_FILES,
         )
     return None
 

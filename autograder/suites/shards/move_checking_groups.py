@@ -73,6 +73,7 @@ class MoveCheckingGroups(FakeGroupsBase):
                     f"{request.client} wrote configuration {current.number} without `before` while "
                     f"{self.leftover()}; expected that write only after the last delete",
                     at_fault=request.client,
+                    files=req.CONTROLLER_FILES,
                 )
             )
         return self.policy(request)
@@ -101,7 +102,12 @@ class MoveCheckingGroups(FakeGroupsBase):
                     req.BALANCED if current and len(current.owners) != SHARDS else req.STEP_ORDER
                 )
                 self.fail(
-                    requirement.broken(message, at_fault=self._sender, details={"shard": shard})
+                    requirement.broken(
+                        message,
+                        at_fault=self._sender,
+                        files=req.CONTROLLER_FILES,
+                        details={"shard": shard},
+                    )
                 )
             self._record(group, type, move)
         if type != "freeze":

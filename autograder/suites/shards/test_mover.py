@@ -73,7 +73,7 @@ class ControllerHarness:
             requirement = req.FINISHES
         else:
             requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
-        return requirement.broken(str(error), at_fault=controller)
+        return requirement.broken(str(error), at_fault=controller, files=req.CONTROLLER_FILES)
 
     async def start_controller(self, joined: str = "") -> Member:
         """Start a controller on a new node, and have it add the groups in `joined`."""

@@ -110,7 +110,7 @@ async def paused(
 
     with cluster.network.hold(fits, limit=1) as hold:
         changing = scene.begin(mover, name, group)
-        with req.STEPS_HAPPEN.checking(at_fault=mover.id):
+        with req.STEPS_HAPPEN.checking(at_fault=mover.id, files=req.CONTROLLER_FILES):
             await hold.wait(CHANGE_LIMIT, f"{changing.name} leads to a {type} message")
     await cluster.pause(mover)
     await asyncio.sleep(_IN_FLIGHT)

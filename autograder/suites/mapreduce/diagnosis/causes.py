@@ -81,7 +81,7 @@ def find_cause(run: Evidence, error: Exception) -> Exception | None:
                 requirement, kind=Kind.SAFETY, guarantee=symptom.guarantee
             )
         elif symptom is req.EMPTY_OUTPUTS and requirement in (req.WRITES_FILES, req.PROGRESSES):
-            requirement = symptom
+            requirement = req.EMPTY_BEFORE_REPORT if requirement is req.WRITES_FILES else symptom
         return _violation(run, mistake._replace(requirement=requirement), str(error))
     if record and run.steps:
         if symptom in _ON_DATA:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator
+from itertools import groupby
 
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
@@ -41,12 +42,26 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
             sentence += f", after the coordinator had replied with the error {text!a:.200}"
         elif trying and not (received and ended - received[-1][0] < 0.01):
             sentence += f", after trying to reach the coordinator for only {trying:.1f} s"
+            sentence += _describe_last_request(sent, answered, {m.in_reply_to for _, m in received})
         elif received:
             when, last = received[-1]
             sentence += f"; the last message that it had received was {last.type} at {when:.1f} s"
         yield Mistake(
             req.STAYS, sentence, worker.id if run.steps or not received else "", (worker.id,)
         )
+
+
+def _describe_last_request(
+    sent: list[tuple[float, Message]], since: float, replied: set[int | None]
+) -> str:
+    """Name a worker's last request, and count its consecutive attempts from the time `since` on."""
+    types = [m.type for now, m in reversed(sent) if m.msg_id is not None and now >= since]
+    name, attempts = next(groupby(types))
+    count = len(list(attempts))
+    often = "only once" if count == 1 else f"{count} times"
+    lost = sum(m.type == name and m.msg_id not in replied for now, m in sent if now < since)
+    earlier = f" (earlier, it had continued after {lost} unanswered {name})" if lost else ""
+    return f"; it sent its last request, {name}, {often}{earlier}"
 
 
 def silent_worker(run: Evidence) -> Iterator[Mistake]:

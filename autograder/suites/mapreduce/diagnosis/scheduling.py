@@ -226,7 +226,7 @@ def _false_claims(run: Evidence, type: str, kind: str) -> Iterator[tuple[Step, T
 def _although(run: Evidence, task: Task, now: float, ends_phase: bool = True) -> str:
     """Describe an unreported task, and any report that could have been mistaken for its own."""
     assigned = [step for step in run.steps if step.sends(*ASSIGNMENTS) and step.now <= now]
-    text = f"although it had never assigned {task}"
+    text = f"although it had not yet assigned {task}"
     if own := [step for step in assigned if step.task == task]:
         text = (
             f"although it had received no report for {task}, "
