@@ -67,6 +67,18 @@ FACTS = {
         "self._entries.setdefault(request.key, GetOk('', 0))\n        if entry is None and",
         "for this key: KeyDoesNotExist to c1's put",
     ),
+    "clients_race_on_one_key": (
+        SERVER,
+        "version + 1",
+        "version + 1 + (request.key == 'race 1')",
+        "Accepted puts: 1 of this key, 4 of all keys",
+    ),
+    "many_want_a_lost_lease": (
+        "lease/lease.py",
+        "version != seen_version",
+        "seen_version is None",
+        "overwrote the key only",
+    ),
     "killed_clients": (
         CLERK,
         "except CallTimeout:",

@@ -49,7 +49,7 @@ def _describe(operation: Operation) -> str:
 
 def _why_impossible(operation: Operation) -> str:
     if operation.name == "get":
-        return "but no client could have written that value"
+        return "but no put could have produced that pair of value and version"
     key, version = operation.args[0], operation.args[2]
     if operation.error == MISSING.code:
         return "but a put with version 0 must create a missing key"

@@ -14,12 +14,17 @@ _BURST = 500  # clerks whose requests arrive together
 
 @asynccontextmanager
 async def limit_growth(
-    store: Store, at_most: int, burst: int = _BURST, requirement: Requirement = req.BOUNDED_MEMORY
+    store: Store,
+    at_most: int,
+    burst: int = _BURST,
+    requirement: Requirement = req.BOUNDED_MEMORY,
+    emptied: str | None = None,
 ) -> AsyncIterator[None]:
     """Check that the server's memory grows by at most `at_most` bytes during the block.
 
     Before measuring, it warms up the server with batches of `burst` simultaneous requests, so that
-    the heap space for handling such a batch doesn't count as growth.
+    the heap space for handling such a batch doesn't count as growth. If the limit is exceeded, it
+    first checks that the key `emptied` is empty, because a wrong current value is not a leak.
     """
     first = store.clerks[:burst]
     for _ in range(3):
@@ -27,6 +32,8 @@ async def limit_growth(
     before = await _idle_memory(store)
     yield
     grown = await _idle_memory(store) - before
+    if grown > at_most and emptied is not None:
+        await store.clerks[0].must_get(emptied, "")
     requirement.check(
         grown <= at_most, f"the server's memory grew by {grown:,} bytes; the limit is {at_most:,}"
     )

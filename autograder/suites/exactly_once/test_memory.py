@@ -50,11 +50,11 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
     """A 10 MiB value that was put and read is freed when it is overwritten."""
     store = await start_server(cluster, 2, program=TIDY)
     one, other = store.clerks
-    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_VALUES):
+    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_VALUES, emptied="k"):
         await one.put("k", LARGE)
         await other.must_get("k", LARGE)
         await other.put("k", "")
-    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_VALUES):
+    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_VALUES, emptied="k"):
         with store.duplicate_requests(5):
             await one.put("k", LARGE)
         await one.put("k", "")
@@ -68,7 +68,7 @@ async def test_memory_of_large_appends(cluster: Cluster) -> None:
     """A 10 MiB reply is freed when its clerk's next request arrives, whatever its type and number."""
     store = await start_server(cluster, 3, step=3, program=TIDY)
     one, other, third = store.clerks
-    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES):
+    async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES, emptied="k"):
         await one.put("k", LARGE)
         await other.must_append("k", ".", old=LARGE)
         await other.get("j")

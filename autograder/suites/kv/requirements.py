@@ -98,8 +98,8 @@ SERVER_REPLIES = Requirement(
 BOUNDED_MEMORY = Requirement(
     MEMORY,
     Kind.COST,
-    "The server keeps only each key's latest value and version, and nothing about clients or "
-    "earlier requests.",
+    "The server keeps only each key's latest value and version: no overwritten values, and "
+    "nothing about clients or earlier requests.",
 )
 
 # The clerk

@@ -22,7 +22,7 @@ class _Past(NamedTuple):
 
     puts: list[Call]
     rejected: list[str]
-    others: set[str]
+    others: list[str]
 
 
 def arguments(request: Body) -> tuple[str | int, ...]:
@@ -81,7 +81,7 @@ def _first_mistake(wire: Wire, excused: set[int]) -> Mistake | None:
             finding = check(_server_history(wire, request.key, excused), VersionedStore)
             if finding.verdict is not Verdict.FAIL:
                 return None
-            others = {p.body.value for key in applied if key != request.key for p in applied[key]}
+            others = [p.body.value for key in applied if key != request.key for p in applied[key]]
             return _explain(wire, call, reply, _Past(puts, rejected[request.key], others))
         if reply.type == "put_ok":
             puts.append(call)
@@ -129,26 +129,27 @@ def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
         if request.type == "put"
         else _broken_by_get(reply, past)
     )
-    why = _describe_past(request, reply, past)
+    why, named = _describe_past(reply, past), None
     for rival in rivals:
         if reply.type == "put_ok" and rival.body.version == request.version and rival in past.puts:
-            broken = req.ONE_WINNER
+            broken, named = req.ONE_WINNER, rival
             why = f"and also to {rival.sender}'s concurrent {describe_request(rival.body)}"
         elif request.type == "get" and (rival.answered or 0) > (call.answered or 0):
-            broken = req.ATOMIC_WRITE
+            broken, named = req.ATOMIC_WRITE, rival
             why = f"while it was still handling {rival.sender}'s {describe_request(rival.body)}"
     what = f"{describe_reply(reply)} to {call.sender}'s {describe_request(request)}"
-    proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply)}"
+    proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply, named)}"
     return Mistake(broken, proof, wire.server)
 
 
-def _describe_earlier(wire: Wire, call: Call, wrong: Body) -> str:
-    """List the last requests before a wrong reply: those for its key, if there are any."""
+def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -> str:
+    """List the last requests before a wrong reply, except `named`: those for its key, if any."""
     earlier = [*takewhile(lambda pair: pair[1] is not wrong, wire.replies)]
     same_key = [pair for pair in earlier if pair[0].body.key == call.body.key]
     texts = (
         f"{describe_reply(reply)} to {other.sender}'s {describe_request(other.body)}"
         for other, reply in same_key or earlier
+        if other is not named
     )
     shown = "; then ".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
     return shown and f"\nBefore that, for {'this key' if same_key else 'other keys'}: {shown}."
@@ -177,18 +178,15 @@ def _broken_by_get(reply: Body, past: _Past) -> Requirement:
     return req.CURRENT_ENTRY if reply.value in values else req.SAME_STRINGS
 
 
-def _describe_past(request: Body, reply: Body, past: _Past) -> str:
+def _describe_past(reply: Body, past: _Past) -> str:
     text, version = "although it had accepted no put of that key", len(past.puts)
     if past.puts:
         value = past.puts[-1].body.value
-        text = f"although the key's last accepted put wrote {short(value)} as version {version}"
+        text = f"although the key's last accepted put had the value {short(value)}"
         if value != reply.value and short(value) == short(reply.value):
             text += f", with {len(value):,} characters (the reply has {len(reply.value):,})"
-    has_changed = (
-        reply.version > version
-        or (request.type == "get" and reply.value in past.rejected)
-        or (reply.code == MISMATCH and request.version == version)
-    )
-    if past.rejected and has_changed:
-        text += f". In the meantime, it had rejected a put of {short(past.rejected[-1])}"
+    if reply.type == "get_ok" and reply.value in past.rejected:
+        text += f". It had also rejected a put of {short(reply.value)}"
+    if past.puts or past.others:
+        text += f". Accepted puts: {version} of this key, {version + len(past.others)} of all keys"
     return text

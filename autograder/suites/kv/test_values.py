@@ -156,9 +156,11 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
                 group.create_task(clerk.must_put(f"{n}", value, 0, Result.REJECTED))
     grown = cluster.memory(store.server) - before
     rounds = CLIENTS // KEYS - WARM_UP_ROUNDS
+    puts = rounds * KEYS
     req.BOUNDED_MEMORY.check(
         grown <= MAX_GROWTH,
-        f"the server's memory grew by {grown / 1e3:.0f} kB after {rounds * KEYS:,} clients each put "
-        f"{VALUE_SIZE:,} bytes under one of {KEYS} keys and {rounds * REJECTED_PUTS:,} puts were "
-        f"rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
+        f"the server's memory grew by {grown / 1e3:.0f} kB while {puts:,} successful puts of "
+        f"{VALUE_SIZE:,} bytes each ({puts * VALUE_SIZE / 1e3:.0f} kB in all) overwrote the same "
+        f"{KEYS} keys; they came from {puts:,} clients, and {rounds * REJECTED_PUTS:,} other puts "
+        f"were rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
     )

@@ -212,12 +212,25 @@ class Audit:
         # Leases that their owners do not recognize expire and replace each other.
         ignored = [*takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes))]
         if ignored and now - ignored[-1].now > _SETTLED:
-            proof = f"{ignored[-1]}. That acquire is still waiting"
-            return self._blame(Cause.IGNORED_MAYBE, proof, ignored[-1].operation)
+            return self._unclaimed(ignored[::-1])
         if len(writes) > 1 and last is writes[-1] and last.body.value == writes[-2].body.value:
             proof = f"That put left the value unchanged. {proof}"
         proof = f"The last change: {last}. {proof}"
         return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof, shown=waiter)
+
+    def _unclaimed(self, writes: list[Write]) -> Mistake:
+        """Explain consecutive applied puts that raised Maybe, whose acquires are all still waiting."""
+        first = writes[0]
+        rival = next((write for write in writes if write.operation is not first.operation), None)
+        if rival is None or rival.now - first.now > _SETTLED:
+            proof = f"{first}. That acquire is still waiting"
+            return self._blame(Cause.IGNORED_MAYBE, proof, first.operation)
+        proof = (
+            f"{first}. {rival.operation.client} overwrote the key only "
+            f"{(rival.now - first.now) / 1e6:.3f} s later. The last {len(writes)} applied puts all "
+            "came from acquires that are still waiting"
+        )
+        return self._blame(Cause.STILL_WAITING, proof, shown=rival.operation)
 
     def _stuck(self, last: Write) -> Mistake | None:
         """Find the reason why the client that changed the lock last still blocks it."""
