@@ -165,7 +165,7 @@ def unescape(text: str) -> str:
 
 def join_names(names: list[str]) -> str:
     """Join one or more names as in "a, b and c"."""
-    *others, last = names
+    *others, last = names or [""]
     return f"{', '.join(others)} and {last}" if others else last
 
 
