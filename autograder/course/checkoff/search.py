@@ -8,7 +8,6 @@ for the test's own reason while the lab's smoke tests still pass.
 from __future__ import annotations
 
 import math
-import re
 from collections.abc import Collection, Iterator, Sequence
 
 from autograder.catalog import Lab
@@ -145,11 +144,10 @@ class Search:
 
     def _explain(self, test: str, outcome: Outcome) -> tuple[Topic, Target] | None:
         """Return the topic and the target that describe a failure, if any does."""
-        message = outcome.seen.partition("\n")[0][:1_000]
         matching = (
             (topic, target)
             for topic in self._topics.topics
             for target in topic.tests
-            if target.name == test and re.search(target.shows, message)
+            if target.name == test and target.explains(self._lab, outcome.failure, outcome.seen)
         )
         return next(matching, None) if breaks_guarantee(outcome) else None

@@ -10,7 +10,7 @@
 
     [[topics.tests]]                # optional; a test may be listed once for each way to fail it
     name = "test_killed_while_writing"
-    shows = "is incomplete"
+    cites = ["ATOMIC_FILES"]
     why = "..."
 
 The key shows the first test in the file that a change fails, so list simple scenarios first. Text in
@@ -19,13 +19,18 @@ backticks is shown as code. The questions of all topics form the lab's *question
 
 from __future__ import annotations
 
+import importlib
 import re
 from pathlib import Path
 
 import msgspec
 
 from autograder.catalog import SUITES, Lab
+from autograder.cluster.runner.violation import Requirement, mistake_then_symptom
 from autograder.course.errors import CourseError
+from autograder.failure import Failure
+
+_BEFORE_SYMPTOM = mistake_then_symptom("", "")
 
 
 class Target(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -34,15 +39,27 @@ class Target(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     Attributes:
         name: The name of the test.
         why: The consequence of breaking its guarantee.
-        shows: A regular expression that must occur in the failure message. A test can also fail
-            while it sets up its scenario, and `why` would not explain such a failure.
+        shows: A regular expression that must occur in the first line of the failure message or of
+            its symptom. Rewording breaks it, so use it only if `cites` is too coarse for `why`.
         guarantee: The guarantee that this failure breaks, to replace the failed check's own wording.
+        cites: Names in the suite's `requirements.py`, of which the failure must cite one. A test can
+            also fail while it sets up its scenario, and `why` would not explain such a failure.
     """
 
     name: str
     why: str
     shows: str = ""
     guarantee: str = ""
+    cites: list[str] = []
+
+    def explains(self, lab: Lab, failure: Failure | None, message: str) -> bool:
+        """Return whether `why` describes a failure of the test."""
+        # A check may change a requirement's rule or kind, and may append to its sentence.
+        sentences = tuple(_requirement(lab, name).expected for name in self.cites)
+        if sentences and not (failure and failure.expected.startswith(sentences)):
+            return False
+        parts = message.split(_BEFORE_SYMPTOM, 1)
+        return any(re.search(self.shows, part.partition("\n")[0][:1_000]) for part in parts)
 
 
 class Topic(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -79,6 +96,13 @@ class LabTopics(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     budget: float = 9.5  # estimated CPU seconds, after which the search stops
 
 
+def _requirement(lab: Lab, name: str) -> Requirement:
+    module = importlib.import_module(f"{lab.package.__name__}.requirements")
+    if not isinstance(requirement := getattr(module, name, None), Requirement):
+        raise ValueError(f"{name} is not a requirement of lab {lab.name}")
+    return requirement
+
+
 def topics_file(lab: Lab) -> Path:
     """Return the path of a lab's topics."""
     return SUITES / lab.name / "checkoff.toml"
@@ -93,7 +117,11 @@ def read_topics(lab: Lab) -> LabTopics:
     """Read a lab's topics, or raise `CourseError`."""
     file = topics_file(lab)
     try:
-        return msgspec.toml.decode(file.read_bytes(), type=LabTopics)
+        topics = msgspec.toml.decode(file.read_bytes(), type=LabTopics)
+        for target in (target for topic in topics.topics for target in topic.tests):
+            for name in target.cites:
+                _requirement(lab, name)
+        return topics
     except FileNotFoundError:
         raise CourseError(f"Lab {lab.name} has no check-off topics: {file} is missing.") from None
     except (OSError, ValueError) as error:

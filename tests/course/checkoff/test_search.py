@@ -39,7 +39,7 @@ def test_topics_fill_a_sheet_and_name_existing_tests(lab):
             assert 0 < len(text) <= MAX_SENTENCE
         for target in topic.tests:
             assert fallback_of(suite[target.name]) is None
-            assert not re.search(target.shows, "")
+            assert not target.explains(lab, None, "")
 
 
 @pytest.fixture(scope="module")
