@@ -11,7 +11,7 @@ from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import start
-from autograder.testing import First, Requirement, is_request, suite_of
+from autograder.testing import First, Kind, Requirement, is_request, suite_of
 from tests.helpers import run_on, write_root
 
 SERVER, CLERK = "kv/server.py", "kv/clerk.py"
@@ -145,3 +145,32 @@ def test_message_has_the_decisive_fact_and_no_provoked_warning(test: str, tmp_pa
     assert fact in outcome.seen
     assert outcome.failure is not None
     assert not outcome.failure.warning
+
+
+READ = "if version and (await self.get(key))[1] != version: raise PreconditionFailed('no')"
+READS_FIRST = CLERK, "request = Put", f"{READ}\n        request = Put"
+GUESSES = (
+    CLERK,
+    "request = Put",
+    "if version: raise PreconditionFailed('no')\n        request = Put",
+)
+
+
+@pytest.mark.parametrize(
+    ("edit", "test", "kind", "rule", "fact"),
+    [
+        (READS_FIRST, "overtaken_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
+        (READS_FIRST, "lost_reply", Kind.DEVIATION, req.RETRIES, "sent a Get"),
+        (GUESSES, "lost_reply", Kind.SAFETY, req.OUTCOMES, "sent no Put"),
+        ((LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"), "nested", Kind.PROGRESS, None, "changing hands"),
+    ],
+)
+def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):
+    file, old, new = edit
+    lab, path = file.partition("/")[0], tmp_path / file
+    for name in {"kv", lab}:
+        shutil.copytree(REPOSITORY / "solutions" / name, tmp_path / name)
+    path.write_text(path.read_text().replace(old, new))
+    outcome = run_on(tmp_path, suite_of(lab)[f"test_{test}"], SEED, host="inline")
+    assert (outcome.failure.kind, outcome.failure.rule) == (kind, rule)
+    assert fact in outcome.seen

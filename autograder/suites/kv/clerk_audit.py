@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from itertools import groupby
 
 from autograder.checkers import MAYBE, Operation
@@ -46,8 +47,11 @@ class Attempts:
         """Whether any attempt has received a result or a rejection."""
         return any(code in (None, MISSING, MISMATCH) for code in self._codes)
 
-    def mistake(self) -> Mistake | None:
-        """Return a mistake of the clerk that no behavior of the server excuses."""
+    def mistake(self, is_inaccurate: Callable[[], bool]) -> Mistake | None:
+        """Return a mistake of the clerk that no behavior of the server excuses.
+
+        `is_inaccurate` returns whether the history is known not to be linearizable.
+        """
         operation = self._operation
         if mistake := self._wrong_request():
             return mistake
@@ -61,6 +65,9 @@ class Attempts:
             for call in self._from_own_task:
                 if not _matches(call, operation):
                     return self._blame_request(req.OWN_REQUEST, call)
+        is_own_rejection = broken is req.REPORTS_REPLY and operation.error and not self.calls
+        if is_own_rejection and not is_inaccurate():
+            broken = req.ONLY_PUT
         if broken is None:
             return None
         outcome = "returned" if operation.name == "put" else f"returned {short(operation.result)}"
@@ -144,7 +151,8 @@ class Attempts:
             which = f"attempt {first}" if first == last else f"attempts {span} each"
             fates.append(f"{which if len(self.calls) > 1 else 'the only attempt'} {fate}")
             first = last + 1
-        return f"For {subject}, {'; '.join(fates[-_MAX_FATES:]) or 'the clerk sent no request'}."
+        unsent = f"the clerk sent no {self._operation.name.title()}"
+        return f"For {subject}, {'; '.join(fates[-_MAX_FATES:]) or unsent}."
 
 
 def _matches(call: Call, operation: Operation) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import cache
 
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.cluster.runner.violation import record_of, timed_out
@@ -57,11 +58,21 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         return _delay(wire, delay, suspects) if clerks else Mistake(req.SERVER_REPLIES)
     if symptom is None:
         return None
-    is_wrong = (
-        symptom is Symptom.WRONG_VALUE
-        and check(cluster.history, VersionedStore).verdict is Verdict.FAIL
-    )
-    return Mistake(req.LINEARIZABLE if is_wrong else req.DOCUMENTED_OUTCOME)
+    if symptom is Symptom.WRONG_VALUE and _is_inaccurate(wire):
+        return Mistake(req.LINEARIZABLE)
+    return _extra_get(wire, suspects) or Mistake(req.DOCUMENTED_OUTCOME)
+
+
+def _is_inaccurate(wire: Wire) -> bool:
+    return check(wire.cluster.history, VersionedStore).verdict is Verdict.FAIL
+
+
+def _extra_get(wire: Wire, suspects: list[Operation]) -> Mistake | None:
+    """Find a successful put that also sent a Get, which can absorb a fault meant for the Put."""
+    for put in (each for each in suspects if each.name == "put" and each.error is None):
+        if any(call.operation is put and call.body.type == "get" for call in wire.calls):
+            return Mistake(req.ONLY_PUT, f"For {put}, {put.client} also sent a Get.", put.client)
+    return None
 
 
 def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> Mistake:
@@ -76,7 +87,8 @@ def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> M
 
 def _clerk_mistake(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:
     known = (operation for operation in operations if operation.name in ("get", "put"))
-    return most_serious(Attempts(wire, operation).mistake() for operation in known)
+    is_inaccurate = cache(lambda: _is_inaccurate(wire))
+    return most_serious(Attempts(wire, operation).mistake(is_inaccurate) for operation in known)
 
 
 def _error_reply(wire: Wire, evidence: Iterable[Operation]) -> Mistake | None:

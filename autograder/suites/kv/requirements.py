@@ -134,6 +134,11 @@ ONE_REQUEST = Requirement(
     Kind.COST,
     "If no message is lost and replies arrive within 10 ms, an operation takes one request.",
 )
+ONLY_PUT = Requirement(
+    RETRIES,
+    Kind.DEVIATION,
+    "A put sends a Put and no other request, and leaves the version check to the server.",
+)
 PACE = Requirement(
     RETRIES,
     Kind.COST,

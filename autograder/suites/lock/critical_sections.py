@@ -6,7 +6,6 @@ A *visit* is one pass through a critical section: a client acquires the lock, ho
 from __future__ import annotations
 
 import asyncio
-from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -16,7 +15,7 @@ from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.diagnosis import Cause, find_mistake
 from autograder.suites.support.fake_store import FakeStore
-from autograder.suites.support.wire import explain_failures
+from autograder.suites.support.wire import Mistake, Wire, explain_failures
 from autograder.testing import (
     Cluster,
     Member,
@@ -240,6 +239,22 @@ def last_acquire(cluster: Cluster, client: Client, name: str) -> Operation:
     return cluster.history.last(client.id, "acquire", (name,))
 
 
+def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
+    """Return the mistake behind a failure. A wait for a busy lock does not break rule 2."""
+    mistake = find_mistake(_REQUIREMENTS, wire, error)
+    if mistake is None or mistake.requirement is not req.ACQUIRES:
+        return mistake
+    since = wire.cluster.engine.now - PROGRESS_LIMIT * 1e6
+    acquires = [each for each in wire.cluster.history if each.name == "acquire"]
+    middle = since + PROGRESS_LIMIT * 1e6 / 2  # a busy lock was acquired in both halves
+    busy = {each.args for each in acquires if each.returned and since < each.returned <= middle}
+    busy &= {each.args for each in acquires if each.returned and each.returned > middle}
+    overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
+    if not busy or overdue - busy:
+        return mistake
+    return Mistake(req.FINISHES, f"The lock was still changing hands. {mistake.proof}".strip())
+
+
 async def start(
     cluster: Cluster, store: FakeStore, clients: int = 1, processes: int = 2
 ) -> CriticalSections:
@@ -255,7 +270,7 @@ async def start_on_store(
     If `share` is true, all clients in a process use the same clerk.
     """
     options: dict[str, Any] = {"store": store, "clerk": clerk, "share": share}
-    explain_failures(cluster, store, partial(find_mistake, _REQUIREMENTS))
+    explain_failures(cluster, store, _find_mistake)
     sessions = await cluster.clients(clients, LOCKS, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")

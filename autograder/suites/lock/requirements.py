@@ -34,6 +34,11 @@ ACQUIRES = Requirement(
     Kind.PROGRESS,
     "A waiting client acquires a free lock within 5 s, plus the time that the store takes.",
 )
+FINISHES = Requirement(
+    None,
+    Kind.PROGRESS,
+    "Locks change hands quickly enough for all clients to finish before the test's deadline.",
+)
 KEEPS_POLLING = Requirement(
     PROGRESS,
     Kind.PROGRESS,
