@@ -59,6 +59,11 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
             "is missing after compact(",
         ),
         (
+            edited("raft/log.py", "self.after(index) if self.matches(index, term) else ()", "()"),
+            "what_follows_a_snapshot",
+            "Entry 5 is missing after InstallSnapshot up to 3.",
+        ),
+        (
             edited("replicated/once.py", "-{node.random.getrandbits(64):016x}", ""),
             "retry_is_the_same_operation",
             "Two clerks used the same name",

@@ -149,3 +149,10 @@ def test_an_ignored_report_is_described_as_late(tmp_path: Path) -> None:
     assert seen.startswith("coordinator2 assigned")
     assert "report was late" in seen
     assert "no longer running" not in seen
+
+
+def test_a_report_without_its_file_cites_the_invariant(tmp_path: Path) -> None:
+    commit = 'self._commit(f"mr-{task.number}-{y}"'
+    outcome = run(tmp_path, Edit(WORKER, commit, f"if part: {commit}"), "empty_inputs")
+    assert outcome.failure.rule.key == "Completed tasks have their files"
+    assert not outcome.is_unsafe

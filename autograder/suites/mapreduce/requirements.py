@@ -61,11 +61,6 @@ OWN_PARTITION = Requirement(
     "correct output",
 )
 SORTED_OUTPUT = Requirement(FILES, Kind.DEVIATION, "The lines of an output file are sorted by key.")
-WRITES_FILES = Requirement(
-    FILES,
-    Kind.PROGRESS,
-    "Map task X writes mr-X-Y for reduce task Y, which writes mr-out-Y, all in `folder`.",
-)
 FILE_NAMES = Requirement(
     FILES,
     Kind.DEVIATION,
@@ -175,6 +170,11 @@ FILES_BEFORE_REPORT = Requirement(
     Kind.SAFETY,
     "A worker reports a task only after all of the task's files exist.",
     "complete output",
+)
+WRITES_FILES = Requirement(
+    COMPLETION,
+    Kind.PROGRESS,
+    "Map task X writes mr-X-Y for reduce task Y, which writes mr-out-Y, all in `folder` (rule 2).",
 )
 EMPTY_BEFORE_REPORT = Requirement(
     COMPLETION,

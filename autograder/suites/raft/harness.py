@@ -66,6 +66,7 @@ class Harness(ScriptedPeers):
         self._voted_for: dict[int, str] = {}  # by term
         self._snapshot_at_append = 0  # `_snapshot_end` when the server last accepted entries
         self._restarted_since_append = False
+        self._installs: list[tuple[int, int]] = []  # since then: the previous end, and the new one
         self._snapshot_before: dict[int, int] = {}  # its end before the first reply of each term
         cluster.trace.watchers.append(self._on_event)
 
@@ -84,13 +85,17 @@ class Harness(ScriptedPeers):
 
     async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, update `log` if the server accepts it, and return the reply."""
-        snapshot = max(self._snapshot_end, self._recovered_snapshot)
+        end = self._snapshot_end
+        snapshot = max(end, self._recovered_snapshot)
         reply = await super().ask(peer, request, timeout)
         self._snapshot_before.setdefault(reply.term, snapshot)
         if isinstance(reply, Vote) and reply.vote_granted:
             self._voted_for[request.term] = peer
         elif isinstance(request, AppendEntries) and request.entries and reply.success:
             self._snapshot_at_append, self._restarted_since_append = self._snapshot_end, False
+            self._installs.clear()
+        elif isinstance(request, InstallSnapshot) and reply.term <= request.term:
+            self._installs.append((end, request.last[0]))
         if reply.term <= request.term and accepted(reply):
             self.log.receive(request)
             self.compacted = max(self.compacted, self.log.installed)
@@ -147,15 +152,24 @@ class Harness(ScriptedPeers):
         """Return the requirement for a missing entry, and a line on a snapshot since the last append."""
         end = self._snapshot_end
         if self._snapshot_at_append < end < index:
-            step = (
-                f"InstallSnapshot up to {end}" if end == self.log.installed else f"compact({end})"
-            )
+            step = ", then ".join(self._snapshot_steps())
             if self._snapshot_at_append:
                 step += f" on a log that already had a snapshot up to {self._snapshot_at_append}"
             if self._restarted_since_append:
                 step += ", and a restart"
             return req.KEEPS_ENTRIES_AFTER_SNAPSHOT, f"\nEntry {index} is missing after {step}."
         return req.KEEPS_ENTRIES_DESPITE_FAULTS if self.restarted or end else req.KEEPS_ENTRIES, ""
+
+    def _snapshot_steps(self) -> list[str]:
+        """Name the snapshots since the last append. Of consecutive compactions, name the last."""
+        steps, covered = [], self._snapshot_at_append
+        for before, installed in [*self._installs, (self._snapshot_end, 0)]:
+            if before > covered:
+                steps.append(f"compact({before})")
+            if installed:
+                steps.append(f"InstallSnapshot up to {installed}")
+            covered = max(covered, before, installed)
+        return steps
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:
         """Make n2 the leader of a new term, append commands to the server's log, and return that term.
