@@ -161,6 +161,7 @@ GUESSES = (
     [
         (READS_FIRST, "overtaken_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
         (READS_FIRST, "lost_reply", Kind.DEVIATION, req.RETRIES, "sent a Get"),
+        (READS_FIRST, "doubt_ends_with_its_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
         (GUESSES, "lost_reply", Kind.SAFETY, req.OUTCOMES, "sent no Put"),
         ((LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"), "nested", Kind.PROGRESS, None, "changing hands"),
     ],

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import cache
 
+from msgspec.structs import replace
+
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.kv import requirements as req
@@ -64,7 +66,9 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
 
 
 def _is_inaccurate(wire: Wire) -> bool:
-    return check(wire.cluster.history, VersionedStore).verdict is Verdict.FAIL
+    # A clerk may run several operations at once, but a client of the checker may not.
+    history = [replace(each, client=str(n)) for n, each in enumerate(wire.cluster.history)]
+    return check(history, VersionedStore).verdict is Verdict.FAIL
 
 
 def _extra_get(wire: Wire, suspects: list[Operation]) -> Mistake | None:
