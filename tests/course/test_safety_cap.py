@@ -164,7 +164,8 @@ def test_gradescope_reveals_no_hidden_failure_early():
 
 
 @pytest.mark.filterwarnings("ignore::sqlalchemy.exc.SAWarning")  # from nbgrader's `add_submission`
-def test_nbgrader_caps_only_the_cells_of_tests():
+def test_nbgrader_caps_only_the_cells_of_tests(monkeypatch):
+    monkeypatch.setattr("nbgrader.api.get_alembic_version", lambda: "0")  # a slow subprocess
     settings = configure(CAP)
     graded()
     shutil.copytree("results/lock", VERDICTS / "lock")

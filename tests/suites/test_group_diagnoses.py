@@ -28,6 +28,7 @@ DROPS_ERRORS = edited(RSM, "future.set_exception(rejection)", "return")
         (stored("twopc/snapshot_omits_read_locks"), "shared_read_locks", "5"),
         (stored("twopc/snapshot_is_merged"), "snapshot_replaces_the_state", "5"),
     ],
+    ids=str,
 )
 def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp_path):
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
@@ -107,6 +108,7 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
             "has never reported the expected entry",
         ),
     ],
+    ids=str,
 )
 def test_a_failure_states_the_step_that_preceded_it(mutant, test, fact, tmp_path):
     root = apply(mutant, SOLUTIONS, tmp_path / "root")

@@ -86,7 +86,7 @@ def failure(mutant, lab, test, tmp_path):
 RAFT, RSM = "raft/raft.py", "replicated/rsm.py"
 COMMITS_ALONE = stored("replicated/own_raft_commits_alone")
 FAULTS = {
-    "only 1 of 3 servers": ("raft", COMMITS_ALONE),
+    "no other server had confirmed that entry": ("raft", COMMITS_ALONE),
     "had no leader for": (
         "raft",
         edited(RAFT, "            self._become_leader()", "            pass"),
