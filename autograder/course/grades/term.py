@@ -1,7 +1,7 @@
 """The derivation of grades from the term's recorded facts: submissions, verdicts and settings.
 
 Every command that reports a grade gets it from `Term.grade`, which passes the current facts
-to `Policy.apply`. A grade that was reported earlier is never an input, so it cannot become stale.
+to `Policy.apply`. Points that were reported earlier are never an input, so they cannot become stale.
 """
 
 from __future__ import annotations

@@ -39,7 +39,7 @@ def relevant_nodes(
 ) -> list[str]:
     """Return the student's nodes and clients that a failure concerns, the most relevant first.
 
-    They are, in this order: the one at fault; those that the record or the message names by ID; those
+    They are, in this order: the node at fault; nodes that the record or the message names by ID; nodes
     that the message names by role, such as "the coordinator"; and the last peer of each named client
     or fake node. A server precedes several named clients that only forward their operations to it.
 
