@@ -92,6 +92,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         stub: The unfinished method that raised that exception.
         details: Values that the lab's diagram highlights, such as a log index or a shard.
         suspects: If the node at fault is unknown, some IDs for each program that may be at fault.
+        moment: The time in microseconds at which the node at fault made the mistake.
     """
 
     kind: Kind
@@ -107,3 +108,4 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     stub: str = ""
     details: dict[str, int | str] = {}
     suspects: tuple[tuple[str, ...], ...] = ()
+    moment: int | None = None

@@ -24,6 +24,7 @@ class Facts(TypedDict, total=False):
     involved: Iterable[str]
     files: Iterable[str]
     details: Mapping[str, int | str]
+    moment: int | None
 
 
 class Violation(AssertionError):
@@ -49,9 +50,9 @@ class Violation(AssertionError):
 class Requirement:
     """One demand of a handout's rule. A rule may make several demands of different kinds.
 
-    Each method takes the fields `at_fault`, `involved`, `files` and `details` of `Failure` as keyword
-    arguments. Pass `at_fault` only if no bug in another program could have caused the observation.
-    If only one node runs the student's code, it is at fault by default.
+    Each method takes the fields `at_fault`, `involved`, `files`, `details` and `moment` of `Failure` as
+    keyword arguments. Pass `at_fault` only if no bug in another program could have caused the
+    observation. If only one node runs the student's code, it is at fault by default.
 
     Attributes:
         rule: The rule, or None if the check cannot distinguish between several.
@@ -112,6 +113,7 @@ class Requirement:
             at_fault=facts.get("at_fault", ""),
             files=tuple(facts.get("files", ())),
             details=dict(facts.get("details", {})),
+            moment=facts.get("moment"),
         )
 
 
