@@ -53,6 +53,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         failure: The record of the reported run, or None if it did not fail or the verdict is older.
         events: The length of the reported run, if it did not pass.
         enforces: The keys of the lab's rules that the test enforces.
+        code: Some lines that the student's program ran before the failure, if they were recorded.
     """
 
     __test__ = False
@@ -75,6 +76,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     failure: Failure | None = None
     events: int = 0
     enforces: tuple[str, ...] = ()
+    code: str = ""
 
     @property
     def expected(self) -> str:

@@ -14,16 +14,20 @@ from autograder.cluster.states import DISK, SECTIONS, Field, States, Step, Versi
 from autograder.cluster.trace import Event
 from autograder.sanitize import line
 from labs.node.disk import DiskOperation
-from labs.node.hosts.control import Change, FieldKind, Report
+from labs.node.hosts.code_paths import MAX_PATH_LINES, MAX_PATHS
+from labs.node.hosts.control import Change, CodePath, FieldKind, Report, SourceLine
 from labs.node.hosts.state_recorder import MAX_RAN
 from labs.node.hosts.state_tree import MAX_DEPTH
 from labs.node.hosts.state_values import CUT, MAX_ITEMS
 
 MAX_CLIENTS = 10  # recorded in each process
 MAX_VERSIONS = 500_000  # of all fields together
+MAX_VISITS = 2_000_000  # lines in all paths together
+MAX_SOURCE_LINES = 20_000  # distinct ones
 MAX_TEXT = 300  # characters of a name, a description or a line
 MAX_FILES = 20  # on one disk
 MAX_FILE_LINES = 20  # the last ones
+_MAX_INDENT = 40
 _FILE_TAIL = 1 << 14  # bytes in which those lines are found
 
 
@@ -51,7 +55,8 @@ class StateLog:
         self._files: dict[str, dict[tuple[str, ...], str]] = {}  # as recorded, by node
         self._disk_users: set[str] = set()  # the nodes whose disk may have changed since then
         self._fields: dict[tuple[str, ...], Field] = {}  # by the path that a node reports
-        self._versions = 0
+        self._versions = self._visits = 0
+        self._lines: dict[tuple[str, int], SourceLine] = {}
         self._clean = functools.cache(functools.partial(line, limit=MAX_TEXT))
 
     @property
@@ -90,6 +95,7 @@ class StateLog:
         if report.state is not None:
             ran = map(self._clean, report.state.ran[:MAX_RAN])
             step.ran = list(dict.fromkeys([*step.ran, *ran]))[:MAX_RAN]
+            self._add_paths(index, report.state.paths[-MAX_PATHS:])
             owners = {member.id, *recorded_ids(member)}
             for change in report.state.changes:
                 if 1 < len(change.path) <= MAX_DEPTH + 1 and change.path[0] in owners:
@@ -106,6 +112,27 @@ class StateLog:
         self._add_step(Step(member.id, now, now, is_down=True, is_exit=is_exit))
         self._clear_memory(member, keep_fields=is_exit)
         self._record_disk(member)
+
+    def _add_paths(self, index: int, paths: list[CodePath]) -> None:
+        for path in paths:
+            lines, timers = path.lines[-MAX_PATH_LINES:], path.timers[-MAX_PATH_LINES:]
+            self._visits += 1 + len(lines) + len(timers)
+            if self._visits > MAX_VISITS or len(self._lines) > MAX_SOURCE_LINES:
+                self.states.has_all_paths = False
+                return
+            timers = [(self._source(each), start, due) for each, start, due in timers]
+            clean = CodePath(path.invocation, [*map(self._source, lines)], timers)
+            self.states.steps[index].paths.append(clean)
+
+    def _source(self, raw: SourceLine) -> SourceLine:
+        file = self._clean(raw.file)
+        if (file, raw.number) not in self._lines:
+            indent = " " * min(len(raw.text) - len(raw.text.lstrip()), _MAX_INDENT)
+            text = indent + self._clean(raw.text.strip())
+            self._lines[file, raw.number] = SourceLine(
+                file, raw.number, self._clean(raw.function), text
+            )
+        return self._lines[file, raw.number]
 
     def _clear_memory(self, member: Member, keep_fields: bool = False) -> None:
         for id in {member.id, *recorded_ids(member)}:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from labs.node.hosts.control import TASKS, TIMERS, FieldKind
+from labs.node.hosts.control import TASKS, TIMERS, CodePath, FieldKind
 
 DISK = "(disk)"
 SECTIONS = (TIMERS, TASKS, DISK)
@@ -93,6 +93,7 @@ class Step:
         is_start: Whether this is the node's first step after a start or a restart.
         is_down: Whether this is the end of the node's process.
         is_exit: Whether that end is an exit, after which the fields keep their last values.
+        paths: The lines that it ran.
     """
 
     node: str
@@ -104,6 +105,7 @@ class Step:
     is_start: bool = False
     is_down: bool = False
     is_exit: bool = False
+    paths: list[CodePath] = field(default_factory=list)
 
 
 @dataclass
@@ -115,12 +117,14 @@ class States:
         processes: The ID of the node in which each of those runs.
         steps: The steps of all nodes, in order of time.
         notice: An explanation if the recording is incomplete, or "".
+        has_all_paths: Whether the steps' paths are recorded up to the end.
     """
 
     owners: dict[str, Field] = field(default_factory=dict)
     processes: dict[str, str] = field(default_factory=dict)
     steps: list[Step] = field(default_factory=list)
     notice: str = ""
+    has_all_paths: bool = True
 
     def step_at(self, now: int) -> int:
         """Return the last step that had begun at a time, or -1."""

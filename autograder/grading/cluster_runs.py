@@ -31,7 +31,7 @@ from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.failure import Failure, Kind
 from autograder.grading.instructor_tests import lab_name
-from autograder.grading.node_states import node_states, summarize_state
+from autograder.grading.node_states import node_states, quote_code, summarize_state
 from autograder.grading.optional_tests import fail, note_fallback
 from autograder.grading.options import lab_options
 from autograder.grading.own_tests import with_error_locations
@@ -84,8 +84,10 @@ def run_cluster_test(item: pytest.Function) -> None:
         verdict = _with_minimized_run(verdict, reported, minimized, command)
         reported, plan = minimized.outcome, minimized.plan
     logs.attach_output(item, reported)
-    reported = states.record(session.runner, test, reported, plan)
-    verdict = msgspec.structs.replace(verdict, state=summarize_state(reported))
+    reported = states.record(session.runner, test, reported, plan, verdict)
+    verdict = msgspec.structs.replace(
+        verdict, state=summarize_state(reported), code=quote_code(reported)
+    )
     states.inspect(item, session.runner, test, reported, plan)
     if plan is not None:
         logs.record(item, reported, verdict.command, minimized=True)

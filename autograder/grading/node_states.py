@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import argparse
 import math
+import os
 import time
 from collections.abc import Iterator
 from dataclasses import replace
@@ -11,6 +12,7 @@ from typing import cast
 
 import pytest
 
+from autograder.catalog import GIVEN, own_files
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
@@ -19,8 +21,10 @@ from autograder.cluster.states import States
 from autograder.grading.optional_tests import reports_with
 from autograder.grading.options import lab_options
 from autograder.report.states import text
+from autograder.report.states.code_excerpt import code_excerpt
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
-from autograder.verdict import Verdict
+from autograder.report.summary import preference, problem_of
+from autograder.verdict import TestVerdict, Verdict
 
 REPLAY_SECONDS = 5.0  # real time per process for the replays that no option has asked for
 NOT_RECORDED = "Not recorded, to save time."
@@ -29,6 +33,7 @@ STATE_AT_HELP = (
     "with --seed. For one node in full, write n1@MOMENT. May be repeated"
 )
 BREAK_AT_HELP = "open pdb in your code, in the step at a moment; see --state-at"
+_RESERVED_SECONDS = 4.0  # of `REPLAY_SECONDS`, for the failures that a report shows in full
 _SLOWDOWN = 3  # the usual cost of a replay, relative to the run
 _PROPERTY = "node_states"
 
@@ -48,14 +53,25 @@ class NodeStates:
     def __init__(self, config: pytest.Config) -> None:
         option = lab_options(config)
         self._config = config
+        self._shown: dict[object, TestVerdict] = {}  # so far, by problem
         self._printed = [_parse("--state-at", each) for each in option.state_at]
         self._stop = None if option.break_at is None else _parse("--break-at", option.break_at)
         self.seconds_left = math.inf if option.pictures or option.logs else REPLAY_SECONDS
         if self._printed or self._stop:
             _select_one_run(option, "--break-at" if self._stop else "--state-at")
 
-    def record(self, runner: Runner, test: Test, outcome: Outcome, plan: Plan | None) -> Outcome:
-        """Return a reported outcome with its states, if it failed or an option needs them."""
+    def record(
+        self,
+        runner: Runner,
+        test: Test,
+        outcome: Outcome,
+        plan: Plan | None,
+        verdict: TestVerdict | None = None,
+    ) -> Outcome:
+        """Return a reported outcome with its states, if it failed or an option needs them.
+
+        A report shows one failure per problem, so the others may use only part of the time.
+        """
         if self._printed or self._stop:
             return with_states(runner, test, outcome, plan)
         if outcome.verdict is not Verdict.FAIL or not outcome.trace.events or outcome.infinite_loop:
@@ -66,12 +82,19 @@ class NodeStates:
             return outcome  # the message is enough, so the budget is kept for real failures
         # The run's real time would include its other variants, the zygotes' start and any stall.
         cost = cost_of(replace(outcome, events=len(outcome.trace.events)))
-        if cost * _SLOWDOWN > self.seconds_left:
+        is_shown = verdict is None or self._leads_its_problem(verdict)
+        seconds = self.seconds_left - (0 if is_shown else _RESERVED_SECONDS)
+        if cost * _SLOWDOWN > seconds:
             return replace(outcome, states=States(notice=NOT_RECORDED))
         started = time.monotonic()
-        outcome = with_states(runner, test, outcome, plan, self.seconds_left)
+        outcome = with_states(runner, test, outcome, plan, seconds)
         self.seconds_left -= time.monotonic() - started
         return outcome
+
+    def _leads_its_problem(self, verdict: TestVerdict) -> bool:
+        problem = problem_of(verdict)
+        self._shown[problem] = min(self._shown.get(problem, verdict), verdict, key=preference)
+        return self._shown[problem] is verdict
 
     def inspect(
         self, item: pytest.Item, runner: Runner, test: Test, outcome: Outcome, plan: Plan | None
@@ -111,6 +134,17 @@ def summarize_state(outcome: Outcome) -> str:
     failure = outcome.failure
     relevant = relevant_nodes(outcome.seen, outcome.trace.events, [*outcome.history], failure)
     return text.summary(outcome.states, relevant, failure)
+
+
+def quote_code(outcome: Outcome) -> str:
+    """Quote the student's code that ran before a failure, or return "" if none is recorded."""
+    if outcome.states is None or (failure := outcome.failure) is None:
+        return ""
+
+    def is_students(file: str) -> bool:
+        return file in (failure.files or own_files()) or not os.path.exists(GIVEN / file)
+
+    return code_excerpt(outcome.states, failure, [*outcome.history], is_students)
 
 
 def _parse(option: str, value: str) -> Moment:

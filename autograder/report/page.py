@@ -151,6 +151,8 @@ def render_details(test: TestVerdict) -> str:
         elif label == "details":
             opened = " open" * (without_tasks(test.evidence) != test.evidence)
             html = f"<details{opened}><summary>rest of the message</summary><pre>{html}</pre></details>"
+        elif label == "code":
+            html = f"<details><summary>lines that your program ran</summary><pre>{html}</pre></details>"
         elif tag := {"state": "pre", "repeat": "code"}.get(label):
             html = f"<{tag}>{html}</{tag}>"
         if (label, text) != ("test", test.name):

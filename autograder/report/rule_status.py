@@ -20,7 +20,7 @@ class Status(enum.Enum):
     BROKEN = "Broken"
     BROKEN_IF_OPTIONAL = "Broken only in optional tests"
     NOT_BROKEN = "Not broken in these runs"
-    PARTLY_REACHED = "Partly reached"
+    PARTLY_REACHED = "Partly reached (some tests stopped early)"
     NOT_REACHED = "Not reached"
 
 

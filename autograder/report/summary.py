@@ -71,13 +71,13 @@ def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
     """
     groups: dict[object, list[TestVerdict]] = {}
     for test in filter(has_failure, tests):
-        groups.setdefault(_problem(test), []).append(test)
+        groups.setdefault(problem_of(test), []).append(test)
     for group in groups.values():
         group.insert(0, group.pop(group.index(min(group, key=preference))))
     return sorted(groups.values(), key=lambda group: gravity(group[0]))
 
 
-def _problem(test: TestVerdict) -> object:
+def problem_of(test: TestVerdict) -> object:
     """Return a value that is equal for the failures of one group."""
     if (failure := test.failure) is None:
         return None, test.evidence.partition("\n")[0]

@@ -18,6 +18,7 @@ _MIN_TEXT_WIDTH = 20  # however narrow the terminal or deep the indentation
 _CARETS = re.compile(r" *[~^]+$")  # a traceback's marks below a line of code
 # Code, a traceback's location, and a rule's number with its title.
 _UNBREAKABLE = re.compile(r'`[^`]+`|File "[^"]+", line \d+|\d \([A-Z]')
+_CODE = re.compile(r" *\d+\| +")  # the number and indentation of a quoted line
 _GLUE = "\0"  # replaces the spaces at which a line must not break
 
 
@@ -68,7 +69,8 @@ def wrap(text: str, width: int | None = None, *, label: str = "", strict: bool =
 
 def _break_line(line: str, width: int, strict: bool) -> list[str]:
     depth = len(line) - len(line.lstrip(" "))
-    indent = " " * (depth + 2 if depth else 0)
+    hanging = code.end() if (code := _CODE.match(line)) else depth
+    indent = " " * (hanging + 2 if hanging else 0)
     if not strict:
         line = _UNBREAKABLE.sub(lambda match: match[0].replace(" ", _GLUE), line)
     parts = textwrap.wrap(

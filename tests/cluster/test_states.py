@@ -16,7 +16,7 @@ from autograder.cluster.state_log import StateLog
 from autograder.report.states import text
 from autograder.suites.mapreduce.workers import make_app
 from autograder.testing import DIE, Verdict, run_test, variants
-from labs.node.hosts.control import Change, Report, StepState
+from labs.node.hosts.control import Change, CodePath, Report, SourceLine, StepState
 
 HOSTS = pytest.mark.parametrize("host", ["process", "inline"])
 HEADER = """\
@@ -459,3 +459,23 @@ def test_a_node_cannot_forge_the_state_of_another_or_flood_the_log(monkeypatch):
     assert fields(log.states, "n2") == {}
     assert fields(log.states) == {str(n): "y" * 299 + "…" for n in range(5)}
     assert "over 5 changes" in log.states.notice
+
+
+def test_reported_code_is_sanitized_and_bounded(monkeypatch):
+    monkeypatch.setattr(state_log, "MAX_VISITS", 5)
+    log, node = StateLog(), Member("n1", Program())
+    log.begin_step(node, 0)
+    path = CodePath(None, [SourceLine("a\x1b[2J.py", 1, "f\ng", " " * 999 + "y" * 999)])
+    log.add(node, Report(0, None, [], [], state=StepState([], [], [path] * 9)), 0)
+    clean = SourceLine("a.py", 1, "f⏎g", " " * 40 + "y" * 299 + "…")
+    assert log.states.steps[0].paths == [CodePath(None, [clean])] * 2
+    assert not log.states.has_all_paths
+
+
+def test_a_summary_shows_the_values_that_a_restart_lost(record):
+    async def test(cluster):
+        node = await cluster.start("app/node.py:Server")
+        await cluster.ask(node, "deposit", 5)
+        await cluster.restart(node)
+
+    assert "balance = 0\n    before the restart: 5" in text.summary(record(BANK, test).states, [])

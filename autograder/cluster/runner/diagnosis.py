@@ -120,8 +120,9 @@ def _suspects(
     programs = _programs(cluster)
     running = [ids for files, ids in programs.items() if files and files[0] in blamed]
     importing = [ids for files, ids in programs.items() if {*files} & {*blamed}]
+    latest = {operation.client: index for index, operation in enumerate(cluster.history, 1)}
     return tuple(
-        tuple(sorted(ids, key=lambda id: id not in involved)[:_MAX_SUSPECTS])
+        tuple(sorted(ids, key=lambda id: (id not in involved, -latest.get(id, 0)))[:_MAX_SUSPECTS])
         for ids in running or importing or programs.values()
     )
 

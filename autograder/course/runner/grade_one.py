@@ -258,9 +258,9 @@ def build_partial_grade(lab: Lab, decided: Mapping[str, TestVerdict]) -> Grade:
 
 
 def _truncate_evidence(test: TestVerdict) -> TestVerdict:
-    """Shorten a verdict's evidence and state so that the results of a whole class stay small."""
-    evidence, state = (block(text, MAX_EVIDENCE) for text in (test.evidence, test.state))
-    return msgspec.structs.replace(test, evidence=evidence, state=state)
+    """Shorten a verdict's texts so that the results of a whole class stay small."""
+    evidence, state, code = (block(e, MAX_EVIDENCE) for e in (test.evidence, test.state, test.code))
+    return msgspec.structs.replace(test, evidence=evidence, state=state, code=code)
 
 
 def _read_journal(file: Path) -> dict[str, TestVerdict]:

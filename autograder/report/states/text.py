@@ -9,7 +9,7 @@ from autograder.failure import Failure
 from autograder.report.states.ranking import essential_fields, telling_fields
 from autograder.report.states.suspects import suspects_first
 from autograder.sanitize import line
-from labs.node.hosts.control import TIMERS
+from labs.node.hosts.control import TIMERS, FieldKind
 from labs.node.hosts.state_values import CUT
 
 MAX_NODES, MAX_FIELDS, MAX_TIMERS = 2, 8, 3  # in a summary
@@ -26,7 +26,9 @@ def summary(states: States, involved: Sequence[str], failure: Failure | None = N
     last = len(states.steps) - 1
     ids = suspects_first(states, failure, involved)
     required = len(failure.suspects) + bool(failure.at_fault) if failure else 0
-    owners = [*ids[:required], *(id for id in ids[required:] if id in states.owners)]
+    hosts = {process for id, process in states.processes.items() if id != process and id in ids}
+    others = (id for id in ids[required:] if id in states.owners and id not in hosts)
+    owners = [*ids[:required], *others]
     owners = owners[: max(required, MAX_NODES)] or [states.steps[last].node]
     lines = [text for id in owners for text in _summary_lines(states, id, last)]
     return "\n".join([*lines, states.notice]).strip()
@@ -49,7 +51,9 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
     for field in fields:
         name = field.name if names.count(field.name) == 1 else field.path
         yield f"  {name} = {field.text(last)}"
-        if item := _latest_hidden_item(field, last):
+        if old := _lost_in_restart(states, field, last):
+            yield f"    before the restart: {old}"
+        elif item := _latest_hidden_item(field, last):
             yield f"    changed last: {item.path.removeprefix(field.path)} = {item.text(last)}"
     timers = _children(states.owners[states.processes[id]].children.get(TIMERS), last)
     timers.sort(key=lambda timer: (timer.text(last) or "").partition(",")[0].strip(" s").zfill(20))
@@ -59,6 +63,19 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
         yield f"  (and more timers, from {len(timers)} lines in all)"
     if not timers and not exited:
         yield "  no timer is pending"
+
+
+def _lost_in_restart(states: States, field: Field, step: int) -> str | None:
+    """Return a field's earlier value, if a restart was the last step to change it."""
+    latest = field.version(step)
+    if (
+        latest is None
+        or latest.kind is not FieldKind.VALUE
+        or not states.steps[latest.step].is_start
+    ):
+        return None
+    old = field.text(states.baseline(latest.step))
+    return None if old == latest.text else old
 
 
 def _latest_hidden_item(field: Field, step: int) -> Field | None:

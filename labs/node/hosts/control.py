@@ -146,11 +146,35 @@ class Change(msgspec.Struct, array_like=True):
     line: str = ""
 
 
+class SourceLine(msgspec.Struct, array_like=True, frozen=True):
+    """A line of the program. Its text is indented relative to its function."""
+
+    file: str
+    number: int
+    function: str
+    text: str
+
+
+class CodePath(msgspec.Struct, array_like=True):
+    """The code that one task ran in a step.
+
+    Attributes:
+        invocation: The number of the `Invocation` that the task belongs to.
+        lines: The distinct lines, in order.
+        timers: The lines that set a timer, each with the times at which it was set and is due.
+    """
+
+    invocation: int | None
+    lines: list[SourceLine]
+    timers: list[tuple[SourceLine, int, int]] = []
+
+
 class StepState(msgspec.Struct, array_like=True):
-    """The program's functions that ran since the last report, and the changes to its state."""
+    """The program's code that ran since the last report, and the changes to its state."""
 
     ran: list[str]
     changes: list[Change]
+    paths: list[CodePath] = []
 
 
 Waits = int | None | Sleep | FileOperation | DiskOperation | Ended

@@ -1,8 +1,8 @@
 """Recording of a node's state after each step, and of the lines of the program that changed it.
 
-A trace function sees each call. It follows a function line by line only if the function has a line
-that visibly modifies an object, and looks for changes after such a line. Any other code may modify one
-too, for example through an alias of a method, so it also looks before the line. Those changes get no line.
+A trace function follows the program line by line, and looks for changes after each line that visibly
+modifies an object. Any other code may modify one too, for example through an alias of a method, so it
+also looks before the line. Those changes get no line.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ from contextlib import suppress
 from types import CodeType, FrameType
 from typing import Any, cast
 
+from labs.node.hosts.code_paths import MAX_SOURCE_CHARS, CodePaths, Visits
 from labs.node.hosts.control import TASKS, TIMERS, Change, FieldKind, StepState
 from labs.node.hosts.error_reports import LIBRARY_DIR, STDLIB_DIR, Roots
 from labs.node.hosts.state_tree import StateTree
@@ -32,7 +33,6 @@ _DESCRIPTIONS_PER_LINE = 10  # a look that describes this many values counts as 
 MAX_TRACED_ITEMS = 1_000  # a node with more is looked at only once per step
 _MAX_WAITING = 200  # tasks and timers that are looked at
 _MAX_TIMES = 5  # due times that are listed for the timers from one line
-_MAX_SOURCE_CHARS = 120
 _STORES = frozenset({"STORE_ATTR", "STORE_SUBSCR", "STORE_SLICE", "DELETE_ATTR", "DELETE_SUBSCR"})
 _IN_PLACE = range(13, 26)  # the arguments of BINARY_OP for `+=`, `|=` and so on
 _CONSTANTS = ("LOAD_CONST", "LOAD_SMALL_INT")
@@ -55,7 +55,7 @@ class StateRecorder:
 
     def __init__(self, id: str, loop: VirtualLoop, roots: Roots) -> None:
         self._id, self._loop, self._roots = id, loop, roots
-        self._tree = StateTree({})
+        self._tree, self._paths = StateTree({}), CodePaths(loop, roots)
         self._is_attached = self._is_running = False
         self._lines_left = MAX_TRACED_LINES
         self._ran: list[str] = []
@@ -89,7 +89,7 @@ class StateRecorder:
         def collect() -> None:
             self._job = None
             self._look("", is_final=True)
-            state.changes = self._tree.take()
+            state.changes, state.paths = self._tree.take(), self._paths.take(is_idle)
             if is_idle:
                 state.changes += self._section(TIMERS, self._timers())
                 state.changes += self._section(TASKS, self._tasks())
@@ -131,11 +131,13 @@ class StateRecorder:
         if not self._is_attached:  # no field is known yet, so name each function that may set one
             if writes and code.co_flags & inspect.CO_NEWLOCALS:
                 self._note_run(frame)
-            return None
-        self._note_entry(frame)
-        if not (writes and self._lines_left):
-            return None
-        return self._line_tracer(writes, frame.f_lineno)
+            writes = {}
+        else:
+            self._note_entry(frame)
+        # The line around a comprehension or a lambda is in the path already.
+        if code.co_flags & inspect.CO_NEWLOCALS and not code.co_name.startswith("<"):
+            return self._line_tracer(code, writes, frame.f_lineno, self._paths.current())
+        return self._line_tracer(code, writes, frame.f_lineno, Visits()) if writes else None
 
     def _classify(self, file: str) -> bool | None:
         is_journal = any(file.replace(os.sep, ".").endswith(f".{name}.py") for name in JOURNALS)
@@ -181,11 +183,16 @@ class StateRecorder:
         return self._writes[real_id(code)][1]
 
     def _quote(self, file: str, line: int) -> str:
-        source = linecache.getline(file, line).strip()[:_MAX_SOURCE_CHARS]
+        source = linecache.getline(file, line).strip()[:MAX_SOURCE_CHARS]
         return f"{self._roots.place(file, line)}  {source}"
 
-    def _line_tracer(self, writes: dict[int, str], current: int) -> Tracer:
+    def _line_tracer(
+        self, code: CodeType, writes: dict[int, str], current: int, task: Visits
+    ) -> Tracer:
         """Return the trace function for one call, which begins or resumes at the line `current`."""
+        key = real_id(code)
+        if current and current != code.co_firstlineno:  # a coroutine resumes without a line event
+            task.lines[key, current] = code
 
         def is_watched() -> bool:
             return current in writes and self._lines_left > 0 and self._is_running
@@ -195,6 +202,8 @@ class StateRecorder:
             if has_looked := event != "exception" and is_watched():
                 self._look(writes[current])
             current = frame.f_lineno
+            if event == "line" and current:
+                task.lines[key, current] = code
             if event == "line" and not has_looked and is_watched():
                 self._look("")
             return on_line
@@ -211,6 +220,7 @@ class StateRecorder:
         def schedule_and_name(when: int, callback: Any, *rest: Any) -> asyncio.TimerHandle:
             handle = schedule(when, callback, *rest)
             frame: FrameType | None = sys._getframe()
+            is_fakes = False  # whether the timer belongs to a test's fake that the program called
             while frame and frame.f_code is not _LOOP_STEP:
                 if self._roots.own(file := frame.f_code.co_filename):
                     name = function_name(callback)
@@ -218,7 +228,10 @@ class StateRecorder:
                         name = _LIBRARY_TIMERS.get(name, "timeout")
                     place = self._roots.place(file, frame.f_lineno)
                     self._timer_names[real_id(handle)] = f"{name}, set at {place}"
+                    if not is_fakes:
+                        self._paths.add_timer(frame, when)
                     return handle
+                is_fakes = is_fakes or self._is_own.get(file) is False
                 frame = frame.f_back
             self._timer_names.pop(real_id(handle), None)
             return handle
