@@ -76,11 +76,12 @@ class Call:
 
 
 class Mistake(NamedTuple):
-    """A broken requirement, a sentence with the proof, and the node or client at fault, if known."""
+    """A broken requirement, a sentence with the proof, and the facts of `Failure` that are known."""
 
     requirement: Requirement
     proof: str = ""
     at_fault: str = ""
+    moment: int | None = None
 
 
 def most_serious(mistakes: Iterable[Mistake | None]) -> Mistake | None:
@@ -239,7 +240,7 @@ def explain_failures(
             sentence = mistake_then_symptom(mistake.proof, error)
         involved = [*(operation.client for operation in evidence), server]
         return mistake.requirement.broken(
-            sentence, evidence, at_fault=mistake.at_fault, involved=involved
+            sentence, evidence, at_fault=mistake.at_fault, involved=involved, moment=mistake.moment
         )
 
     cluster.trace.diagnoses.append(explain)
