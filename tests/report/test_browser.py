@@ -181,6 +181,22 @@ def test_failure_opens_at_its_end_and_fits_the_screen(
         assert page.evaluate("document.documentElement.scrollHeight") == height
 
 
+def test_a_long_message_leaves_the_failure_on_a_phones_first_screen(reader: Reader) -> None:
+    failure = Failure(Kind.SAFETY, faults=("a long partition separates the servers, " * 4,) * 3)
+    scene = replace(SCENES["figure_8"](), failure=failure, command="pytest labs/raft")
+    with reader.opens(draw(scene).page(), 1280) as watched:
+        page = watched.page
+        expander = page.get_by_role("button", name="Show the whole message")
+        assert not expander.is_visible()
+        page.set_viewport_size({"width": 390, "height": 664})
+        watched.settle()
+        watched.settle()
+        box = page.locator(f"{LIVE} .found").bounding_box()
+        assert box["y"] + box["height"] <= 664
+        expander.click()
+        assert page.locator(".run-finding").evaluate("(e) => e.scrollHeight === e.clientHeight")
+
+
 def test_short_diagram_does_not_scroll(reader: Reader) -> None:
     with reader.opens(draw(scenes.duplicate_append()).page(), 700) as watched:
         watched.press("ArrowLeft")

@@ -8,6 +8,7 @@ const OVERSCAN = 400; // pixels that are drawn above and below the viewport
 const TIME_SCALE = 480; // initial height in pixels when rows are spaced by time
 const HIDDEN_WIDTH = 760; // pixels; the width of a diagram that is not displayed yet
 const MIN_VIEW_HEIGHT = 400, MAX_FRAME_HEIGHT = 800, DETAIL_HEIGHT = 70; // pixels
+const MIN_PHONE_HEIGHT = 300, FOOTER_HEIGHT = 55; // pixels; a low screen may end above the legend
 const NARROW_BOX = 110; // pixels; a narrower box has its ID on a line of its own
 
 let setsOwnHeight = parent !== window; // a frame takes its height from this page, unless it fills the window
@@ -63,10 +64,21 @@ class Diagram {
     );
     figure.querySelector(".run-more summary").after(this.tools());
     for (const tasks of figure.querySelectorAll(".run-finding [open] pre")) Object.assign(tasks, { className: "run-tasks", tabIndex: 0 });
+    this.clipFinding();
     figure.tabIndex = -1; // a click anywhere in the figure directs the arrow keys to it
     const isAlone = figure.matches(".run-main > *") && document.querySelectorAll("figure.run-picture").length === 1;
     (isAlone ? document : figure).addEventListener("keydown", (event) => this.key(event));
     this.svg.addEventListener("click", (event) => this.click(event));
+  }
+
+  // On a phone, the style sheet clips a long failure message to leave room for the diagram.
+  clipFinding() {
+    const finding = this.finding = this.figure.querySelector(".run-finding");
+    const expand = () => { finding.classList.remove("clipped"); this.expander.hidden = true; };
+    this.expander = htmlElement("button", { type: "button", class: "run-expand", onclick: () => { expand(); this.figure.focus({ preventScroll: true }); } }, "Show the whole message ▾");
+    finding?.classList.add("clipped");
+    finding?.addEventListener("focusin", expand);
+    finding?.after(this.expander);
   }
 
   button(content, label, act) { return htmlElement("button", { type: "button", "aria-label": label, title: label, onclick: act }, content); }
@@ -168,12 +180,15 @@ class Diagram {
 
   // Limit the height of the boxes and rows so that the figure fits one screen.
   fit() {
-    const { figure, live, view } = this;
+    const { figure, finding, live, view } = this;
+    this.expander.hidden = !finding || finding.scrollHeight <= finding.clientHeight + 1;
     const height = setsOwnHeight ? Math.min(screen.height - 100, MAX_FRAME_HEIGHT) : document.documentElement.clientHeight - (figure.closest(".run-page") ? 40 : 70);
     const legend = figure.querySelector(".run-more"), steps = live.firstChild.offsetHeight + 10;
     const room = height - steps - (figure.offsetHeight - live.offsetHeight - legend.offsetHeight + legend.firstChild.offsetHeight);
     const isBeside = view.offsetWidth < live.offsetWidth, fits = this.boxes.offsetHeight + this.layout.height <= room;
-    view.style.maxHeight = `${Math.max(room - (isBeside || fits ? 0 : DETAIL_HEIGHT), Math.min(MIN_VIEW_HEIGHT, height - steps))}px`;
+    const isPhone = finding && getComputedStyle(finding).maxHeight !== "none";
+    const least = isPhone ? clamp(MIN_PHONE_HEIGHT, room + FOOTER_HEIGHT, MIN_VIEW_HEIGHT) : MIN_VIEW_HEIGHT;
+    view.style.maxHeight = `${Math.max(room - (isBeside || fits ? 0 : DETAIL_HEIGHT), Math.min(least, height - steps))}px`;
   }
 
   resize() {
