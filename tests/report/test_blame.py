@@ -22,11 +22,9 @@ def mixed_run() -> RunBuilder:
     """Build a run with two real servers, a fake peer n3, a real client c1 and a fake client c2."""
     story = started("n1", "n2")
     story.happens(0, "start", "p1")
-    for node in ("TC1", "TC2"):
-        story.happens(0, "start", node, "twopc/coordinator.py:Coordinator")
     story.asks("c1", "p1", "get", "x", at=1, until=3)
     story.asks("c2", "n2", "get", "x", at=1, until=3)
-    for at, (src, dest) in enumerate([("p1", "n1"), ("c2", "n2"), ("n1", "n3"), ("TC2", "n3")], 1):
+    for at, (src, dest) in enumerate([("p1", "n1"), ("c2", "n2"), ("n1", "n3")], 1):
         story.sends(at, src, dest, {"type": "get", "msg_id": at}, at + 0.5)
     return story
 
@@ -40,7 +38,6 @@ def mixed_run() -> RunBuilder:
         ("the value 'n2' is missing at n1", ["n1"]),
         ("c1's get('x') returned 'a'", ["c1", "n1"]),
         ("c2's get('x') returned 'a'", ["n2"]),
-        ("T1 is still open at A; expected the coordinator to resend", ["TC2", "TC1"]),
     ],
 )
 def test_a_message_orders_the_nodes_but_blames_none(seen: str, first: list[str]) -> None:

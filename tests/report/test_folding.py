@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import MAX_SVG_BYTES, Scene, draw
 from autograder.report.events.folding import MAX_OPEN, fold_label, single_gaps
 from autograder.report.events.model import DiagramEvent
@@ -19,6 +20,21 @@ def test_repeated_events_are_folded_and_counted() -> None:
     hidden = sum(int(fold.partition(" ")[0].replace(",", "")) for fold in drawing.folds if fold)
     assert hidden + len(drawing.open) == len(drawing.rows)
     assert any("append_entries" in fold for fold in drawing.folds)
+
+
+def test_the_record_selects_rows_whatever_the_wording() -> None:
+    story = started("n1", "n2")
+    for at in range(1, 120):
+        story.sends(at, "n1", "n2", {"type": "ping", "msg_id": at, "round": at}, at + 0.5)
+
+    def shown(failure: Failure) -> str:
+        drawing = draw(story.scene("test", seen="it is wrong", failure=failure)).drawing
+        return " ".join(drawing.rows[row].text for row in drawing.open)
+
+    moment = [event.now for event in story.events if event.kind == "send"][39]
+    assert "round=40" in shown(Failure(Kind.SAFETY, at_fault="n1", moment=moment))
+    assert "round=40" not in shown(Failure(Kind.SAFETY, at_fault="n1"))
+    assert "one of 119" in shown(Failure(Kind.COST))
 
 
 def test_fold_label_uses_plurals(snapshot: SnapshotAssertion) -> None:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import re
 from collections.abc import Sequence
-from itertools import pairwise
 
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Event
@@ -39,9 +38,9 @@ def relevant_nodes(
 ) -> list[str]:
     """Return the student's nodes and clients that a failure concerns, the most relevant first.
 
-    They are, in this order: the node at fault; nodes that the record or the message names by ID; nodes
-    that the message names by role, such as "the coordinator"; and the last peer of each named client
-    or fake node. A server precedes several named clients that only forward their operations to it.
+    They are, in this order: the node at fault; nodes that the record or the message names by ID; and
+    the last peer of each named client or fake node. A server precedes several named clients that only
+    forward their operations to it.
 
     Args:
         seen: The failure message, or "" if the run passed.
@@ -55,20 +54,14 @@ def relevant_nodes(
     words = unquoted_words(seen)
     if failure is not None:
         words = [*failure.involved, *words] if failure.expected else [*words, *failure.involved]
-    programs = {event.node: event.detail for event in events if event.kind == "start"}
+    programs = {event.node for event in events if event.kind == "start"}
     sent = [event.message for event in reversed(events) if event.kind == "send" and event.message]
-    senders = dict.fromkeys(message.src for message in sent)  # the most recent first
+    senders = {message.src for message in sent}
     # The student's clients send through their process, but the test's own send directly.
     processes = {
         op.client: op.node for op in operations if op.node in programs and op.client not in senders
     }
     found = [word for word in words if word in programs or word in processes]
-    roles = {word for before, word in pairwise(words) if before == "the"}
-    found += [
-        node
-        for node in senders | dict.fromkeys(programs)
-        if programs.get(node, "").rpartition(":")[2].lower() in roles
-    ]
     peers: dict[str, str] = {}
     for message in sent:
         for one, other in ((message.src, message.dest), (message.dest, message.src)):

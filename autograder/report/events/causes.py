@@ -6,13 +6,14 @@ from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from autograder.cluster.trace import Event, Message
-from autograder.report.diagram_input import Scene
+from autograder.report.diagram_input import Scene, decode_body
 from autograder.report.events.blame import split_failure, unquoted_words
 from autograder.report.events.model import WORD, DiagramEvent
 
 Events = Sequence[DiagramEvent]
 
-# The words of a failure message that refer to each kind of event, by event name.
+# The words of a failure message that refer to each kind of event, by event name. The record lacks
+# them, and showing these events for every failure would displace more relevant ones.
 _MENTIONS = {
     "snapshot": {"snapshot", "snapshots", "compact"},
     "crash": {"restart", "restarted", "restarts", "crashed", "crashes"},
@@ -44,17 +45,21 @@ def quoted_keys(failure: str, events: Events) -> set[str]:
 
 
 def direct_causes(scene: Scene, events: Events) -> set[int]:
-    """Return the indexes of the events that a failure message describes or that provoked them.
+    """Return the indexes of the events that show a failure or that provoked it.
 
-    These are the latest event of each kind that the message mentions, such as a snapshot. Unless a
-    checker has supplied evidence, they include the requests that the message describes or, failing
-    that, the last step of the most relevant node.
+    These are the most relevant node's step at the recorded moment, and the latest event of each kind
+    that the message mentions, such as a snapshot. Unless a checker has supplied evidence, they include
+    the requests that the message describes or, failing that, the node's last step.
     """
     if not events or not events[-1].has("found"):
         return set()
+    node, moment = events[-1].src, scene.failure.moment if scene.failure else None
     causes = {*_mentioned_events(scene, events)}
+    if moment is not None:
+        causes |= {*_last_step(scene, events, node, moment)}
     if not scene.evidence:
-        causes |= {*_described_requests(scene, events)} or {*_last_step(scene, events)}
+        requests = {*_described_requests(scene, events)}
+        causes |= requests or {*_last_step(scene, events, node, events[-1].at)}
     return causes
 
 
@@ -96,7 +101,7 @@ def _mentioned_events(scene: Scene, events: Events) -> Iterator[int]:
 def _described_requests(scene: Scene, events: Events) -> Iterator[int]:
     """Yield the last request of each named client about a quoted key, and the original of a duplicate.
 
-    Each is followed by its reply.
+    Each is followed by its reply. Equal requests are duplicates only if they have a sequence number.
     """
     words, keys = unquoted_words(scene.seen), quoted_keys(scene.seen, events)
     clients = set(words) - {event.node for event in scene.events if event.kind == "start"}
@@ -113,7 +118,7 @@ def _described_requests(scene: Scene, events: Events) -> Iterator[int]:
     }
     for last in {events[i].src: i for i in requests}.values():
         yield from (last, requests[last])
-        if "duplicate" in words:
+        if (message := _message_of(events[last])) and "number" in decode_body(message):
             copies = (i for i in requests if _content(events[i]) == _content(events[last]))
             handled = (i for i in copies if not events[requests[i]].text.endswith("Unavailable"))
             original = next(handled, last)
@@ -124,16 +129,16 @@ def _content(event: DiagramEvent) -> tuple[str, str]:
     return event.src, event.text
 
 
-def _last_step(scene: Scene, events: Events) -> Iterator[int]:
-    """Yield the last input of the most relevant node, and its last output with the cause of that."""
-    node = events[-1].src
+def _last_step(scene: Scene, events: Events, node: str, until: int) -> Iterator[int]:
+    """Yield a node's last input up to a time, and its last output with the cause of that."""
     inputs = [i for i, e in enumerate(events) if node and e.dest == node and not is_undelivered(e)]
-    yield from inputs[-1:]
+    yield from [i for i in inputs if events[i].at <= until][-1:]
     steps = [
         i
         for i, event in enumerate(events)
         if (event.has("message") and event.src == node)
         or (event.has("end") and event.operation and event.operation.client == node)
+        if (event.at if event.sent is None else event.sent) <= until
     ]
     for step in steps[-1:]:
         trigger = trigger_of(scene, events, step)
