@@ -26,6 +26,7 @@ from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.recording import DIFFERS, TOO_SLOW
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
+from autograder.failure import INVARIANTS
 from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
@@ -199,6 +200,8 @@ class _Reporter:
         }
 
     def _describe_problem(self, verdict: TestVerdict, fields: dict[str, str]) -> dict[str, object]:
+        from autograder.suites.support.own_layers import lower_lab  # slow to import
+
         rule = cited_rule(verdict)
         return {
             "title": problem_title(self._lab, verdict),
@@ -209,6 +212,8 @@ class _Reporter:
             "warning": fields.get("warning", ""),
             "faults": fields.get("faults", ""),
             "rule": rule and {"lab": rule.lab, "key": rule.key},
+            "isInvariant": rule is not None and rule.section == INVARIANTS,
+            "blamesLowerLab": verdict.optional and bool(lower_lab(verdict.failure, self._lab)),
             "hasCitation": bool(verdict.citation),
         }
 

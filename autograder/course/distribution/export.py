@@ -22,8 +22,9 @@ from autograder.course.distribution.type_checkers import TYPE_CHECKER_SETTINGS
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
-from autograder.course.stubs.outlines import HINTS_FILE, without_outlines
+from autograder.course.stubs.outlines import without_outlines
 from autograder.course.submissions.students import lab_dependencies
+from autograder.grading.handout_rules import HINTS_FILE
 from autograder.main_path import WARM_UP_LAB, in_path_order, lab_label
 from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
 from autograder.version import STAMP_FILE, version_stamp

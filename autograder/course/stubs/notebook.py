@@ -22,7 +22,7 @@ from typing import Any
 from autograder.catalog import LABS, REPOSITORY, Lab
 from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.myst import PageCell, cells_of, load_yaml
-from autograder.course.stubs.outlines import HINTS_FILE, encode_notebook
+from autograder.course.stubs.outlines import encode_notebook
 from autograder.course.stubs.pictures import FIGURE_TAG, render_picture
 from autograder.course.stubs.steps import (
     Step,
@@ -33,6 +33,7 @@ from autograder.course.stubs.steps import (
     render_hints_file,
 )
 from autograder.grading.fingerprints import fingerprint
+from autograder.grading.handout_rules import HINTS_FILE
 from autograder.grading.notebook.cells import check_id, expected_ids, file_id
 from autograder.grading.notebook.magics import MAGIC
 from autograder.grading.tests import OWN_LAYERS, tests_of

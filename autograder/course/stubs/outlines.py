@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Any
 
 from autograder.course.stubs.markers import StubsError
+from autograder.grading.handout_rules import HINTS_FILE
 
-HINTS_FILE = "HINTS.md"  # in each lab's directory
 OUTLINE_TITLE = "Hint: an outline"
 _OUTLINE = re.compile(rf"\s*<details>\s*<summary>{OUTLINE_TITLE}</summary>.*?</details>", re.DOTALL)
 

@@ -110,6 +110,7 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             board.verdicts[verdict.name] = verdict
             words[verdict.name] = message
             board.outputs |= {verdict.name: output} if output else {}
+            board.help[verdict.name] = event.help
             screen.update(board, verdict)
 
 

@@ -11,6 +11,7 @@ from autograder.catalog import NO_CAP
 from autograder.checkers.labels import counted
 from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
+from autograder.grading.notebook.events import Help
 from autograder.report.page import render_rules
 from autograder.report.render.html import document, render_prose
 from autograder.report.rule_status import rule_lines
@@ -42,6 +43,7 @@ class ResultsTable:
     earlier: Mapping[str, TestVerdict] = field(default_factory=dict)
     safety_cap: float = NO_CAP
     is_whole: bool = False  # whether `tests` has every test that counts
+    help: dict[str, Help | None] = field(default_factory=dict)
 
     def continue_from(self, table: ResultsTable) -> None:
         """Keep an earlier run's rows in view. They count for nothing, as the code may have changed."""
@@ -54,7 +56,7 @@ class ResultsTable:
     ) -> Failure:
         """Return everything that is known about a finished test."""
         figure, output = figures.get((self.lab, name)), self.outputs.get(name, "")
-        return Failure(name, messages[name], figure, output)
+        return Failure(name, messages[name], figure, output, self.help.get(name))
 
     @property
     def decided(self) -> list[TestVerdict]:
@@ -174,6 +176,7 @@ class Failure:
     words: str
     picture: str | None  # HTML from `autograder.report.diagram_files.figures_in`
     output: str = ""
+    help: Help | None = None
 
     def __repr__(self) -> str:
         return f"{self.name}\n{self.words or self.output}"
@@ -181,15 +184,27 @@ class Failure:
     def _repr_html_(self) -> str:
         """Render the diagram in a sandboxed frame, with only its own scripts and no network access."""
         printed = folded("Printed output", self.output, is_open=not self.words)
+        help = _html_help(self.help) if self.help else ""
         if self.picture is None:
             words = self.words and f"<pre>{escaped(self.words)}</pre>"
-            return f"<p><code>{escaped(self.name)}</code></p>{words}{printed}"
+            return f"<p><code>{escaped(self.name)}</code></p>{help}{words}{printed}"
         frame = attributes(
             srcdoc=document(self.name, self.picture), sandbox="allow-scripts",
             title=f"Diagram of {self.name}",
             style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
         )  # fmt: skip
-        return f"<iframe{frame}></iframe>{printed}"
+        return f"{help}<iframe{frame}></iframe>{printed}"
+
+
+def _html_help(help: Help) -> str:
+    from markdown_it import MarkdownIt  # a browser lacks it
+
+    markdown = MarkdownIt("js-default")
+    for token in ("link_open", "link_close"):  # a handout's relative links would not resolve
+        markdown.add_render_rule(token, lambda *_: "")
+    hints = help.step and f" (see the hints in “{render_prose(help.step)}”)"
+    text = f"<blockquote>{markdown.render(help.text)}</blockquote>"
+    return _fold(f"<b>{escaped(help.label)}</b>{hints}", text)
 
 
 def folded(title: str, text: str, is_open: bool = False) -> str:

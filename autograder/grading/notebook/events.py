@@ -45,12 +45,21 @@ class Refused(msgspec.Struct, frozen=True, tag=True):
     why: str
 
 
+class Help(msgspec.Struct, frozen=True):
+    """The label and the Markdown of a broken rule, and the title of a step with hints about it."""
+
+    label: str
+    text: str
+    step: str = ""
+
+
 class Decided(msgspec.Struct, frozen=True, tag=True):
     """The test runner's message that a test finished. `said` is the failure message, or "" for a pass."""
 
     verdict: TestVerdict
     said: str
     output: str = ""  # the lines that the nodes printed in the reported run
+    help: Help | None = None
 
 
 class Ended(msgspec.Struct, frozen=True, tag=True):

@@ -32,6 +32,7 @@ from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
 from autograder.grading.node_states import node_states
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
+from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
     OWN_LAYERS,
@@ -42,6 +43,7 @@ from autograder.grading.tests import (
     weighted,
 )
 from autograder.report.failure_text import format_failure
+from autograder.report.rule_status import cited_rule
 from autograder.suites.support.marks import needs_processes
 from autograder.verdict import TestVerdict, Verdict
 
@@ -140,7 +142,9 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     def send_verdict(verdict: TestVerdict) -> None:
         passed = verdict.verdict is Verdict.PASS
         message = "" if passed else format_failure(verdict, None)
-        send(Decided(weighted(lab, verdict), message, details.outputs.get(verdict.name, "")))
+        name = verdict.name
+        help = find_help(lab.name, module_of.get(name, ""), name, cited_rule(verdict))
+        send(Decided(weighted(lab, verdict), message, details.outputs.get(name, ""), help))
 
     details = _Details()
     plugins = [*plugins, details] if checks.output else plugins
@@ -161,6 +165,7 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     if not tests:
         send(Refused(f"This platform cannot start the processes for {', '.join(left_out)}."))
         return
+    module_of = {test.name: path.name for path, group in modules.items() for test in group}
     optional = [test.name for test in tests if not test.counts]
     points = {test.name: test.points for test in tests}
     is_whole = all(test.name in points for test in list_tests(lab))

@@ -52,11 +52,12 @@ function diagram({ name, diagram: html, minimized, observed }) {
 
 // Return the links to the rule that the failed check cites, or else to the test's rules, and to the hints.
 function helpLinks(name, failure, step) {
-  const { rule, hasCitation = true } = failure?.problem ?? {};
-  const isOfLowerLab = rule ? rule.lab !== lab.lab : failure?.rule?.startsWith("the rules in ");
+  const { rule, isInvariant, blamesLowerLab, hasCitation = true } = failure?.problem ?? {};
+  const isOfLowerLab = rule ? rule.lab !== lab.lab : blamesLowerLab;
   if (isOfLowerLab) return [note(`See ${failure.rule}.`)]; // such as Raft's handout, which this page lacks
   const cited = rule && lab.rules[rule.key], ids = cited ? [cited] : hasCitation ? lab.tests[name].rules : [];
-  const links = ids.map((id) => actionLink(ruleLabel(id), () => revealRule(id))), home = stepForRule(cited, step);
+  const links = ids.map((id) => actionLink(ruleLabel(id), () => revealRule(id)));
+  const home = isInvariant ? step : stepForRule(cited, step); // steps cite the invariants only as a whole
   if (home !== step) links.push(link(`Hints in ${home.title}`, `#${home.id}`));
   else if (failure && step.hints) links.push(actionLink("Hint", revealHint));
   return links;

@@ -10,7 +10,7 @@ from docutils.nodes import make_id
 from markdown_it import MarkdownIt
 
 from autograder.cluster.runner.decorators import Citation
-from autograder.course.stubs.rules import rule_label, section_title
+from autograder.grading.handout_rules import rule_label, section_title
 
 LIMITS = "LIMITS.md"  # in `labs/`; every handout links to it
 

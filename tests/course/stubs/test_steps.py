@@ -19,7 +19,7 @@ from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.myst import cells_of, without_references
 from autograder.course.stubs.notebook import pages_of
-from autograder.course.stubs.rules import rules_in
+from autograder.grading.handout_rules import rules_in
 from book.browser.workspace.handout import render_handout
 from book.pictures import stale_figures
 

@@ -1,0 +1,43 @@
+"""The rule and the hints that a notebook shows with a failure."""
+
+from __future__ import annotations
+
+import pytest
+
+from autograder.catalog import LABS, REPOSITORY
+from autograder.failure import INVARIANTS, Rule
+from autograder.grading.notebook.check_run import CheckRun
+from autograder.grading.notebook.display import TextScreen
+from autograder.grading.notebook.events import Checks
+from autograder.grading.notebook.rule_help import find_help
+
+
+@pytest.mark.parametrize("lab", LABS)
+def test_every_rule_has_its_text(lab):
+    for rule in LABS[lab].rules:
+        assert find_help(lab, "", "", rule).text
+
+
+@pytest.mark.parametrize(
+    ("module", "rule", "step"),
+    [
+        ("test_killed.py", Rule("mapreduce", "Order", 4), "Step 4"),
+        ("test_end.py", Rule("mapreduce", "Order", 4), "Step 3"),
+        ("test_end.py", Rule("mapreduce", "Any", section=INVARIANTS), ""),
+        ("test_end.py", Rule("kv", "Maybe", 4), ""),
+    ],
+)
+def test_hints_follow_the_cited_rule(module, rule, step):
+    assert find_help("mapreduce", module, "test", rule).step.partition(":")[0] == step
+
+
+def test_a_missing_handout_gives_no_help():
+    assert find_help("kv", "", "", Rule("absent", "Rule", 1)) is None
+
+
+def test_a_failed_check_shows_its_rule():
+    root, name = REPOSITORY / "book/programs/first", "test_clients_race_on_one_key"
+    run = CheckRun(Checks(str(root), "kv", "", "", "labs", 1, (name,), 1))
+    run.execute(TextScreen(run.table))
+    rule = run.table.verdicts[name].failure.rule
+    assert f"<strong>{rule.title}" in run.details(name)._repr_html_()
