@@ -51,7 +51,7 @@ class Clerk:
 @pytest.mark.parametrize(
     ("key", "explanation"),
     [
-        ("new", "the server rejected request 6 of 'me' as old, although it was new"),
+        ("new", "the server rejected request 6 of 'me' as old, although it was the latest"),
         (
             "again",
             "a clerk sent request 4 of 'me', although that client ID had already used number 4",

@@ -53,7 +53,7 @@ def explain_old_request(trace: Trace, rejected: Operation) -> str:
     ]
     description = f"request {request.number} of {request.client!r}"
     if max(earlier, default=0) < request.number:
-        return f"the server rejected {description} as old, although it was new"
+        return f"the server rejected {description} as old, although it was the latest"
     return f"a clerk sent {description}, although that client ID had already used number {max(earlier)}"
 
 

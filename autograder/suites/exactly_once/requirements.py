@@ -45,7 +45,7 @@ RIGHT_VALUE = Requirement(
 IGNORES_DUPLICATE = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,
-    "The server never applies a duplicate of a put or an append, however soon or late it arrives.",
+    "The server never applies a duplicate of a put or an append.",
     "exactly-once execution",
 )
 ACCEPTS_NEW = Requirement(
@@ -57,8 +57,7 @@ ACCEPTS_NEW = Requirement(
 SAME_RESULT = Requirement(
     DUPLICATES,
     Kind.SAFETY,
-    "A duplicate of an append is not applied again and gets the original result, however soon or "
-    "late it arrives.",
+    "A duplicate of an append is not applied again, and gets the original result.",
     "exactly-once execution",
 )
 ANSWERS_DUPLICATE = Requirement(
@@ -108,7 +107,7 @@ FREES_REPLIES = Requirement(
     MEMORY,
     Kind.COST,
     "The server frees overwritten values, and the reply to an append when its clerk's next "
-    "request arrives, whatever its type and number.",
+    "request arrives, even if that is a get or skips a number.",
 )
 FORGETS_READERS = Requirement(
     MEMORY, Kind.COST, "The server keeps nothing for a clerk that has only called get."

@@ -43,6 +43,7 @@ async def test_copies_at_once(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(2, 5)
+@enforces(section="What must always hold")
 async def test_copies_after_later_operations(cluster: Cluster) -> None:
     """A duplicate that arrives during or after later operations of its clerk has no effect."""
     store = await start_server(cluster, 2)
@@ -69,6 +70,7 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(2, 5)
+@enforces(section="What must always hold")
 async def test_copies_after_other_clerks(cluster: Cluster) -> None:
     """A duplicate that arrives after other clerks' puts has no effect and gets the original result."""
     store = await start_server(cluster, 3)
@@ -110,13 +112,15 @@ async def test_copies_half_an_hour_late(cluster: Cluster) -> None:
         await other.put("k", "other")
         await asyncio.sleep(HALF_AN_HOUR / 30)
     await asyncio.sleep(1)
+    cluster.injected("duplicates of c1's puts have arrived half an hour late")
     await other.must_get("k", "other")
+    cluster.injected("a duplicate of an append arrives half an hour late")
     again = await store.send_append("third", 1, "j", "!")
     outcome = "failed or had no reply" if again is None else f"returned {again!r}"
     requirement = req.ANSWERS_DUPLICATE if None in (first, again) else req.SAME_RESULT
     requirement.check(
         again == first,
-        f"a duplicate of a clerk's last append {outcome} half an hour later; expected {first!r} again",
+        f"a duplicate of a clerk's last append {outcome}; expected {first!r} again",
     )
     await other.must_get("j", "other!")
 

@@ -54,6 +54,7 @@ async def test_lost_answer_to_a_put(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(2, 4)
+@enforces(section="What must always hold")
 async def test_lost_answer_to_an_append(cluster: Cluster) -> None:
     """An append whose replies were lost is applied once and still returns the old value."""
     store = await start_clerks(cluster, 2)

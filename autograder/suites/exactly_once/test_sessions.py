@@ -23,6 +23,7 @@ MANY_CLERKS = 2_600
 
 @points(3)
 @enforces(3)
+@enforces(section="What must always hold")
 async def test_clerks_of_one_process(cluster: Cluster) -> None:
     """Two clerks in the same process count as separate clients."""
     store = await start_clerks(cluster, 2, processes=1)
@@ -46,6 +47,7 @@ async def test_clerks_that_come_and_go(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(3)
+@enforces(section="What must always hold")
 async def test_given_up(cluster: Cluster) -> None:
     """A canceled operation is applied at most once, and the clerk's next call is a new operation."""
     store = await start_clerks(cluster, program=CALLER)

@@ -6,7 +6,6 @@ lost only if no node has it.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import pairwise
 from typing import Any
 
@@ -14,9 +13,11 @@ from autograder.checkers import Finding, judge_transactions
 from autograder.checkers.calls import is_open, succeeded
 from autograder.checkers.explanations import at
 from autograder.checkers.finding import fail
+from autograder.cluster.runner.violation import Facts
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import availability, program_of
 from autograder.suites.gossip.lost_additions import diagnose_count
+from autograder.suites.gossip.observations import describe_counts, describe_spread
 from autograder.suites.gossip.outages import extend_message_limit
 from autograder.testing import Cluster, Requirement, Run, TxnListAppend, Violation
 
@@ -39,6 +40,7 @@ _ANOMALIES = {
     "duplicate-elements": req.WRITTEN_VALUES,
     "divergence": req.SAME_VALUES,
 }
+_LOCAL = "wrong-echo", "null-id", "duplicate-id", "malformed-reply", "own-write-unseen"
 _ISOLATION = {"transactions": req.ONE_AT_A_TIME, "read_committed": req.NO_DIRTY_READS}
 
 
@@ -47,14 +49,19 @@ def check_history(run: Run) -> dict[str, Any]:
     try:
         return run.check()
     except Violation:
-        finding, figures = run.judge()
+        finding, _ = run.judge()
     if finding.anomaly == "missing-element":
         finding = _find_crash_loss(run) or finding
     elif program_of(run.cluster) == "transactions":
         finding = _earliest_anomaly(run, finding)
-    requirement = _requirement(run, finding, figures.get("anomaly-types", ()))
-    nodes = [op.node for op in finding.evidence]
-    raise requirement.broken(finding.sentence, finding.evidence, finding.cycle, involved=nodes)
+    sentence, evidence = finding.sentence, finding.evidence
+    facts = Facts(involved=[op.node for op in evidence])
+    if finding.anomaly == "missing-element":
+        sentence += describe_spread(run.cluster, evidence[0].args[0], evidence[0].invoked)
+    elif evidence and (len(run.nodes) == 1 or finding.anomaly in _LOCAL):
+        last = max(evidence, key=lambda op: op.returned or 0)
+        facts.update({"at_fault": last.node, "moment": last.returned})
+    raise _requirement(run, finding).broken(sentence, evidence, finding.cycle, **facts)
 
 
 async def check_counter(run: Run) -> None:
@@ -65,17 +72,17 @@ async def check_counter(run: Run) -> None:
         if run.judge()[0].anomaly != "wrong-total":
             raise
         requirement, nodes = await _for_wrong_total(run), [op.node for op in error.evidence]
-        raise requirement.broken(str(error), error.evidence, involved=nodes) from None
+        raise requirement.broken(
+            f"{error}{describe_counts(run)}", error.evidence, involved=nodes
+        ) from None
 
 
-def _requirement(run: Run, finding: Finding, all_anomalies: Sequence[str]) -> Requirement:
+def _requirement(run: Run, finding: Finding) -> Requirement:
     if finding.anomaly == "missing-element":
         is_early = len(run.nodes) > 1 and run.load.calm < _DELIVERY_TIME
         return req.LOW_LATENCY if is_early else req.DELIVERED
     if finding.anomaly == "wrong-total":
         return req.CURRENT_TOTAL
-    if finding.anomaly == "own-write-unseen" and {"G0", "G1b", "G1c"} & {*all_anomalies}:
-        return isolation(run.cluster)  # another transaction may have overwritten the write
     if len(run.nodes) == 1 and _crashes_within(run, finding):
         if finding.anomaly in ("wrong-offset", "wrong-listing"):
             return req.LOG_SURVIVES

@@ -13,6 +13,7 @@ from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.broadcast_faults import EVENT_TIMEOUT, UNUSED_MESSAGE, others, servers
+from autograder.suites.gossip.observations import describe_spread
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point
 from autograder.testing import Cluster, Member, Run
@@ -47,7 +48,8 @@ async def _check_all_know(
             requirement = req.MESSAGE_SURVIVES if member is crashed else req.DELIVERED
             raise requirement.broken(
                 f"a read of {member.id} lacked message {missing[0]} ten seconds after the last fault; "
-                f"expected every acknowledged message ({len(missing)} of {len(messages)} missing). {story}",
+                f"expected every acknowledged message ({len(missing)} of {len(messages)} missing). {story}"
+                + describe_spread(cluster, missing[0], 0),
                 involved=[member.id],
             )
 

@@ -28,6 +28,12 @@ async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[in
         reply = await call(cluster, node, {"type": "poll", "offsets": {key: offset}})
         if not (more := reply["msgs"].get(key)):
             return entries
+        if more[-1][0] < offset:  # the polls would never end
+            raise req.POLL_ORDER.broken(
+                f"a poll of {node.id} from offset {offset} returned {more!s:.80} for the key {key!r}; "
+                "expected no lower offset",
+                involved=[node.id],
+            )
         entries += more
 
 

@@ -461,8 +461,9 @@ async def check_commit_never_decreases(script: Script) -> None:
     await cluster.restart(node)
     listed = await call(cluster, node, {"type": "list_committed_offsets", "keys": ["c"]})
     if listed["offsets"] != {"c": offsets[4]}:
+        later = f" before that of offset {offsets[1]}" if listed["offsets"] else ""
         raise req.LOG_SURVIVES.broken(
-            f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offsets[4]}. That "
-            f"offset was committed first, and then offset {offsets[1]} together with another key's",
+            f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offsets[4]} "
+            f"for the key 'c', whose commit it had acknowledged{later}",
             involved=[node.id],
         )

@@ -36,13 +36,13 @@ REJECTED_UPDATE = Requirement(
     ACKNOWLEDGMENTS,
     Kind.SAFETY,
     "A request that was rejected with a definite error is never applied, not even later.",
-    "definite errors",
+    "the guarantee that a rejected request has no effect",
 )
 TRUE_ACKNOWLEDGMENT = Requirement(
     ACKNOWLEDGMENTS,
     Kind.SAFETY,
     "An acknowledged message is in the log, at the offset in its reply.",
-    "acknowledgments",
+    "the guarantee that an acknowledgment is true",
 )
 NAMED_SERVICE = Requirement(
     SERVICES,
@@ -52,7 +52,10 @@ NAMED_SERVICE = Requirement(
 
 ECHO_REPLIES = Requirement(ECHO, Kind.PROGRESS, "A node replies to every `echo` without an error.")
 SAME_PAYLOAD = Requirement(
-    ECHO, Kind.SAFETY, "A reply contains its request's payload, unchanged.", "correct echoes"
+    ECHO,
+    Kind.SAFETY,
+    "A reply contains its request's payload, unchanged.",
+    "the correctness of echoes",
 )
 
 STRING_ID = Requirement(UNIQUENESS, Kind.ERROR, "An id is a string.")
@@ -60,7 +63,7 @@ DISTINCT_IDS = Requirement(
     UNIQUENESS,
     Kind.SAFETY,
     "No two requests receive the same id, on any nodes and at any time.",
-    "unique ids",
+    "the uniqueness of ids",
 )
 IDS_AVAILABLE = Requirement(
     ID_AVAILABILITY,
@@ -69,7 +72,7 @@ IDS_AVAILABLE = Requirement(
 )
 
 BROADCAST_REPLIES = Requirement(
-    READS, Kind.PROGRESS, "While there is no fault, a node replies to every read."
+    READS, Kind.PROGRESS, "While there is no fault, a node replies to every request."
 )
 VALID_READ = Requirement(
     READS,
@@ -124,13 +127,13 @@ COUNTED_ONCE = Requirement(
     Kind.SAFETY,
     "An acknowledged addition counts exactly once, a rejected one never, and any other at most "
     "once.",
-    "exact counts",
+    "the accuracy of the counter",
 )
 ADDITION_SURVIVES = Requirement(
     COUNTER_DURABILITY,
     Kind.SAFETY,
     "Every acknowledged addition is counted, whether or not its node crashes.",
-    "exact counts",
+    "the accuracy of the counter",
 )
 USES_STORE = Requirement(SHARED_STORE, Kind.PROGRESS, "A node stores each addition in `seq-kv`.")
 CRDT_AVAILABLE = Requirement(
@@ -143,15 +146,15 @@ OWN_OFFSET = Requirement(
     OFFSETS,
     Kind.SAFETY,
     "Each send is appended at most once, at an offset of its own that is greater than all earlier "
-    "ones.",
-    "unique offsets",
+    "ones. Its reply and every poll report that offset.",
+    "the uniqueness of offsets",
 )
 POLL_ORDER = Requirement(
     POLLS,
     Kind.SAFETY,
     "A poll returns the sent messages from the given offset on, unchanged, in order and with none "
     "skipped.",
-    "correct polls",
+    "the correctness of polls",
 )
 COMPLETE_POLLS = Requirement(
     POLLS,
@@ -163,7 +166,7 @@ LATEST_COMMIT = Requirement(
     COMMITS,
     Kind.SAFETY,
     "Every node lists the greatest offset that has been committed for a key.",
-    "committed offsets",
+    "the correctness of committed offsets",
 )
 LOG_SURVIVES = Requirement(
     LOG_DURABILITY,
@@ -187,13 +190,16 @@ SAME_OPERATIONS = Requirement(
     "A reply contains the same operations in the same order, with the value of each read filled in.",
 )
 OWN_WRITES = Requirement(
-    OPERATIONS, Kind.SAFETY, "A read sees its transaction's earlier writes.", "correct reads"
+    OPERATIONS,
+    Kind.SAFETY,
+    "A read sees its transaction's earlier writes, whether or not other transactions run.",
+    "the correctness of reads",
 )
 WRITTEN_VALUES = Requirement(
     OPERATIONS,
     Kind.SAFETY,
     "Each write or append is applied once, and a key that was never written reads as null.",
-    "correct reads",
+    "the correctness of reads",
 )
 DEFINITE_ERROR = Requirement(
     INVALID,

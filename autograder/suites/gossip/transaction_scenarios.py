@@ -7,11 +7,13 @@ from collections.abc import Sequence
 from itertools import combinations
 from typing import Any
 
-from autograder.checkers import judge_transactions
+from autograder.checkers import Operation, judge_transactions
+from autograder.checkers.explanations import at
 from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import crashes, requirement_for
 from autograder.suites.gossip.availability import availability, call
+from autograder.suites.gossip.observations import describe_spread
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
 from autograder.testing import FAULTS, Cluster, Member, Requirement, Run, Verdict
@@ -97,12 +99,16 @@ async def wait_for_value(
             )
         await asyncio.sleep(0.1)
     last = cluster.history.last(client_of(node))
-    requirement = _diagnose_read(cluster, key, seen) or await _diagnose_missing(cluster, key, value)
-    raise requirement.broken(
-        f"{node} still read {seen} under key {key} after 10 s; expected {value}",
-        [last],
-        involved=[node],
-    )
+    sentence = f"{node} still read {seen} under key {key} after 10 s; expected {value}"
+    write = next((op for op in cluster.history if ["w", key, value] in map(list, op.args)), None)
+    if write is None:
+        requirement = req.REPLICATED if len(cluster.members) > 1 else req.VALID_COMMITS
+    else:
+        sentence += f", which {write.node} wrote {at(write.returned)}"
+        sentence += describe_spread(cluster, value, write.invoked)
+        requirement = await _diagnose_missing(cluster, write, key, value)
+    requirement = _diagnose_read(cluster, key, seen) or requirement
+    raise requirement.broken(sentence, filter(None, [write, last]), involved=[node])
 
 
 def _diagnose_read(cluster: Cluster, key: int, seen: Any) -> Requirement | None:
@@ -115,11 +121,10 @@ def _diagnose_read(cluster: Cluster, key: int, seen: Any) -> Requirement | None:
     return req.NEVER_COMMITS if is_shown else None
 
 
-async def _diagnose_missing(cluster: Cluster, key: int, value: Any) -> Requirement:
+async def _diagnose_missing(
+    cluster: Cluster, write: Operation, key: int, value: Any
+) -> Requirement:
     """Return the requirement that a missing write breaks. It is lost only if its own node lacks it."""
-    write = next((op for op in cluster.history if ["w", key, value] in map(list, op.args)), None)
-    if write is None:
-        return req.REPLICATED if len(cluster.members) > 1 else req.VALID_COMMITS
     [[_, _, seen]] = await run_txn(cluster, write.node, ["r", key, None])
     if seen == value:
         return req.REPLICATED

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
@@ -20,7 +19,8 @@ from autograder.suites.lock.critical_sections import (
 )
 from autograder.suites.lock.diagnosis import Cause, find_mistake
 from autograder.suites.support.fake_store import FakeStore, all_late
-from autograder.suites.support.wire import explain_failures
+from autograder.suites.support.last_requests import describe_requests
+from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import Cluster, within
 
 LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
@@ -133,7 +133,8 @@ class Holders(Contenders):
 
     async def must_acquire(self, client: Client, name: str, limit: float = PROGRESS_LIMIT) -> int:
         """Acquire the lease, which must succeed within `limit` seconds, and return its token."""
-        what = f"{client.id} acquires the lease {name!r}, which is free or has expired"
+        state = "should be free" if limit == PROGRESS_LIMIT else f"expires after {self.seconds:g} s"
+        what = f"{client.id} acquires the lease {name!r}, which {state}"
         return await within(self.extend(limit), self.acquire(client, name), what)
 
     async def must_wait(self, client: Client, name: str, until: float) -> asyncio.Task[int]:
@@ -157,9 +158,8 @@ class Holders(Contenders):
         self, acquiring: asyncio.Task[int], client: Client, limit: float = PROGRESS_LIMIT
     ) -> int:
         """Wait for a pending `acquire`, which must succeed within `limit` seconds, and return its token."""
-        return await within(
-            self.extend(limit), acquiring, f"the waiting client {client.id} acquires the lease"
-        )
+        what = f"the waiting client {client.id} acquires the {self.seconds:g} s lease"
+        return await within(self.extend(limit), acquiring, what)
 
     def _check_token(self, grant: Grant, earlier: list[Grant]) -> None:
         for other in earlier:
@@ -207,6 +207,23 @@ class Holders(Contenders):
         return next(puts, called)
 
 
+def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
+    """Return the mistake that the puts prove, or else list the requests of the failed operation."""
+    mistake = find_mistake(_REQUIREMENTS, wire, error)
+    cited = cites(error, req.HIGHER_TOKEN, req.HANDLES_ERRORS, req.RELEASE_RETURNS)
+    pending = [op for op in wire.cluster.history if op.name == "release" and op.returned is None]
+    if (
+        mistake
+        or not cited
+        or not (operations := pending[-1:] if cited is req.RELEASE_RETURNS else evidence_of(error))
+    ):
+        return mistake
+    # Of two acquires with the same token, the one with an accepted put has earned it.
+    accepted = {id(call.operation) for call, reply in wire.replies if reply.type == "put_ok"}
+    failed = min(reversed(operations), key=lambda op: id(op) in accepted)
+    return Mistake(cited, describe_requests(wire, failed), failed.client, moment=failed.returned)
+
+
 async def start(
     cluster: Cluster,
     store: FakeStore,
@@ -222,7 +239,7 @@ async def start(
         "resource": Resource(cluster).id,
         "seconds": seconds,
     }
-    explain_failures(cluster, store.id, partial(find_mistake, _REQUIREMENTS))
+    explain_failures(cluster, store.id, _find_mistake)
     sessions = await cluster.clients(clients, LEASES, processes, **options)
     for session in sessions:
         cluster.set_label(session, "client")

@@ -2,7 +2,7 @@
 
 from autograder.testing import Kind, Requirement, Rule
 
-DURATION = Rule("lease", "Duration", 1, guarantee="lease duration")
+DURATION = Rule("lease", "Duration", 1, guarantee="the lease's duration")
 EXPIRY = Rule("lease", "Expiry", 2)
 TOKENS = Rule("lease", "Tokens", 3)
 MAYBE = Rule("lease", "Maybe", 4)
@@ -15,7 +15,7 @@ FULL_DURATION = Requirement(
     Kind.SAFETY,
     "A client takes over an unreleased lease only after that version of it has lasted the full "
     "duration, by the client's own monotonic clock.",
-    "lease duration",
+    "the lease's duration",
 )
 # The lease has lasted its duration since the holder's first put, so no harm is proven.
 STILL_WAITS = Requirement(
@@ -27,7 +27,7 @@ WINS_FIRST = Requirement(
     DURATION,
     Kind.SAFETY,
     "An acquire returns only once the store has recorded this very acquisition.",
-    "lease duration",
+    "the lease's duration",
 )
 ACQUIRES = Requirement(
     EXPIRY,
@@ -50,7 +50,7 @@ HIGHER_TOKEN = Requirement(
     TOKENS,
     Kind.SAFETY,
     "Each acquire returns a token of its own, which is higher than those of all earlier holders.",
-    "fencing",
+    "the order of fencing tokens",
 )
 HANDLES_ERRORS = Requirement(
     MAYBE,
@@ -62,7 +62,7 @@ MAYBE_NOT_APPLIED = Requirement(
     Kind.SAFETY,
     "A put that raises Maybe may have been rejected, so acquire finds out who holds the lease "
     "before it returns.",
-    "lease duration",
+    "the lease's duration",
 )
 MAYBE_APPLIED = Requirement(
     MAYBE,
@@ -74,7 +74,7 @@ RELEASES_OWN = Requirement(
     RELEASE,
     Kind.SAFETY,
     "A release frees only this object's own acquisition, and never the lease of another holder.",
-    "lease duration",
+    "the lease's duration",
 )
 IDLE_RELEASE = Requirement(
     RELEASE, Kind.PROGRESS, "A release does nothing if this object doesn't hold the lease."
@@ -89,7 +89,7 @@ CANCELS_SAFELY = Requirement(
     POLLING,
     Kind.SAFETY,
     "A canceled acquire never frees or takes a lease that another client holds.",
-    "lease duration",
+    "the lease's duration",
 )
 CANCEL_ENDS = Requirement(POLLING, Kind.PROGRESS, "A canceled acquire stops waiting for the lease.")
 REQUEST_RATE = Requirement(

@@ -168,6 +168,7 @@ async def test_long_lease(cluster: Cluster) -> None:
         asyncio.create_task(holders.acquire(client, "a")): client for client in holders.clients
     }
     [[winner], [waiting]] = await asyncio.wait(attempts, return_when=asyncio.FIRST_COMPLETED)
+    winner.result()
     one, two = attempts[winner], attempts[waiting]
     store.policy = all_late(0.17)  # limits four minutes of waiting to about a thousand polls
     began = cluster.now

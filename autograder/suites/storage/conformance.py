@@ -326,7 +326,9 @@ async def expect_error(
     """Check that an operation raises `error`. `what` describes the operation."""
     actual = await error_of(operation)
     if actual is None or actual.code != error.code:
-        if actual is not None:  # the wrong exception loses no data
+        if actual and requirement is req.FULL_DISK and unexpected(actual, "put") is req.VALID_CALL:
+            requirement = req.VALID_CALL
+        elif actual is not None:  # the wrong exception loses no data
             requirement = replace(requirement, kind=Kind.ERROR, guarantee="")
         raise requirement.broken(f"{what} {describe_outcome(actual)}; expected {error.__name__}")
 
@@ -355,7 +357,7 @@ def describe_outcome(error: RPCError | None) -> str:
     if error is None:
         return "succeeded"
     names = {DAMAGED: "StorageDamaged", FAILED: "StorageFailed"}
-    return f"raised {names.get(error.code, type(error).__name__)} (code {error.code}: {error})"
+    return f"raised {names.get(error.code, type(error).__name__)} ({error})"
 
 
 def short(value: object) -> str:

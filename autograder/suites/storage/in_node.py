@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import re
 from itertools import groupby, takewhile
 from pathlib import Path
 from typing import Any
 
+from msgspec.structs import replace
+
 from autograder.checkers import Operation
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import DAMAGED as DAMAGED
 from autograder.suites.storage.conformance import FAILED as FAILED
 from autograder.suites.storage.conformance import Entries, Entry, describe_outcome, unexpected
-from autograder.suites.support.wire import cites, evidence_of
-from autograder.testing import Cluster, Kind, Session, Violation
+from autograder.suites.storage.json_file import FILE, describe_content, is_json, problem_with
+from autograder.suites.support.wire import cites
+from autograder.testing import Cluster, Session, Violation
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
@@ -23,6 +27,9 @@ _ACTIONS = {
     "recover": "reopening the storage",
     "items_before": "items or the put after it",
 }
+_OPENINGS = "open", "opens", "recover"
+_NAMES_FILE = re.compile(r" store\.json([; ]|\.$)")
+_STEPS = {"sync": "sync the directory", "names": "list the files"}
 _MAX_STEPS = 8  # disk operations that a message lists for one call
 
 
@@ -39,43 +46,73 @@ class NodeStorage:
         self._session = session
         self.member = session.member
         self.simulated = session.member.disk
-        cluster.trace.diagnoses += [self._diagnose, self._add_disk_operations]
+        cluster.trace.diagnoses += [self._diagnose, self._add_context]
 
     def _diagnose(self, error: Exception) -> Exception | None:
         """Cite a requirement for an error of the storage that no check has caught."""
-        own = [op for op in self._cluster.history if op.client == self._session.id]
-        if not (isinstance(error, RPCError) and own and own[-1] == self._cluster.history[-1]):
+        if not (isinstance(error, RPCError) and (own := self._calls())):
             return None
         action = _ACTIONS.get(own[-1].name, own[-1])
         return unexpected(error, own[-1].name).broken(f"{action} {describe_outcome(error)}")
 
-    def _add_disk_operations(self, error: Exception) -> None:
-        """Extend a message about lost or torn data with the disk operations that wrote the data."""
-        record = record_of(error)
-        if not (isinstance(error, Violation) and record and record.kind is Kind.SAFETY):
-            return
-        if record.rule not in (req.DURABILITY, req.THE_FILE):
-            return
-        own = [op for op in self._cluster.history if op.client == self._session.id]
+    def _add_context(self, error: Exception) -> Exception | None:
+        """Extend a failure with the calls, the file or the disk operations behind a wrong result."""
+        own, record = self._calls(), record_of(error)
+        if not (isinstance(error, Violation) and record and own):
+            return None
+        lines, culprit = [], own[-1]
+        file = self.simulated.files().get(FILE)
+        content = bytes(file.data) if file else None
+        opening = next((op for op in reversed(own) if op.name in _OPENINGS), culprit)
         puts = [op for op in own if op.name == "put" and op.returned is not None]
-        shown = [("the last successful put", op) for op in puts if op.error is None][-1:]
-        if cited := [n for n, op in enumerate(puts) if op in evidence_of(error)]:
-            shown = [(f"put {cited[0] + 1} without a crash", puts[cited[0]])]
-        elif puts and puts[-1].error is not None and self._steps(puts[-1]):
-            shown.append(("the failed put", puts[-1]))
-        if cites(error, req.DURABLE_READ):
-            shown += [("the last reopening", op) for op in own if op.name == "recover"][-1:]
-        lines = (f"Disk operations of {name}: {self._steps(op) or 'none'}." for name, op in shown)
+        if culprit.error == DAMAGED and cites(error, req.CRASH_SAFE) and is_json(content):
+            self._cluster.trace.faults_since = self.now  # no fault has torn the file
+            error = req.VALID_FILE.broken(str(error))
+        if cites(error, req.STORED_ENTRIES, req.VALID_CALL, req.VERSION_CHECK, req.REOPENED):
+            lines.append(f"The last calls: {'; '.join(map(_describe_call, own[-4:]))}.")
+        if cites(error, req.REOPENED, req.VALID_FILE):
+            lines.append(f"{FILE} {describe_content(content)}")
+        if cites(error, req.VALID_FILE, req.LOCK_FIRST, req.ONE_USER, req.DURABLE_READ):
+            lines.append(self._steps("the last __init__", culprit := opening))
+        if cites(error, req.CRASH_SAFE, req.COMPLETE_FILE, req.DURABLE_PUT, req.DURABLE_READ):
+            shown = self._writers(puts, error)
+            lines += [self._steps(name, op) for name, op in shown]
+            culprit = shown[-1][1] if shown and not cites(error, req.DURABLE_READ) else culprit
+        elif cites(error, req.REOPENED):
+            done = [op for op in puts if op.error is None]
+            stored = {op.args[0]: Entry(op.args[1], op.args[2] + 1) for op in done}
+            is_unsaved = done and problem_with(content or b"", stored, any_layout=True)
+            culprit = done[-1] if is_unsaved else opening
+            lines.append(self._steps(f"the last {'put' if is_unsaved else '__init__'}", culprit))
+        elif cites(error, req.NO_EFFECT, req.ERROR_TYPE) and puts:
+            lines.append(self._steps("the last put", culprit := puts[-1]))
         error.args = ("\n".join([str(error), *lines]),)
+        record = record_of(error) or record
+        attach_record(error, replace(record, at_fault=culprit.client, moment=culprit.returned))
+        return error
 
-    def _steps(self, operation: Operation) -> str:
+    def _writers(self, puts: list[Operation], error: Violation) -> list[tuple[str, Operation]]:
+        """Return the puts that wrote lost or torn data, each after a name for it."""
+        if cited := [n for n, op in enumerate(puts) if op in error.evidence]:
+            return [(f"put {cited[0] + 1} without a crash", puts[cited[0]])]
+        shown = [("the last successful put", op) for op in puts if op.error is None][-1:]
+        if puts and puts[-1].error and _NAMES_FILE.search(self._steps("", puts[-1])):
+            shown.append(("the failed put", puts[-1]))
+        return shown
+
+    def _calls(self) -> list[Operation]:
+        """Return this storage's calls, or none if the test has moved on to another storage."""
+        own = [op for op in self._cluster.history if op.client == self._session.id]
+        return own if own and own[-1] == self._cluster.history[-1] else []
+
+    def _steps(self, name: str, operation: Operation) -> str:
         during = range(operation.invoked, operation.returned or self.now)
         events = (e for e in self._cluster.trace.events if e.kind == "disk" and e.now in during)
         own = (e.detail.removeprefix("disk.").strip() for e in events if e.node == self.member.id)
-        steps = ["sync the directory" if step == "sync" else step for step, _ in groupby(own)]
+        steps = [_STEPS.get(step, step) for step, _ in groupby(own)]
         if len(steps) > _MAX_STEPS:
             steps[:-_MAX_STEPS] = ["..."]
-        return "; ".join(steps)
+        return f"Disk operations of {name}: {'; '.join(steps) or 'none'}."
 
     async def open(self) -> None:
         """Create a new storage object on the disk, without closing an earlier one."""
@@ -145,6 +182,11 @@ class NodeStorage:
         """Kill the node, simulate a power failure on its disk, and restart it."""
         await self._cluster.lose_power(self.member)
         await self._cluster.restart(self.member)
+
+
+def _describe_call(call: Operation) -> str:
+    text = "FileStorage(disk)" if call.name in _OPENINGS else str(call)
+    return text if call.error is None else f"{text}, which failed"
 
 
 async def start_storage(cluster: Cluster) -> NodeStorage:

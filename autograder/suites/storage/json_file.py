@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterable, Iterator, Mapping
 
 import msgspec
@@ -27,6 +28,22 @@ def content_of(disk: SimulatedDisk) -> bytes:
     """Return the bytes of `store.json`, or b"" if it doesn't exist."""
     files = Disk(disk.perform)
     return files.open(FILE).read() if files.exists(FILE) else b""
+
+
+def describe_content(content: bytes | None) -> str:
+    """Complete the sentence "store.json ..." with its text on one line."""
+    if not content:
+        return "does not exist." if content is None else "is empty."
+    return "contains " + short(re.sub(r"\n *", "", content.decode(errors="replace")))
+
+
+def is_json(content: bytes | None) -> bool:
+    """Return whether a file is one complete JSON value."""
+    try:
+        json.loads(content or b"")
+    except (ValueError, RecursionError):
+        return False
+    return True
 
 
 def disk_with(content: bytes) -> SimulatedDisk:
@@ -99,7 +116,8 @@ def _first_difference(actual: list[str], expected: list[str]) -> str:
 def corrupted_files(content: bytes) -> Iterator[tuple[str, bytes]]:
     """Yield descriptions and contents of files that no `FileStorage` can write, given a valid file."""
     size = len(content.rstrip())
-    for length in sorted({0, 1, size // 3, size // 2, size - 2, size - 1}):
+    yield "it is empty", b""
+    for length in sorted({1, size // 3, size // 2, size - 2, size - 1}):
         yield f"its last {len(content) - length} bytes are missing", content[:length]
     yield "its second half is null bytes", content[: size // 2].ljust(size, b"\0")
     yield "it contains invalid UTF-8", content.replace(b"one", b"o\xffe")

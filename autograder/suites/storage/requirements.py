@@ -12,21 +12,21 @@ ERRORS = Rule("storage", "Errors", 6)
 STORED_ENTRIES = Requirement(
     VERSIONS,
     Kind.SAFETY,
-    "Each key has the value of its last successful put, and a version that counts its puts.",
-    "correct reads",
+    "`get` and `items` return each key's last successful put, with a version that counts its puts.",
+    "the correctness of reads",
 )
 LISTING = Requirement(
     VERSIONS,
     Kind.SAFETY,
     "`items` returns the entries with the prefix, in key order, as of the time of the call.",
-    "correct reads",
+    "the correctness of reads",
 )
 KEY_ORDER = Requirement(VERSIONS, Kind.DEVIATION, "`items` returns the entries in key order.")
 VERSION_CHECK = Requirement(
     VERSIONS,
     Kind.SAFETY,
     "A wrong version raises `PreconditionFailed`, and a missing key raises `KeyDoesNotExist`.",
-    "conditional puts",
+    "the version check",
 )
 VALID_CALL = Requirement(
     VERSIONS, Kind.ERROR, "A put succeeds if it has the stored version, or version 0 for a new key."
@@ -35,7 +35,7 @@ LINEARIZABLE = Requirement(
     VERSIONS,
     Kind.SAFETY,
     "A put succeeds only with the stored version, and a get returns the last successful put.",
-    "conditional puts",
+    "the version check",
 )
 THROUGHPUT = Requirement(
     VERSIONS,
@@ -105,7 +105,7 @@ DAMAGE_NAMED = Requirement(CORRUPTION, Kind.DEVIATION, "`StorageDamaged` names t
 VALID_FILE = Requirement(
     CORRUPTION,
     Kind.ERROR,
-    "A file that a `FileStorage` wrote opens without an error, with or without a final newline.",
+    "The storage opens on an empty disk, and on any file that a `FileStorage` wrote.",
 )
 
 ONE_USER = Requirement(
@@ -123,7 +123,7 @@ LOCK_FIRST = Requirement(
 RELEASED = Requirement(
     EXCLUSIVE_ACCESS,
     Kind.ERROR,
-    "`close` always releases the disk, and so does the end of the process.",
+    "A disk that no storage uses can be opened, and `close` always releases the disk.",
 )
 
 FULL_DISK = Requirement(
@@ -133,7 +133,7 @@ NO_EFFECT = Requirement(
     ERRORS,
     Kind.SAFETY,
     "A put raises `Unavailable` only if it has changed no entry, in memory or on the disk.",
-    "definite errors",
+    "the guarantee that a rejected put has no effect",
 )
 READ_ERROR = Requirement(
     ERRORS,

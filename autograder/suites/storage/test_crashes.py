@@ -9,21 +9,21 @@ from autograder.testing import Cluster, enforces, points
 
 
 @points(8)
-@enforces(3)
+@enforces(2, 3)
 async def test_killed_at_every_moment(cluster: Cluster) -> None:
     """After a kill at any moment, all acknowledged puts survive, and an interrupted put is atomic."""
     await crash_checks.killed_at_every_moment(await start_storage(cluster), cluster.random)
 
 
 @points(9)
-@enforces(3)
+@enforces(2, 3)
 async def test_power_lost_at_every_moment(cluster: Cluster) -> None:
     """After a power failure at any moment, acknowledged puts survive, and an interrupted put is atomic."""
     await crash_checks.power_lost_at_every_moment(await start_storage(cluster), cluster.random)
 
 
 @points(5)
-@enforces(3)
+@enforces(2, 3)
 async def test_power_lost_while_it_opens(cluster: Cluster) -> None:
     """A power failure while the storage is being reopened after a crash loses no acknowledged put."""
     await crash_checks.power_lost_while_it_opens(await start_storage(cluster), cluster.random)

@@ -72,7 +72,7 @@ async def test_full(cluster: Cluster) -> None:
 
 
 @points(4)
-@enforces(5, 6)
+@enforces(3, 5, 6)
 async def test_failing(cluster: Cluster) -> None:
     """If the disk fails in a put, the put's outcome and later reads are accurate, even after a crash."""
     store = await start_storage(cluster)
@@ -114,8 +114,8 @@ async def test_failing(cluster: Cluster) -> None:
             )
             if recovered not in allowed:
                 raise broken_by(recovered, error).broken(
-                    f"{context}, then a get found {read}, and after a crash the storage had {recovered}; "
-                    f"expected {expected}"
+                    f"{context}, then a get {f'found {read}' if read else 'failed'}, and after a crash "
+                    f"the storage had {recovered}; expected {expected}"
                 )
     await open_on_failing_disk(cluster, store)
 

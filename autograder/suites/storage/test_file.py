@@ -70,7 +70,7 @@ async def test_written_by_others(cluster: Cluster) -> None:
     for entries, end in ((texts, ""), (texts, "\n"), (members, "\n")):
         store.simulated.become(disk_with((text_of(entries) + end).encode()))
         with record_steps(store.simulated) as steps:
-            await must_open(store, f"with a {FILE} that another FileStorage wrote")
+            await must_open(store, f"with a valid {FILE}{end and ' that ends in a newline'}")
         await expect_items(store, entries, req.REOPENED)
         for disk, when in steps:
             for crashed in (disk, *power_failures(disk, cluster.random, 2)):
