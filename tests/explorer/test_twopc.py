@@ -28,7 +28,7 @@ def test_a_correct_program_passes_every_single_fault(program, tmp_path):
     ("name", "kinds", "seen"),
     [
         ("read_only_share_takes_no_locks", [], "holds a read lock on 'amy'"),
-        ("abort_only_to_yes_voters", ["crash"], "has received no Commit or Abort"),
+        ("abort_only_to_yes_voters", ["crash"], "no Commit or Abort was sent to B"),
         ("late_abort_lowers_number", ["duplicate"], "must hold no locks"),
     ],
 )

@@ -74,8 +74,9 @@ def test_a_failure_describes_the_observed_behavior(
 def test_an_early_return_is_reported_with_the_replies_that_arrived(tmp_path: Path) -> None:
     root = apply(read(HERE / "quorum/unchanged_put_is_skipped.toml"), SOLUTIONS, tmp_path / "root")
     seen = run_on(root, suite_of("quorum")["test_put_waits_for_w_replicas"], host="inline").seen
-    assert "returned although only n1 could receive its Store: " in seen
-    assert "had answered its Query, and it had sent no Store; expected" in seen
+    assert "returned; expected it to send a Store of that key and value" in seen
+    assert "reported 'b' with timestamp" in seen
+    assert "It sent no Store." in seen
 
 
 def test_the_plainest_case_has_a_label(tmp_path: Path) -> None:

@@ -81,7 +81,7 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
                 "self._send_until_acknowledged(groups[0], request)",
             ),
             "decision_is_resent",
-            "sent only to A, never to B",
+            "no Commit or Abort was sent to B",
         ),
         (
             edited("raft/raft.py", "peer, previous + len(entries))", "peer, log.last_index)"),
@@ -105,7 +105,7 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
                 "timestamp[0] > self._entry(request.key).timestamp[0]",
             ),
             "power_failure_after_a_reply",
-            "has never reported the expected entry",
+            "(10, 'p'), then 'new' with timestamp (10, 'q')",
         ),
     ],
     ids=str,

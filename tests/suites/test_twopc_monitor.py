@@ -37,21 +37,27 @@ def test_a_split_decision_is_named() -> None:
 
     outcome = run_test(split, GIVEN, host="inline")
     assert outcome.verdict is Verdict.FAIL
-    assert outcome.seen.startswith(
-        "T1 committed at A but aborted at B: TC2 sent Abort to B after TC1 sent Commit to A"
-    )
+    assert outcome.seen.startswith("T1 committed at A but aborted at B later")
+    assert "sent Commit to A1, TC2 sent Abort to B1." in outcome.seen
 
 
 @pytest.mark.parametrize(
     ("mutant", "test", "seen"),
     [
-        ("no_read_locks", "test_conflicting_transactions", r"voted yes on T\d+.*read lock.*rule 1"),
+        ("no_read_locks", "test_conflicting_transactions", r"voted yes on T\d+.*read lock"),
         (
             "get_ignores_locks",
             "test_read_after_commit",
             r"B1 replied to Get for 'bob' with a value",
         ),
-        ("read_only_abort_is_not_sent", "test_one_no_aborts", r"where it only reads .*\(rule 8\)"),
+        (
+            "read_only_abort_is_not_sent",
+            "test_one_no_aborts",
+            r"where it only reads .*no Commit or Abort",
+        ),
+        ("late_abort_lowers_number", "test_late_prepare", r"Abort (T\d+), Abort T\d+, Prepare \1 "),
+        ("snapshot_omits_open", "test_coordinator_snapshots", r"crashed, restored a snapshot"),
+        ("timeout_is_abort", "test_commit_is_retried", r"requests to TC1, and got no reply"),
         ("single_read_is_not_validated", "test_get_and_commit", r"sent no Transact and returned"),
     ],
 )
@@ -71,7 +77,15 @@ def test_a_leaked_lock_is_named_instead_of_the_timeout_that_it_causes(
     test = test_transactions.test_bank
     runs = (run_test(test, root, seed=seed, host="inline") for seed in range(30))
     seen = next(run.seen for run in runs if run.verdict is Verdict.FAIL)
-    assert re.match(r"T\d+ is still open at \w, where it only reads .*\(rule 8\)", seen)
+    assert re.match(r"T\d+ is still open at \w, where it only reads .*no Commit or Abort", seen)
+
+
+@pytest.mark.parametrize("mutant", ["prepare_has_all_writes", "abort_goes_to_all_groups"], ids=str)
+def test_a_harmless_deviation_passes_another_test(mutant, tmp_path) -> None:
+    recipe = mutants.read(mutants.HERE / "twopc" / f"{mutant}.toml")
+    root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
+    outcome = run_test(suite_of("twopc")["test_one_no_aborts"], root, host="inline")
+    assert outcome.verdict is Verdict.PASS
 
 
 def test_the_suite_places_keys_as_the_provided_config_does() -> None:

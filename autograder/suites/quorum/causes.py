@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.fakes import EMPTY, Entry, Query, Store, reply_in, request_in
 from autograder.testing import Cluster, Kind, NodeFault, Violation
@@ -15,8 +15,7 @@ _SILENCE = 1_000_000  # microseconds; far more than a replica may take
 
 def explained(symptom: Exception, cause: Violation) -> Violation:
     """Return a failure with both messages and the record of the cause."""
-    first, newline, rest = str(symptom).partition("\n")
-    sentence = f"{first.rstrip('.')}. The first broken rule: {cause}{newline}{rest}"
+    sentence = mistake_then_symptom(str(cause), symptom)
     violation = Violation(sentence, symptom.evidence if isinstance(symptom, Violation) else ())
     if record := record_of(cause):
         attach_record(violation, record)
@@ -43,7 +42,9 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
     strings = {"", *(text for operation in cluster.history for text in operation.args)}
     requests: dict[tuple[str, int | None], Query | Store] = {}
     stored: set[tuple[str, Entry]] = set()
-    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
+    for now, message in (
+        (e.now, e.message) for e in cluster.trace.events if e.kind == "send" and e.message
+    ):
         sender = message.src
         if message.dest in replicas:
             request = requests[sender, message.msg_id] = request_in(message)
@@ -54,7 +55,7 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
             for name, text in fields.items():
                 if text not in strings:
                     sentence = f"{sender} sent the {name} {short(text)}, which no operation has"
-                    return req.KEEPS_STRINGS.broken(sentence, at_fault=sender)
+                    return req.KEEPS_STRINGS.broken(sentence, at_fault=sender, moment=now)
         elif (query := requests.get((message.dest, message.in_reply_to))) and (
             entry := reply_in(message)
         ):
@@ -64,6 +65,7 @@ def _altered_data(cluster: Cluster, replicas: Collection[str]) -> Violation | No
                 return broken.broken(
                     f"{sender} reported {entry} for key {short(query.key)}, which no Store had",
                     at_fault=sender,
+                    moment=now,
                 )
     return None
 
@@ -82,9 +84,9 @@ def _missing_reply(cluster: Cluster, replicas: Collection[str]) -> Violation | N
             _, type = waiting.pop((message.src, message.dest, message.in_reply_to), (0, ""))
             if type and message.type != f"{type}_ok":
                 sentence = f"{message.src} replied to a {type.title()} with {short(message.type)}"
-                return req.REPLIES.broken(sentence, at_fault=message.src)
+                return req.REPLIES.broken(sentence, at_fault=message.src, moment=event.now)
     for (replica, _, _), (since, type) in waiting.items():
         if cluster.engine.now - since > _SILENCE:
             sentence = f"{replica} did not reply to a {type.title()}"
-            return req.REPLIES.broken(sentence, at_fault=replica)
+            return req.REPLIES.broken(sentence, at_fault=replica, moment=since)
     return None

@@ -118,25 +118,31 @@ class Pending(PendingOperation):
     def _broke(self, requirement: Requirement, predicate: str) -> Violation:
         # The student's replicas can stall a correct clerk, or make it raise an exception.
         at_fault = "" if self._store.replicas else self._session.id
+        predicate += self._store.monitor.describe(self._progress)
         return self.failure(predicate, requirement, at_fault=at_fault)
 
     def wrong_result(self, predicate: str) -> Violation:
         """Return the failure of a get that returned a wrong value, perhaps due to an earlier put."""
-        if (broken := self._progress.broken) in (req.READ_QUORUM, req.NEWEST_REPLY):
-            return self.failure(predicate, broken, at_fault=self._session.id)
+        own = self._progress.violation
+        if (
+            own
+            and (record := record_of(own))
+            and record.rule == req.QUORUMS
+            and record.kind is Kind.SAFETY
+        ):
+            return own
         return self._store.with_cause(self.failure(predicate, req.LINEARIZABLE))
 
     def _returned_early(self, predicate: str) -> Violation:
         """Cite the monitor's finding, or else the phase that the operation must have cut short."""
         phase = req.WRITES_BACK if self._progress.value is None else req.HIGHER_TIMESTAMP
-        return self._broke(self._progress.broken or phase, predicate)
+        return self._progress.violation or self._broke(phase, predicate)
 
     async def result(self, seconds: float = RECOVERY_LIMIT, when: str = "") -> Any:
         """Wait for the operation to return. `when` describes the circumstances for a failure."""
         if not await self.ends_within(seconds):
             faults, (_, r, w) = "; ".join(self._store.faults()), self._store.size
             state = f" ({faults})" if faults else ""
-            state += f": {self._store.monitor.describe(self._progress)}"
             when = when or f"with any R = {r} and W = {w} replicas"
             events = self._store.cluster.trace.events[self._first_event :]
             needs_retry = self._store.replicas or any(event.kind == "heal" for event in events)
@@ -159,8 +165,7 @@ class Pending(PendingOperation):
         if await self.ends_within(seconds):
             await self.result()
             raise self._returned_early(
-                f"returned although {although}: "
-                f"{self._store.monitor.describe(self._progress)}; expected it to wait for {expected}"
+                f"returned although {although}; expected it to wait for {expected}"
             )
 
     async def canceled(self) -> None:
@@ -268,8 +273,7 @@ class Store:
                 await self.cluster.until(
                     lambda: all(map(has_value, replicas)),
                     RECOVERY_LIMIT,
-                    f"the put of {short(value)} sends {rules.names(replicas)} a Store whose timestamp "
-                    "is higher than the earlier ones",
+                    f"the put of {short(value)} sends {rules.names(replicas)} a Store of that value",
                 )
         except AssertionError as timeout:
             *earlier, last = self.monitor.entries(key) or [EMPTY]
@@ -329,33 +333,49 @@ class Store:
     def _check_timestamps(self, key: str, puts: Counter[tuple[str, ...]]) -> None:
         values: dict[Timestamp, str] = {}
         timestamps: dict[str, list[Timestamp]] = {}
-        seeds, is_from_get = self._seeded.get(key, ()), False
+        seeds = self._seeded.get(key, ())
         for entry in self.monitor.entries(key):
             timestamp, value = entry
-            is_from_get |= self.monitor.is_from_get(key, entry) and entry not in seeds
             if (other := values.setdefault(timestamp, value)) != value:
                 raise self._violation(
-                    req.ORIGINAL_ENTRY if is_from_get else req.UNIQUE_TIMESTAMP,
+                    req.UNIQUE_TIMESTAMP,
                     f"{short(other)} and {short(value)} were both sent for key {short(key)} with "
                     f"timestamp {short(timestamp)}; expected a different timestamp for each put",
-                    (key, other),
-                    (key, value),
+                    key,
+                    Entry(timestamp, other),
+                    entry,
                 )
             used = timestamps.setdefault(value, [])
             used.append(timestamp)
             seeded = sum(seed.value == value for seed in seeds)
             if len(used) > max(puts[key, value] + seeded, 1):
                 raise self._violation(
-                    req.ORIGINAL_ENTRY if is_from_get else req.ONE_TIMESTAMP,
+                    req.ONE_TIMESTAMP,
                     f"{short(value)} was sent for key {short(key)} with timestamps "
                     f"{' and '.join(map(short, sorted(used)))}; expected one timestamp for each "
                     "put, which its retries and write-backs keep",
-                    (key, value),
+                    key,
+                    *(Entry(each, value) for each in used),
                 )
 
-    def _violation(self, broken: Requirement, sentence: str, *puts: tuple[str, str]) -> Violation:
+    def _violation(
+        self, broken: Requirement, sentence: str, key: str, *entries: Entry
+    ) -> Violation:
+        """Blame the get that invented one of these entries, or else the sender of the last one."""
+        puts = [(key, entry.value) for entry in entries]
         evidence = [op for op in self.cluster.history if tuple(op.args) in puts]
-        return broken.broken(sentence, evidence, files=["quorum/clerk.py"])
+        at_fault, moment = "", None
+        for entry in entries:
+            sender, sent = self.monitor.origin(key, entry)
+            if sender and entry not in self._seeded.get(key, ()):
+                sentence += f"\n{entry} was first sent during {sender}."
+                at_fault, moment = sender.session.id, sent
+                if sender.value is None:
+                    broken = req.ORIGINAL_ENTRY
+                    break
+        return broken.broken(
+            sentence, evidence, at_fault=at_fault, files=["quorum/clerk.py"], moment=moment
+        )
 
 
 async def start_clerks(

@@ -7,7 +7,7 @@ request for its key that its process sent while it ran.
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import NamedTuple
@@ -19,6 +19,7 @@ from autograder.suites.support.pending import operation_name
 from autograder.testing import Cluster, Message, Requirement, Session, Violation, rules
 
 QUORUMS, WRITE_BACK, TIMESTAMPS = 3, 4, 5  # the handout's rules
+_NOTABLE_DELAY = 0.02  # seconds
 
 
 def only(replicas: Collection[str]) -> str:
@@ -33,18 +34,20 @@ class Progress:
     Attributes:
         value: The value of a put, or None for a get.
         floor: The highest timestamp of the operations that had returned when it began.
+        began: The time of its call in microseconds.
         replies: The lowest entry that each replica has reported.
-        acknowledged: The replicas that have acknowledged each entry.
-        broken: The requirement that it broke by returning, if any.
+        acknowledged: For each entry, the number of acknowledgments from each replica.
+        violation: The failure for the rule that it broke by returning, if any.
     """
 
     session: Session
     key: str
     value: str | None
     floor: Timestamp
+    began: int = 0
     replies: dict[str, Entry] = field(default_factory=dict)
-    acknowledged: dict[Entry, set[str]] = field(default_factory=dict)
-    broken: Requirement | None = None
+    acknowledged: dict[Entry, Counter[str]] = field(default_factory=dict)
+    violation: Violation | None = None
 
     def __str__(self) -> str:
         call = ("get", self.key) if self.value is None else ("put", self.key, self.value)
@@ -58,13 +61,25 @@ class _Call(NamedTuple):
     stored: Entry | None  # None for a Query
     promised: Timestamp
     operations: tuple[Progress, ...]
+    replica: str
+    sent: int  # microseconds
+
+
+def _describe(request: str, calls: list[_Call], began: int, replies: str) -> str:
+    if not calls:
+        return f"\nIt sent no {request}."
+    replicas, delay = {call.replica for call in calls}, (calls[-1].sent - began) / 1e6
+    is_resent = len(calls) > len(replicas)
+    how = f" ({len(calls)} requests)" if is_resent else " once"
+    when = f", {'last ' * is_resent}{delay:.2f} s after it began" * (delay >= _NOTABLE_DELAY)
+    return f"\nIt sent {request} to {rules.names(replicas)}{how}{when}; {replies or 'no reply arrived'}."
 
 
 class Monitor:
     """A record of the first violation of each rule, which it finds by reading the trace."""
 
     def __init__(self, cluster: Cluster, replicas: Collection[str], r: int, w: int) -> None:
-        self._events = cluster.trace.events
+        self._events, self._engine = cluster.trace.events, cluster.engine
         self._position = 0
         self._replicas, self._r, self._w = replicas, r, w
         self._violations: dict[int, Violation] = {}  # by rule, in the order of their discovery
@@ -77,7 +92,6 @@ class Monitor:
         # By key: the entries that exist, and the highest timestamp of an operation that has returned.
         self._entries: defaultdict[str, dict[Entry, None]] = defaultdict(dict)
         self._finished: dict[str, Timestamp] = {}
-        self._origins: dict[tuple[str, Entry], tuple[Progress, ...]] = {}  # at the first `Store`
         self._crashed: set[tuple[str, str]] = set()  # promises whose replica has crashed since
 
     def entries(self, key: str) -> list[Entry]:
@@ -85,10 +99,14 @@ class Monitor:
         self._read_trace()
         return [*self._entries[key]]
 
-    def is_from_get(self, key: str, entry: Entry) -> bool:
-        """Return whether an entry was first sent during a get, and during no put of its value."""
-        values = {operation.value for operation in self._origins.get((key, entry), ())}
-        return None in values and entry.value not in values
+    def origin(self, key: str, entry: Entry) -> tuple[Progress | None, int | None]:
+        """Return the operation that first sent an entry and the time, as far as they are known."""
+        for call in self._calls.values():
+            if (call.key, call.stored) == (key, entry):
+                puts = [each for each in call.operations if each.value == entry.value]
+                gets = [each for each in call.operations if each.value is None]
+                return next(reversed(puts or gets or call.operations), None), call.sent
+        return None, None
 
     def first_violation(self, numbers: Collection[int]) -> Violation | None:
         """Return the earliest violation of these rules or of a replica's promise."""
@@ -105,7 +123,7 @@ class Monitor:
     def begin(self, session: Session, key: str, value: str | None = None) -> Progress:
         """Start to follow a get, or a put of `value`."""
         self._read_trace()
-        operation = Progress(session, key, value, self._finished.get(key, ZERO))
+        operation = Progress(session, key, value, self._finished.get(key, ZERO), self._engine.now)
         self._running[session.member.id, key].append(operation)
         return operation
 
@@ -119,16 +137,24 @@ class Monitor:
             self._check_get(operation, result)
 
     def describe(self, operation: Progress) -> str:
-        """Describe the replies that an operation has received."""
+        """Return a line for each type of request, with its recipients and their replies."""
         self._read_trace()
-        stored = set[str]().union(*operation.acknowledged.values())
-        calls = (call for call in self._calls.values() if operation in call.operations)
-        phases = {"Query" if call.stored is None else "Store" for call in calls}
-        return ", and ".join(
-            f"{rules.names(replicas) or 'no replica'} had answered its {phase}"
-            if phase in phases
-            else f"it had sent no {phase}"
-            for phase, replicas in (("Query", {*operation.replies}), ("Store", stored))
+        calls = [call for call in self._calls.values() if operation in call.operations]
+        reports = defaultdict[Entry, list[str]](list)
+        for id, entry in operation.replies.items():
+            reports[entry].append(id)
+        replies = ", then ".join(f"{rules.names(ids)} reported {e}" for e, ids in reports.items())
+        stores = [call for call in calls if call.stored]
+        own = [call for call in stores if call.stored and call.stored.value == operation.value]
+        queries = [call for call in calls if not call.stored]
+        lines = _describe("Query", queries, operation.began, replies)
+        if not stores or (stored := (own or stores)[-1].stored) is None:
+            return f"{lines}\nIt sent no Store."
+        counts = sorted(operation.acknowledged.get(stored, Counter()).items())
+        ids = ", ".join(id + f" ({n} times)" * (n > 1) for id, n in counts)
+        stores = [call for call in stores if call.stored == stored]
+        return lines + _describe(
+            f"a Store of {stored}", stores, operation.began, ids and f"{ids} replied"
         )
 
     # ---- messages --------------------------------------------------------------------------------
@@ -141,24 +167,25 @@ class Monitor:
                     self._crashed |= {place for place in self._promised if place[0] == event.node}
                 continue
             if event.kind == "send" and message.dest in self._replicas:
-                self._on_request(message)
+                self._on_request(message, event.now)
             elif event.kind == "send":
-                self._on_reply(message)
+                self._on_reply(message, event.now)
             elif event.kind == "deliver" and message.number in self._replies:
                 self._on_arrival(message, *self._replies[message.number])
 
-    def _on_request(self, message: Message) -> None:
+    def _on_request(self, message: Message, now: int) -> None:
         request = request_in(message)
         key = request.key
         stored = Entry(request.timestamp, request.value) if isinstance(request, Store) else None
         running = tuple(self._running[message.src, key])
         if stored and stored.timestamp != ZERO:
             self._entries[key][stored] = None
-            self._origins.setdefault((key, stored), running)
         promised = self._promised.get((message.dest, key), ZERO)
-        self._calls[message.src, message.msg_id] = _Call(key, stored, promised, running)
+        self._calls[message.src, message.msg_id] = _Call(
+            key, stored, promised, running, message.dest, now
+        )
 
-    def _on_reply(self, message: Message) -> None:
+    def _on_reply(self, message: Message, now: int) -> None:
         call = self._calls.get((message.dest, message.in_reply_to))
         entry = call and (call.stored if message.type == "store_ok" else reply_in(message))
         if call is None or entry is None:
@@ -173,7 +200,7 @@ class Monitor:
                 "one"
             )
             broken = req.DURABLE if place in self._crashed else req.KEEPS_HIGHEST
-            self._violations.setdefault(1, broken.broken(problem, at_fault=message.src))
+            self._violations.setdefault(1, broken.broken(problem, at_fault=message.src, moment=now))
         elif call.stored is None:
             self._crashed.discard(place)
 
@@ -184,15 +211,20 @@ class Monitor:
             if call.stored is None:
                 operation.replies[replica] = min(entry, operation.replies.get(replica, entry))
             else:
-                operation.acknowledged.setdefault(entry, set()).add(replica)
+                operation.acknowledged.setdefault(entry, Counter())[replica] += 1
 
     # ---- operations ------------------------------------------------------------------------------
 
     def _check_put(self, put: Progress) -> None:
         own = {e.timestamp: ids for e, ids in put.acknowledged.items() if e.value == put.value}
         stored = [timestamp for timestamp, ids in own.items() if len(ids) >= self._w]
-        if not stored:
-            most = max(own.values(), key=len, default=set[str]())
+        sent = (call.stored for call in self._calls.values() if put in call.operations)
+        if not own and not any(entry and entry.value == put.value for entry in sent):
+            self._fail(
+                req.WRITE_QUORUM, put, "returned", "it to send a Store of that key and value"
+            )
+        elif not stored:
+            most = max(own.values(), key=len, default=Counter[str]())
             observed = f"returned when {only(most)} had acknowledged its Store"
             overlaps = len(most) + self._r > len(self._replicas)
             broken = req.FULL_QUORUM if overlaps else req.WRITE_QUORUM
@@ -215,21 +247,17 @@ class Monitor:
             self._fail(broken, get, observed, f"it to wait for R = {self._r} replicas")
             return
         # The clerk may have collected any R of the replies, so assume the lowest.
-        newest, replica = sorted((entry, id) for id, entry in get.replies.items())[self._r - 1]
+        newest = sorted(get.replies.values())[self._r - 1]
         entries = (newest, *self._entries[get.key])
         fitting = [e.timestamp for e in entries if e.value == result and e[0] >= newest.timestamp]
         if not fitting:
-            observed = f"{returned} although {replica} had reported {newest}"
-            self._fail(req.NEWEST_REPLY, get, observed, "the value with the highest timestamp")
+            self._fail(req.NEWEST_REPLY, get, returned, "the value with the highest timestamp")
             return
         timestamp, known = min(fitting), self._known[get.session.member.id, get.key]
         holders = [id for id in self._replicas if known.get(id, ZERO) >= timestamp]
         # Every read quorum includes one of N - R + 1 replicas, so that many are safe even if W is more.
         if len(holders) <= len(self._replicas) - self._r:
-            observed = (
-                f"returned {Entry(timestamp, result)} when {only(holders)} had reported or "
-                "acknowledged that timestamp"
-            )
+            observed = f"{returned} when {only(holders)} had reported or acknowledged its timestamp"
             self._fail(
                 req.WRITES_BACK, get, observed, f"it to wait until W = {self._w} replicas have it"
             )
@@ -240,7 +268,11 @@ class Monitor:
 
     def _fail(self, broken: Requirement, operation: Progress, observed: str, expected: str) -> None:
         assert broken.rule is not None
-        operation.broken, session = broken, operation.session
-        sentence = f"{operation} {observed}; expected {expected}"
-        violation = broken.broken(sentence, [session.last], at_fault=session.id)
-        self._violations.setdefault(broken.rule.number, violation)
+        session = operation.session
+        operation.violation = broken.broken(
+            f"{operation} {observed}; expected {expected}{self.describe(operation)}",
+            [session.last],
+            at_fault=session.id,
+            moment=self._engine.now,
+        )
+        self._violations.setdefault(broken.rule.number, operation.violation)

@@ -47,7 +47,7 @@ DURABLE = Requirement(
 WRITE_QUORUM = Requirement(
     QUORUMS,
     Kind.SAFETY,
-    "A put returns only after W different replicas have acknowledged its own Store.",
+    "A put returns only after W different replicas have acknowledged a Store of its value.",
     "linearizability",
 )
 READ_QUORUM = Requirement(
@@ -83,8 +83,8 @@ ORIGINAL_ENTRY = Requirement(
 HIGHER_TIMESTAMP = Requirement(
     TIMESTAMPS,
     Kind.SAFETY,
-    "A put queries a read quorum, and uses a higher timestamp than every operation on its key "
-    "that returned before it began.",
+    "A put's timestamp is higher than that of every operation on its key that returned before it "
+    "began. Only the replies of R replicas are sure to include those timestamps.",
     "linearizability",
 )
 UNIQUE_TIMESTAMP = Requirement(

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Coroutine
+from itertools import groupby
 from typing import Any
 
 import msgspec
@@ -12,7 +13,7 @@ from autograder.checkers.history import short
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.fakes import EMPTY, Entry, QueryOk
 from autograder.suites.quorum.harness import REPLICA
-from autograder.testing import Cluster, Member, NodeFault, Requirement
+from autograder.testing import Cluster, Member, NodeFault
 from labs.node import CallTimeout, RPCError
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain
@@ -40,12 +41,11 @@ class Replica:
         self.member = member
         self._limit = limit
         self._cluster = cluster
-        self._stored: set[tuple[str, Entry]] = set()
-        self._reported: set[tuple[str, Entry]] = set()
+        self._stored: list[tuple[str, Entry]] = []
 
     async def store(self, key: str, entry: Entry) -> None:
         """Send a `Store`, which the replica must acknowledge."""
-        self._stored.add((key, entry))
+        self._stored.append((key, entry))
         await self._call({"type": "store", "key": key, **entry._asdict()})
 
     async def query(self, key: str) -> Entry:
@@ -56,38 +56,29 @@ class Replica:
         except DECODE_ERRORS as error:
             why = explain(body, QueryOk, "reply", error)
             raise NodeFault(self.member.id, f"sent an invalid reply to a Query: {why}") from None
-        entry = Entry(reply.timestamp, reply.value)
-        self._reported.add((key, entry))
-        return entry
+        return Entry(reply.timestamp, reply.value)
 
     async def must_have(self, key: str, *allowed: Entry, after: str = "") -> Entry:
         """Send a `Query`, whose reply must be one of the `allowed` entries."""
         entry = await self.query(key)
         if entry not in allowed:
-            raise self._broken_by(key, entry).broken(
+            owners = [other for other, stored in self._stored if stored == entry != EMPTY]
+            broken = req.DURABLE if self.member.starts > 1 else req.KEEPS_HIGHEST
+            origin = self._stores(key, max(allowed))
+            if owners and key not in owners and broken is req.KEEPS_HIGHEST:
+                broken, origin = req.KEEPS_STRINGS, f"\nThat entry was for key {short(owners[-1])}."
+            raise broken.broken(
                 f"{self.member.id} reported {entry} for key {short(key)}"
                 f"{f' after {after}' if after else ''}; expected {' or '.join(map(str, allowed))}"
-                + self._doubt(key, entry, allowed)
+                + origin
             )
         return entry
 
-    def _doubt(self, key: str, wrong: Entry, allowed: tuple[Entry, ...]) -> str:
-        """Return a caveat if the replica may have kept the wrong entry even without a restart."""
-        was_seen = any((key, entry) in self._reported for entry in allowed)
-        if self.member.starts == 1 or was_seen or (key, wrong) not in self._stored:
-            return ""
-        return (
-            f"\n{self.member.id} has never reported the expected entry: either it did not keep that "
-            "entry in the first place (rule 1), or the restart lost it."
-        )
-
-    def _broken_by(self, key: str, wrong: Entry) -> Requirement:
-        if self.member.starts > 1:
-            return req.DURABLE
-        is_foreign = wrong != EMPTY and (key, wrong) not in self._stored
-        if is_foreign and any(entry == wrong for _, entry in self._stored):
-            return req.KEEPS_STRINGS
-        return req.KEEPS_HIGHEST
+    def _stores(self, key: str, highest: Entry) -> str:
+        """List a key's last stores. A test that rewinds the disk has undone those above `highest`."""
+        entries = [str(entry) for each, entry in self._stored if each == key and entry <= highest]
+        shown = ", then ".join([entry for entry, _ in groupby(entries)][-3:])
+        return f"\nIt had been sent {shown}." if len({*entries}) > 1 else ""
 
     async def send_together(
         self, gap: int, *requests: Coroutine[Any, Any, Entry | None]

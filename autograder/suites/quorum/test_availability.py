@@ -41,10 +41,10 @@ SLACK = 0.1  # seconds that a clerk may need in addition to a limit
 
 # An operation, and the type of its requests that reach no quorum.
 STALLS = {
-    "a get's Query": (("get", "x"), "query"),
-    "a put's Query": (("put", "x", "a"), "query"),
-    "a put's Store": (("put", "x", "b"), "store"),
-    "a get's Store": (("get", "x"), "store"),
+    "a get's Query lacks a quorum": (("get", "x"), "query"),
+    "a put's Query lacks a quorum": (("put", "x", "a"), "query"),
+    "a put's Store lacks a quorum": (("put", "x", "b"), "store"),
+    "a get's Store lacks a quorum": (("get", "x"), "store"),
 }
 ORDERS = {"it is canceled, and then a reply arrives": False, "it is canceled after a reply": True}
 

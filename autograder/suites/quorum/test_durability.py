@@ -157,8 +157,9 @@ async def test_crash_during_a_store(cluster: Cluster) -> None:
         await replica.store("x", NEW)
     if not in_store:
         raise req.DURABLE.broken(
-            f"{member.id} acknowledged a Store without using the files of its disk; "
-            "expected the entry to be durable first"
+            f"{member.id} acknowledged a key's second Store without using the files of its disk "
+            f"(the first Store {'used them' if in_first else 'did not use them either'}); expected the "
+            "entry to be durable first"
         )
     await check_rare_stores(cluster, replica, usual=(in_first, in_store))
     for disk in cases(

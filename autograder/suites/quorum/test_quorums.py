@@ -107,6 +107,7 @@ async def test_late_replies_do_not_count(cluster: Cluster) -> None:
         "a get after a put": (("put", "x", "d"), GET, "query"),
     }
     for first, second, type in cases(cluster, pairs):
+        cluster.injected("the replies of n3 are held back")
         with cluster.network.hold(lambda message: message.src == "n3") as late:
             await clerk.begin(*first).result(RECOVERY_LIMIT, "with replies from n1 and n2")
             with store.only(["n1"], type):

@@ -2,39 +2,66 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from autograder.checkers.history import error_name
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of
+from autograder.cluster.runner.violation import (
+    attach_record,
+    mistake_then_symptom,
+    record_of,
+    timed_out,
+)
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import NOT_LEADER, suspect
-from autograder.suites.twopc.ledger import Ledger, Transaction, focus
-from autograder.testing import Cluster, Kind, Message, Requirement, Violation
+from autograder.suites.twopc.ledger import COORDINATOR, Ledger, Transaction, focus
+from autograder.suites.twopc.monitor import Monitor
+from autograder.testing import Cluster, Event, Kind, Message, Requirement, Violation
 
-_Mistake = tuple[Requirement, str, Transaction, str]  # with the node and a description
+_Mistake = tuple[Requirement, Event, Transaction, str]  # with the wrong message and a description
 _ANSWERS = {"prepare": req.REPLIES, "commit": req.ACKNOWLEDGES, "abort": req.ACKNOWLEDGES}
 
 
-def find_cause(cluster: Cluster, ledger: Ledger, error: Exception) -> Violation | None:
+def find_exit(cluster: Cluster, error: Exception) -> Violation | None:
+    """Explain a stall by a server of the coordinator whose `main` has ended."""
+    record = record_of(error)
+    if not (record.kind is Kind.PROGRESS if record else timed_out(error)):
+        return None
+    rule = req.FAILOVER if f"{COORDINATOR}2" in cluster.members else req.PROGRESS
+    for event in cluster.trace.events:
+        if event.kind == "exit" and event.node.startswith(COORDINATOR):
+            ending = "returned" if event.detail == "code 0" else "raised an exception"
+            mistake = f"{event.node} exited at {event.now / 1e6:.1f} s, because its main() {ending}"
+            return replace(req.KEEPS_RUNNING, rule=rule).broken(
+                mistake_then_symptom(mistake, error),
+                at_fault=suspect(cluster, event.node),
+                moment=event.now,
+            )
+    return None
+
+
+def find_cause(cluster: Cluster, monitor: Monitor, error: Exception) -> Violation | None:
     """Return the failure with the mistake that preceded it, which may have misled a correct server."""
     record = record_of(error)
-    if (
-        record is None
-        or record.rule is None
-        or record.rule.lab != "twopc"
-        or record.rule == req.CLERK
-    ):
+    if not (record and record.rule and record.rule.lab == "twopc") or record.rule == req.CLERK:
         return None
-    mistake = _unawaited_outcome(cluster, ledger)
+    mistake = _unawaited_outcome(cluster, monitor.ledger)
     if record.kind is Kind.PROGRESS:
-        mistake = mistake or _rejected_request(cluster, ledger)
-    if mistake is None:
-        return None
-    broken, node, transaction, description = mistake
-    return broken.broken(
-        mistake_then_symptom(description, error),
-        at_fault=suspect(cluster, node),
-        details=focus(transaction),
-    )
+        mistake = mistake or _rejected_request(cluster, monitor.ledger)
+    if mistake:
+        broken, event, transaction, description = mistake
+        return broken.broken(
+            mistake_then_symptom(description, error),
+            at_fault=suspect(cluster, event.node),
+            details=focus(transaction),
+            moment=event.now,
+        )
+    for deviation in monitor.deviations.values():  # a correct group may reject such a request
+        if record.rule == req.PROGRESS and (cause := record_of(deviation)):
+            violation = Violation(mistake_then_symptom(str(deviation), error))
+            attach_record(violation, cause)
+            return violation
+    return None
 
 
 def _unawaited_outcome(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
@@ -53,7 +80,7 @@ def _unawaited_outcome(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
                         f"{message.src} sent {transaction} before it had received the outcome of "
                         f"{previous}, which has the same client name"
                     )
-                    return req.SAME_TRANSACT, message.src, previous, description
+                    return req.SAME_TRANSACT, event, previous, description
                 awaited[transaction.client] = transaction
     return None
 
@@ -61,7 +88,9 @@ def _unawaited_outcome(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
 def _rejected_request(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
     """Find a participant's error reply to the coordinator, other than "not the leader"."""
     requests: dict[tuple[str, int | None], Message] = {}
-    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
+    for event, message in (
+        (e, e.message) for e in cluster.trace.events if e.kind == "send" and e.message
+    ):
         if message.type in _ANSWERS:
             requests[message.src, message.msg_id] = message
         elif message.type == "error" and (sighting := ledger.about(message)):
@@ -72,5 +101,5 @@ def _rejected_request(cluster: Cluster, ledger: Ledger) -> _Mistake | None:
                     f"{message.src} replied to {request.type.title()} for {sighting.transaction} "
                     f"with {error_name(code)}"
                 )
-                return _ANSWERS[request.type], message.src, sighting.transaction, description
+                return _ANSWERS[request.type], event, sighting.transaction, description
     return None

@@ -15,7 +15,7 @@ from autograder.suites.support.own_group import OwnGroup
 from autograder.suites.support.own_layers import uses_own_layers
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req
-from autograder.suites.twopc.causes import find_cause
+from autograder.suites.twopc.causes import find_cause, find_exit
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, list_keys
 from autograder.suites.twopc.monitor import Monitor
@@ -59,7 +59,8 @@ class Deployment:
             self.monitor.slack = _OWN_SLACK
         for group in groups.values():
             ParticipantMonitor(cluster, self.monitor.ledger, group)
-        cluster.trace.diagnoses.append(partial(find_cause, cluster, self.monitor.ledger))
+        cluster.trace.diagnoses.append(partial(find_cause, cluster, self.monitor))
+        cluster.trace.diagnoses.append(partial(find_exit, cluster))
         self._numbers = itertools.count(1)
 
     @property

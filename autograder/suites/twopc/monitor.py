@@ -8,10 +8,12 @@ isolation anomaly, and it would pass a store that aborts everything or never rel
 from __future__ import annotations
 
 from contextlib import suppress
+from enum import IntEnum
 from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.exchanges import at_coordinator
 from autograder.suites.twopc.harness import suspect
 from autograder.suites.twopc.ledger import (
     COORDINATOR,
@@ -39,7 +41,6 @@ class Decision(NamedTuple):
     """A message that reveals a decision to a group, or to the client if `group` is ""."""
 
     commit: bool
-    server: str
     group: str
 
     @property
@@ -48,10 +49,13 @@ class Decision(NamedTuple):
         word = "committed" if self.commit else "aborted"
         return f"{word} at {self.group}" if self.group else f"was reported as {word}"
 
-    def __str__(self) -> str:
-        if self.group:
-            return f"{self.server} sent {'Commit' if self.commit else 'Abort'} to {self.group}"
-        return f"{self.server} replied {'committed' if self.commit else 'aborted'} to the client"
+
+class Stage(IntEnum):
+    """A part of the protocol. One test checks each part for harmless deviations."""
+
+    COMMIT = 0
+    ABORT = 1
+    RECOVERY = 2
 
 
 _Problem = tuple[Requirement, str]
@@ -67,12 +71,14 @@ class Monitor:
     Attributes:
         ledger: The transactions so far.
         decisions: The first message that revealed each transaction's decision.
+        deviations: The first harmless deviation in each stage.
         slack: The seconds that `must_release` adds to its limit.
     """
 
     def __init__(self, cluster: Cluster, *, clerks_only: bool = False) -> None:
         self.ledger = Ledger(cluster.trace.glossary)
         self.decisions: dict[Transaction, Decision] = {}
+        self.deviations: dict[Stage, Violation] = {}
         self.slack = SLACK
         self._cluster = cluster
         self._clerks_only = clerks_only
@@ -86,6 +92,15 @@ class Monitor:
     def note_interruption(self) -> None:
         """Record that the coordinator has lost its leader, so it may abort the transactions so far."""
         self._interrupted |= self._requested
+
+    def check_deviations(self, stage: Stage) -> None:
+        """Raise a stage's deviation, unless the test of an earlier stage reports one."""
+        if min(self.deviations, default=None) is stage:
+            raise self.deviations[stage]
+
+    def steps(self, transaction: Transaction) -> str:
+        """Return a line for a failure message, with the coordinator's steps for a transaction."""
+        return at_coordinator(self._cluster.trace.events, self.ledger, transaction)
 
     async def must_release(self, since: str, limit: float = RELEASE_LIMIT, down: str = "") -> None:
         """Wait until every group that may hold locks of a transaction so far has acknowledged a decision.
@@ -114,8 +129,7 @@ class Monitor:
                         begin,
                         f"{transaction} is still open at {group}, where it "
                         f"{list_accesses(transaction, group)}, {limit:g} s after {since}{outage}: "
-                        f"{self._progress(transaction, group)}; expected {group} to receive and "
-                        "acknowledge the decision, which releases the locks (rule 8)",
+                        f"{self._progress(transaction, group)}{self.steps(transaction)}",
                     )
 
     def stalled(self, transaction: Transaction, usual: Requirement) -> Requirement:
@@ -149,24 +163,21 @@ class Monitor:
         files = ["twopc/coordinator.py"] if suspect(self._cluster, COORDINATOR) else []
         is_resumed = (transaction, group) in self._resumed
         broken = req.DELIVERS if is_resumed else self.stalled(transaction, req.DELIVERS)
-        return broken.broken(sentence, involved=servers, files=files, details=details)
+        last = max(transaction.last_sent.values(), default=None)
+        moment = last if broken is req.DELIVERS else None  # recovery runs after that message
+        return broken.broken(
+            sentence, involved=servers, files=files, details=details, moment=moment
+        )
 
     def _progress(self, transaction: Transaction, group: str) -> str:
         """Describe how far the decision on a transaction has come on its way to a group."""
-        if group in transaction.informed:
-            return (
-                f"the decision has reached a server of {group}, but no acknowledgment has returned"
-            )
-        decision = self.decisions.get(transaction)
-        known = f", although {decision}" if decision else ""
-        if group in transaction.last_sent:
-            ago = self._cluster.now - transaction.last_sent[group] / 1e6
-            sent = f"the decision was last sent to it {ago:.1f} s ago"
-        elif others := " and ".join(transaction.last_sent):
-            sent = f"the decision was sent only to {others}, never to {group}"
-        else:
-            sent = "no decision was sent to any group"
-        return f"{group} was sent Prepare but has received no Commit or Abort{known}; {sent}"
+        if group not in transaction.last_sent:
+            return f"no Commit or Abort was sent to {group}"
+        ago = self._cluster.now - transaction.last_sent[group] / 1e6
+        fate = (
+            "no acknowledgment has returned" if group in transaction.informed else "has not arrived"
+        )
+        return f"the decision was last sent to {group} {ago:.1f} s ago, and {fate}"
 
     def _on_event(self, event: Event) -> None:
         sighting = self.ledger.observe(event)
@@ -178,57 +189,72 @@ class Monitor:
                     self._leader, self._resumed = event.node, set()
             return
         if event.kind == "send" and (problem := self._problem(event.message, sighting)):
-            broken, sentence = problem
-            sender, receiver = event.message.src, event.message.dest
-            violation = broken.broken(
-                sentence,
-                at_fault=suspect(self._cluster, sender),
-                involved=[sender, receiver],
-                details=focus(sighting.transaction),
-            )
-            self._cluster.engine.fail(violation)
+            self._cluster.engine.fail(self._violation(event.message, sighting, *problem))
         self._cluster.notify()
+
+    def _violation(
+        self, message: Message, sighting: Sighting, broken: Requirement, sentence: str
+    ) -> Violation:
+        return broken.broken(
+            sentence,
+            at_fault=suspect(self._cluster, message.src),
+            involved=[message.src, message.dest],
+            details=focus(sighting.transaction),
+            moment=self._cluster.engine.now,
+        )
+
+    def _note_deviation(self, message: Message, sighting: Sighting, problem: _Problem) -> None:
+        stage = Stage.ABORT if message.type == "abort" else Stage.COMMIT
+        if sighting.transaction in self._interrupted:
+            stage = Stage.RECOVERY
+        self.deviations.setdefault(stage, self._violation(message, sighting, *problem))
 
     def _problem(self, message: Message, sighting: Sighting) -> _Problem | None:
         """Return the requirement that a message breaks and the failure message, if it breaks one."""
         transaction, group, body = sighting
         if message.type == "transact":
+            if body.number <= 0:
+                sentence = f"a clerk sent {transaction} with the number {body.number}"
+                self._note_deviation(message, sighting, (req.POSITIVE_NUMBER, sentence))
             return self._transact_problem(transaction, body)
         is_awaited = transaction.number == self._latest.get(transaction.client)
         if message.type == "transact_ok" and is_awaited and not self._clerks_only:
-            return self._decision_problem(transaction, Decision(body.committed, message.src, ""))
+            return self._decision_problem(transaction, Decision(body.committed, ""))
         if message.type not in ("prepare", *DECISIONS):
             return None
         sent = f"{message.src} sent {message.type.title()}"
         if transaction not in self._requested:
             return req.ADDRESSES, (
                 f"{sent} with the client {short(body.client)} and the number {body.number}; "
-                "expected the ID of a Transact that it has received (rule 6)"
+                "expected the ID of a Transact that it has received"
             )
-        if group not in transaction.groups:
-            return req.ADDRESSES, (
-                f"{sent} for {transaction} to {group}; expected messages only to the groups that "
-                f"store its keys, {list_keys(transaction.keys)} (rule 6)"
+        if problem := _share_problem(sent, sighting, message.type):
+            # A needless vote or check can abort the transaction, so neither is harmless.
+            only_adds_writes = problem[0] is req.ONLY_SHARE and all(
+                group_of_key(key) == group for key in body.checks
             )
-        if message.type == "prepare":
-            return _share_problem(sent, sighting)
+            if message.type == "prepare" and not only_adds_writes:
+                return problem
+            self._note_deviation(message, sighting, problem)
+        if problem or message.type == "prepare":
+            return None
         if message.src == self._leader:
             self._resumed.add((transaction, group))
-        decision = Decision(message.type == "commit", message.src, group)
+        decision = Decision(message.type == "commit", group)
         return self._decision_problem(transaction, decision)
 
     def _transact_problem(self, transaction: Transaction, body: Body) -> _Problem | None:
-        latest = self._latest.get(body.client, 0)
+        latest = self._latest.get(body.client, body.number - 1)
         if transaction not in self._requested and body.number <= latest:
-            return req.UNIQUE_ID if latest else req.POSITIVE_NUMBER, (
+            return req.UNIQUE_ID, (
                 f"a clerk sent {transaction} with the number {body.number}; expected a number above "
-                f"{latest}, because numbers are positive and increase (rule 9)"
+                f"{latest}, which has already been used with that name"
             )
         if (body.checks, body.writes) != (transaction.checks, transaction.writes):
             return req.UNIQUE_ID, (
                 f"two different transactions have the client {short(body.client)} and the number "
                 f"{body.number}: {transaction} with {_contents(transaction)}, and one with "
-                f"{_contents(body)}; expected each transaction to have its own ID (rule 9)"
+                f"{_contents(body)}; expected each transaction to have its own ID"
             )
         self._requested.add(transaction)
         self._latest[body.client] = max(latest, body.number)
@@ -238,8 +264,8 @@ class Monitor:
         first = self.decisions.setdefault(transaction, decision)
         if first.commit != decision.commit:
             return self._finality(transaction), (
-                f"{transaction} {_contradiction(first, decision)}: {decision} after {first}; "
-                "expected one decision, which never changes (rule 7)"
+                f"{transaction} {first.outcome} but {decision.outcome} later"
+                + self.steps(transaction)
             )
         if first is not decision:
             return None
@@ -247,11 +273,15 @@ class Monitor:
             return self._abort_problem(transaction, decision)
         for group in transaction.groups:
             if group not in transaction.yes_received:
-                voted_no = transaction.votes.get(group) is False
-                reason = f"{group} voted no" if voted_no else f"no vote from {group} had arrived"
+                reason = f"no vote from {group} had arrived"
+                if group not in transaction.asked:
+                    reason = (
+                        f"{group}, where it {list_accesses(transaction, group)}, got no Prepare"
+                    )
+                elif transaction.votes.get(group) is False:
+                    reason = f"{group} voted no"
                 return req.UNANIMOUS, (
-                    f"{transaction} {decision.outcome} although {reason}: {decision}; expected a "
-                    "commit only after a yes vote from every group (rule 6)"
+                    f"{transaction} {decision.outcome} although {reason}{self.steps(transaction)}"
                 )
         return None
 
@@ -265,34 +295,32 @@ class Monitor:
             f"{waited:.2f} s after the first Prepare" if transaction.asked else "before any Prepare"
         )
         return req.JUSTIFIED_ABORT, (
-            f"{transaction} {decision.outcome} although no group voted no: {decision} {when}; "
-            "expected an abort only after a no vote, after 1 s without a vote, or after a crash "
-            "or change of leader (rule 6)"
+            f"{transaction} {decision.outcome} {when}, although no group voted no"
+            + self.steps(transaction)
         )
 
 
-def _contradiction(first: Decision, second: Decision) -> str:
-    if first.group != second.group:
-        return f"{first.outcome} but {second.outcome}"
-    if first.group:
-        return f"both committed and aborted at {first.group}"
-    return "was reported as both committed and aborted"
-
-
-def _share_problem(sent: str, sighting: Sighting) -> _Problem | None:
+def _share_problem(sent: str, sighting: Sighting, type: str) -> _Problem | None:
     transaction, group, body = sighting
+    if group not in transaction.groups:
+        return req.ADDRESSES, (
+            f"{sent} for {transaction} to {group}; expected messages only to the groups that "
+            f"store its keys, {list_keys(transaction.keys)}"
+        )
+    if type != "prepare":
+        return None
     share = Body(
         checks={key: n for key, n in transaction.checks.items() if group_of_key(key) == group},
         writes={key: v for key, v in transaction.writes.items() if group_of_key(key) == group},
     )
     if (body.checks, body.writes) == (share.checks, share.writes):
         return None
-    has_all = (
-        share.checks.items() <= body.checks.items() and share.writes.items() <= body.writes.items()
-    )
+    has_all = share.checks.items() <= body.checks.items() and share.writes == {
+        key: v for key, v in body.writes.items() if group_of_key(key) == group
+    }
     return req.ONLY_SHARE if has_all else req.WHOLE_SHARE, (
         f"{sent} for {transaction} to {group} with {_contents(body)}; expected that group's share, "
-        f"{_contents(share)} (rule 6)"
+        f"{_contents(share)}"
     )
 
 

@@ -12,6 +12,7 @@ from autograder.report.diagram_input import decode_body
 from autograder.suites.support.group import Group
 from autograder.suites.support.simulated_group import SimulatedGroup
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.exchanges import at_participant
 from autograder.suites.twopc.harness import suspect
 from autograder.suites.twopc.ledger import (
     DECISIONS,
@@ -67,10 +68,10 @@ class ParticipantMonitor:
         self._arrivals: dict[tuple[str, str, int | None], _Arrival] = {}
         self._elections: Counter[str] = Counter()
         self._latest: dict[str, int] = {}  # the highest number of each client that has arrived
-        self._decided: set[Transaction] = set()
+        self._decided: dict[Transaction, bool] = {}  # whether each has committed
         self._votes: dict[Transaction, bool] = {}
         self._prepared: dict[Transaction, Body] = {}  # the group's share of each
-        self._late: set[str] = set()  # keys whose last yes vote came after its decision
+        self._late: dict[str, int] = {}  # by key, the time of a yes vote after its decision
         # For each write lock that has rejected a `Get`, the number of elections until then.
         self._enforced: dict[tuple[Transaction, str], int] = {}
         cluster.trace.watchers.append(self._on_event)
@@ -80,8 +81,16 @@ class ParticipantMonitor:
     ) -> Violation:
         """Return the failure for a server's wrong reply about a transaction or a key."""
         keys, own = ([subject], []) if isinstance(subject, str) else (subject.keys, [subject])
-        if broken in (req.VOTES_YES, req.READABLE, req.RELEASES) and self._late.intersection(keys):
-            broken = req.LATE_PREPARE
+        late = [self._late[key] for key in keys if key in self._late]
+        moment = None
+        if broken in (req.VOTES_YES, req.READABLE) and late:
+            broken, moment = req.LATE_PREPARE, max(late)
+        users = self._last_users(keys, own)
+        if broken.rule != req.LOG or broken is req.DURABLE_LOCKS:
+            related = self._related([*users, *own])
+            sentence += at_participant(
+                self._cluster.trace.events, self._ledger, server, related, keys
+            )
         if self._elections.total() > 1 and broken.rule != req.LOG:
             # Each script that checks a `Get` after a snapshot has first seen a lock being released.
             kept_old_lock = broken is req.READABLE and server in self._restored
@@ -93,19 +102,32 @@ class ParticipantMonitor:
             sentence,
             at_fault=suspect(self._cluster, server),
             involved=[server],
-            details=focus(*self._last_users(keys, own), *own),
+            details=focus(*users, *own),
+            moment=moment,
         )
+
+    def _related(self, shown: Collection[Transaction]) -> set[Transaction]:
+        """Add the same clients' latest transaction, and a decision that may have freed a lock."""
+        others = [each for each in self._ledger.transactions.values() if each not in shown]
+        clients = {each.client for each in shown}
+        siblings = [t for t in others if t.client in clients and (t.asked or t.informed)]
+        locked = [min(each.asked.values()) for each in shown if each in self._prepared]
+        decided = [t for t in others if locked and max([0, *t.last_sent.values()]) > min(locked)]
+        return {*shown, *siblings[-1:], *decided[-1:]}
 
     def _last_users(
         self, keys: Collection[str], excluded: Collection[Transaction]
     ) -> list[Transaction]:
-        """Return the last transactions that hold locks on these keys, or else that have used them."""
+        """Return the last holders of locks on these keys, or else their last writer, holder and user."""
         users = [
             each
             for each in self._ledger.transactions.values()
             if each.asked and each not in excluded and {*each.keys}.intersection(keys)
         ]
-        return ([each for each in users if each in self._prepared] or users)[-2:]
+        writers = [each for each in users if self._decided.get(each) and each.writes.keys() & keys]
+        released = [each for each in users if any(each.votes.values())]
+        holders = [each for each in users if each in self._prepared]
+        return holders[-2:] or [*dict.fromkeys(writers[-1:] + released[-1:] + users[-1:])]
 
     def _on_event(self, event: Event) -> None:
         if event.node not in self._servers:
@@ -134,7 +156,7 @@ class ParticipantMonitor:
             client, number = sighting.transaction.client, sighting.transaction.number
             self._latest[client] = max(number, self._latest.get(client, 0))
             if request.type in DECISIONS:
-                self._decided.add(sighting.transaction)
+                self._decided[sighting.transaction] = request.type == "commit"
                 self._prepared.pop(sighting.transaction, None)
 
     def _problem(self, reply: Message) -> Violation | None:
@@ -160,8 +182,7 @@ class ParticipantMonitor:
                 sighting.transaction if sighting else body_of(request).key,
                 f"{server} replied to {request.type.title()} for {subject} with "
                 f"{reply.type.title().replace('_', '')} although "
-                "it is not a leader with a majority; expected the error that `Log.submit` raises "
-                "(rule 5)",
+                "it is not a leader with a majority; expected the error that `Log.submit` raises",
             )
         if request.type == "get":
             return self._get_problem(server, body_of(request).key, arrival.prepared)
@@ -180,7 +201,7 @@ class ParticipantMonitor:
                     key,
                     f"{server} replied to Get for {short(key)} with a value; expected "
                     f"TransactionConflict, because {holder} is prepared to write that key and has "
-                    "had no decision (rules 2 and 3)",
+                    "had no decision",
                 )
         return None
 
@@ -194,18 +215,19 @@ class ParticipantMonitor:
         self, server: str, transaction: Transaction, share: Body, yes: bool
     ) -> Violation | None:
         if yes and transaction in self._decided:
-            self._late.update(transaction.keys)
+            self._late |= dict.fromkeys(transaction.keys, self._cluster.engine.now)
         elif yes:
-            self._late.difference_update(transaction.keys)
+            for key in transaction.keys:
+                self._late.pop(key, None)
         if transaction in self._decided or transaction.number < self._latest[transaction.client]:
             return None  # rule 4 allows either vote
         given, other = ("yes", "no") if yes else ("no", "yes")
         broken, why = req.SAME_VOTE, ""
         if self._votes.setdefault(transaction, yes) != yes:
-            why = f"it has already voted {other} on this transaction (rule 4)"
+            why = f"it has already voted {other} on this transaction"
         elif yes and transaction not in self._prepared:
             if conflict := find_conflict(share, self._prepared):
-                broken, why = req.VOTES_NO, f"{conflict} (rule 1)"
+                broken, why = req.VOTES_NO, f"{conflict}"
             self._prepared[transaction] = share
         if not why:
             return None

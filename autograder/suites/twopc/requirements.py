@@ -36,13 +36,13 @@ VOTES_NO = Requirement(
 VOTES_YES = Requirement(
     VOTES,
     Kind.PROGRESS,
-    "A group votes yes if the checked versions are current and no lock conflicts. Only a "
-    "transaction with a yes vote and no decision holds locks.",
+    "A group votes yes on a new transaction if its versions are current and no lock conflicts. "
+    "Locks last only from a yes vote until the Commit or Abort (rule 2).",
 )
 REPLIES = Requirement(
     VOTES,
     Kind.PROGRESS,
-    "A group's leader answers each request within 0.1 s, and never waits for a lock.",
+    "A group's leader answers each request within 0.1 s, and a Prepare always with a vote.",
 )
 COMMITTED_VALUE = Requirement(
     READS_AND_WRITES,
@@ -60,10 +60,8 @@ HIDES_LOCKED_KEY = Requirement(
 READABLE = Requirement(
     READS_AND_WRITES,
     Kind.PROGRESS,
-    "Get returns a value unless an undecided transaction holds a write lock on that key.",
-)
-RELEASES = Requirement(
-    READS_AND_WRITES, Kind.PROGRESS, "Commit and Abort release all locks of their transaction."
+    "Get fails with TransactionConflict only between a writer's yes vote and its Commit or Abort, "
+    "and otherwise returns a value.",
 )
 KEEPS_LOCKS = Requirement(
     BINDING,
@@ -79,8 +77,7 @@ SAME_VOTE = Requirement(
 LATE_PREPARE = Requirement(
     DUPLICATES,
     Kind.PROGRESS,
-    "A Prepare that arrives after its decision leaves no locks, because nothing would release "
-    "them.",
+    "Once its decision has arrived, a transaction holds no locks, even if a Prepare follows.",
 )
 ACKNOWLEDGES = Requirement(
     DUPLICATES,
@@ -117,7 +114,7 @@ ADDRESSES = Requirement(
 WHOLE_SHARE = Requirement(
     PHASE_1,
     Kind.SAFETY,
-    "A Prepare carries all of its group's checks and writes, unchanged.",
+    "A Prepare carries exactly its group's checks and writes.",
     "serializability",
 )
 ONLY_SHARE = Requirement(
@@ -160,43 +157,40 @@ REPEATS_OUTCOME = Requirement(
 REPLIES_PROMPTLY = Requirement(
     PHASE_2,
     Kind.PROGRESS,
-    "If the groups vote at once, the coordinator replies within 1 s, without waiting for "
-    "acknowledgments or for other transactions.",
+    "If the groups vote at once, the coordinator replies with the outcome within 1 s.",
 )
 DELIVERS = Requirement(
     PHASE_2,
     Kind.PROGRESS,
-    "The coordinator sends a decision to every group that may have voted yes, and resends it "
-    "until that group acknowledges it, even while another group is down.",
+    "The coordinator promptly sends the decision to every group that was sent a Prepare and did not "
+    "vote no, and resends it until that group acknowledges it.",
 )
 FINAL_AFTER_RESTART = Requirement(
     RECOVERY,
     Kind.SAFETY,
-    "The coordinator logs a decision before it reveals it, and keeps to it after a restart (rule "
-    "7 holds across crashes).",
+    "A decision that anyone has been sent stays the same after a restart (rule 7 across crashes).",
     "atomicity",
 )
 FINISHES_AFTER_RESTART = Requirement(
     RECOVERY,
     Kind.PROGRESS,
-    "A restarted coordinator finishes every transaction that it had begun, even if the client is "
-    "gone or another group is down (rules 6 and 8 hold across crashes).",
+    "Within 5 s, a restarted coordinator sends each reachable group the decision on every open "
+    "transaction, and it answers each Transact (rules 6 to 8 across crashes).",
 )
 FINAL_AFTER_FAILOVER = Requirement(
     FAILOVER,
     Kind.SAFETY,
-    "Old and new leaders reveal only the decision that the log holds (rule 7 holds across changes "
-    "of leader).",
+    "Old and new leaders all send the same decision (rule 7 across changes of leader).",
     "atomicity",
 )
 FINISHES_AFTER_FAILOVER = Requirement(
     FAILOVER,
     Kind.PROGRESS,
-    "Each new or reelected leader finishes every open transaction, even if the client is gone or "
-    "another group is down (rules 6 and 8 hold across changes of leader).",
+    "Within 5 s, a new or reelected leader sends each reachable group the decision on every open "
+    "transaction, and it answers each Transact (rules 6 to 8 across changes of leader).",
 )
 KEEPS_RUNNING = Requirement(
-    FAILOVER, Kind.PROGRESS, "A server keeps running when it loses its leadership."
+    FAILOVER, Kind.PROGRESS, "A server keeps running, whether or not it is the leader."
 )
 
 # ---- the clerk -----------------------------------------------------------------------------------

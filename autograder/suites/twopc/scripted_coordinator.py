@@ -16,7 +16,7 @@ from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import Body, Ledger, Transaction, list_accesses
 from autograder.suites.twopc.monitor import SLACK
 from autograder.suites.twopc.participant_monitor import ParticipantMonitor
-from autograder.testing import Cluster, Event, Requirement
+from autograder.testing import Cluster, Event
 from labs.node import CallTimeout, RPCError, TransactionConflict
 
 _REPLY_LIMIT = 0.1  # seconds (rule 1); well within the time that `Ask` waits for a reply
@@ -67,6 +67,7 @@ class ScriptedCoordinator:
         self.client = attach_client(cluster, "TC", "scripted coordinator")
         self._fault = fault
         self._replier = ""  # the server that answered the latest call
+        self._probe: Transaction | None = None  # the latest one of `must_hold_no_locks`
         self._ledger = Ledger(cluster.trace.glossary)
         self._keys, self._clients = itertools.count(1), itertools.count(1)
         cluster.trace.watchers.append(self._observe)
@@ -154,6 +155,8 @@ class ScriptedCoordinator:
             problem = (
                 f"replied to {name} for {subject} with {error_name(error.code)} "
                 f"({error.text:.200}); expected {name}Ok"
+                + ", or TransactionConflict for a write-locked key"
+                * (name == "Get")
             )
         finally:
             self._replier = leader.id
@@ -169,15 +172,10 @@ class ScriptedCoordinator:
 
     async def must_vote(self, transaction: Transaction, yes: bool, why: str) -> None:
         """Send `Prepare`, and require this vote."""
-        await self._must_vote(transaction, yes, why, req.VOTES_YES if yes else req.VOTES_NO)
-
-    async def _must_vote(
-        self, transaction: Transaction, yes: bool, why: str, broken: Requirement
-    ) -> None:
         vote = await self.prepare(transaction)
         if vote != yes:
             raise self._monitor.violation(
-                broken,
+                req.VOTES_YES if yes else req.VOTES_NO,
                 self._replier,
                 transaction,
                 f"{self._replier} voted {'yes' if vote else 'no'} on {transaction}, which "
@@ -223,8 +221,11 @@ class ScriptedCoordinator:
     async def must_hold_no_locks(self, transaction: Transaction, why: str) -> None:
         """Require that another transaction can lock all of this one's keys."""
         probe = self.new(writes=dict.fromkeys(transaction.keys, "probe"))
-        broken = req.RELEASES if transaction.informed else req.VOTES_YES
-        await self._must_vote(probe, True, f"{transaction} {why}, so it must hold no locks", broken)
+        why = f"{transaction} {why}"
+        if self._probe and self._probe.writes.keys() & transaction.keys:
+            why = f"{self._probe}, an earlier writer, was aborted, and {why}"
+        await self.must_vote(probe, True, f"it is new and its keys are free: {why}")
+        self._probe = probe
         await self.abort(probe)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import Container, Mapping, Sequence
+from functools import partial
 from random import Random
 from typing import Any, NamedTuple
 
@@ -12,6 +13,7 @@ from autograder.checkers.history import error_name, short
 from autograder.suites.support.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.causes import find_exit
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction, focus
 from autograder.suites.twopc.monitor import SLACK, Monitor
@@ -57,6 +59,7 @@ class ScriptedPeers:
         self.cluster = cluster
         self.coordinator = coordinator
         self.monitor = Monitor(cluster)
+        cluster.trace.diagnoses.append(partial(find_exit, cluster))
         self.errors: dict[str, int] = {}
         self.leader = 1
         self._client = attach_client(cluster, "c", "scripted clients")
@@ -151,10 +154,10 @@ class ScriptedPeers:
         """Send a transaction unless it was `sent`, and return its outcome, which is due in `limit`."""
 
         def what() -> str:
-            text = f"the coordinator replies with the outcome of {transaction} within {limit:g} s"
+            text = f"the client gets the outcome of {transaction} within {limit:g} s"
             if transaction in self.monitor.decisions:
-                text += f". It has decided, but `Ask` waits only {_ATTEMPT:g} s for each reply"
-            return text
+                text += f". Like `Ask`, it ignores any reply that takes over {_ATTEMPT:g} s"
+            return text + self.monitor.steps(transaction)
 
         usual = req.REPLIES_PROMPTLY if limit <= PROMPT else req.DECIDES
         if transaction in self._answered:
@@ -173,7 +176,8 @@ class ScriptedPeers:
         if not committed and all(transaction.votes.values()):
             raise req.ASKS.broken(
                 f"{transaction} was aborted although no group voted no, and the leader of each group "
-                f"(server {self.leader}) votes at once; expected it to commit",
+                f"(server {self.leader}) votes at once; expected it to commit"
+                + self.monitor.steps(transaction),
                 details=focus(transaction),
             )
         await self.monitor.must_release("the last vote", PROMPT)
@@ -207,7 +211,7 @@ class ScriptedPeers:
             if error.code not in harness.NOT_LEADER and not is_stale:
                 raise req.DECIDES.broken(
                     f"{server} replied to the Transact for {transaction} with {error_name(error.code)} "
-                    f"({error.text:.200}); expected TransactOk",
+                    f"({error.text:.200}); expected TransactOk{self.monitor.steps(transaction)}",
                     at_fault=server,
                     details=focus(transaction),
                 ) from None

@@ -7,19 +7,22 @@ from contextlib import nullcontext
 from typing import Any
 
 from autograder.checkers.history import error_name, short
+from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.report.diagram_input import decode_body
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.exchanges import at_clerk
 from autograder.suites.twopc.harness import lose, start_clerks
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
-from autograder.suites.twopc.monitor import SLACK, Monitor
+from autograder.suites.twopc.monitor import SLACK, Monitor, Stage
 from autograder.testing import (
     Cluster,
     Event,
     Message,
     Session,
+    Violation,
     cases,
     enforces,
     pairwise,
@@ -51,16 +54,27 @@ class _Servers:
         self.leader = 1
         self.last_request = 0.0
         self.cluster = cluster
-        self._ledger = Monitor(cluster, clerks_only=True).ledger
+        self.monitor = Monitor(cluster, clerks_only=True)
+        self._ledger = self.monitor.ledger
+        self._first_event = 0  # of the current call
+        self._result = ""  # of the latest commit
         self._arrivals: list[float] = []
         self._was_stalled = False  # during the current call
         self._names: dict[tuple[Session, int], str] = {}  # by clerk and incarnation of its node
         cluster.trace.watchers.append(self._on_event)
+        cluster.trace.diagnoses.append(self._with_requests)
         for group in (COORDINATOR, *GROUPS):
             role = "coordinator" if group == COORDINATOR else "participant"
             for server in harness.server_names(group, replicas):
                 cluster.attach(server, self._on_request)
                 cluster.trace.names[server] = f"scripted {role}"
+
+    def _with_requests(self, error: Exception) -> Violation | None:
+        if (record := record_of(error)) is None or record.moment is not None:
+            return None  # the monitor quotes the wrong request itself
+        violation = Violation(f"{error}{at_clerk(self.cluster.trace.events[self._first_event :])}")
+        attach_record(violation, record)
+        return violation
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "send" and event.message and event.message.in_reply_to is None:
@@ -98,6 +112,7 @@ class _Servers:
         return len(self._arrivals) > _MAX_RATE and self.cluster.now - self._arrivals[0] < 0.99
 
     def _begin_call(self) -> None:
+        self._first_event = len(self.cluster.trace.events)
         self._arrivals.clear()
         self._was_stalled = False
 
@@ -114,8 +129,8 @@ class _Servers:
             ) from None
         if entry != self.entry:
             raise req.TRUE_VALUE.broken(
-                f"{clerk}'s get of {short(key)} returned {short(entry)}; expected the group's reply, "
-                f"{self.entry}",
+                f"{clerk}'s get of {short(key)} returned {short(entry)}; expected the key's "
+                f"current value and version, {self.entry}",
                 at_fault=clerk.id,
             )
 
@@ -129,16 +144,21 @@ class _Servers:
         except RPCError as error:
             result = f"raised {error_name(error.code)}"
             has_outcome = isinstance(error, TransactionConflict)
+        previous, self._result = self._result, result
         sent = [*self._ledger.transactions.values()][before:]
         if sent or checks or writes:  # an empty transaction may commit without the coordinator
             arguments = f"the checks {checks} and the writes {writes}"
-            observed = "reused an earlier ID" if self.last_request > began else "sent no Transact"
+            observed = (
+                f"reused an ID after a commit that {previous},"
+                if self.last_request > began
+                else "sent no Transact"
+            )
             if not sent:
                 unsent = req.SAME_TRANSACT if result == "returned" else req.RETRIES
                 broken = req.UNIQUE_ID if self.last_request > began else unsent
                 raise broken.broken(
                     f"{clerk}'s commit with {arguments} {observed} and {result}; expected a Transact "
-                    "with a new ID, because only the groups know whether it can commit",
+                    "with a new ID for each call",
                     at_fault=clerk.id,
                 )
             if len(sent) != 1:
@@ -157,8 +177,7 @@ class _Servers:
         expected = "returned" if self.commits else f"raised {error_name(TransactionConflict.code)}"
         if result != expected:
             raise (req.TRUE_OUTCOME if has_outcome else req.RETRIES).broken(
-                f"{clerk}'s commit {result}; expected it to have {expected}, because the "
-                f"coordinator's outcome is {'committed' if self.commits else 'aborted'}",
+                f"{clerk}'s commit {result}; expected it to report the coordinator's outcome",
                 at_fault=clerk.id,
             )
 
@@ -224,11 +243,11 @@ async def test_get_and_commit(cluster: Cluster) -> None:
             await _returns(servers.get(clerk, key), "get")
         servers.leader = servers.leader % _REPLICAS + 1
     transactions: dict[str, tuple[dict[str, int], dict[str, str]]] = {
-        "it reads and writes": ({"alice": 3, "zoe": 0}, {"alice": "1", "bob": ""}),
-        "it writes the value that it has read": ({"alice": 3}, {"alice": "10"}),
-        "it reads nothing": ({}, {"bob": "2"}),
+        "the transaction reads and writes": ({"alice": 3, "zoe": 0}, {"alice": "1", "bob": ""}),
+        "the transaction writes the value that it has read": ({"alice": 3}, {"alice": "10"}),
+        "the transaction reads nothing": ({}, {"bob": "2"}),
         "the transaction writes nothing": ({"alice": 3, "zoe": 2}, {}),
-        "it only reads one key": ({"alice": 3}, {}),
+        "the transaction only reads one key": ({"alice": 3}, {}),
     }
     for checks, writes in cases(cluster, transactions):
         for servers.commits in (True, False, False, True):
@@ -242,6 +261,7 @@ async def test_get_and_commit(cluster: Cluster) -> None:
             await _returns(servers.get(clerk, key), "get")
         servers.leader = servers.leader % _REPLICAS + 1
     await _returns(servers.commit(clerk, {}, {}), "commit")
+    servers.monitor.check_deviations(Stage.COMMIT)
 
 
 @points(1)

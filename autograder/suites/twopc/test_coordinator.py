@@ -12,7 +12,7 @@ from autograder.suites.support.requests import DEPOSED
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import in_time, keeps_sending, lose, wait_an_hour
 from autograder.suites.twopc.ledger import DECISIONS, Transaction, focus
-from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK
+from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK, Stage
 from autograder.suites.twopc.scripted_peers import (
     OUTCOMES,
     PROMPT,
@@ -67,6 +67,7 @@ async def test_unanimous_yes_commits(cluster: Cluster) -> None:
         await peers.run(peers.new(checks=checks, writes=writes, after=first))
     twins = [peers.with_id(*id, {}, _EVERYWHERE) for id in (("d1", 11), ("d11", 1))]
     await asyncio.gather(*map(peers.run, twins))  # without a separator, their IDs would be equal
+    peers.monitor.check_deviations(Stage.COMMIT)
 
 
 @points(2)
@@ -107,6 +108,7 @@ async def test_missing_vote_aborts(cluster: Cluster) -> None:
                 await peers.monitor.must_release("Transact", REPLY_LIMIT + RELEASE_LIMIT, silent)
             await asyncio.sleep(1.2)
         await peers.monitor.must_release("every group became reachable again")
+    peers.monitor.check_deviations(Stage.ABORT)
 
 
 @points(1)
@@ -135,13 +137,13 @@ async def test_decision_is_resent(cluster: Cluster) -> None:
     """The decision is resent until it is acknowledged, but neither the client nor other groups wait."""
     peers = await start(cluster, replicas=_REPLICAS)
     outages: dict[str, Callable[[], AbstractContextManager[object]]] = {
-        "A's decisions are lost": partial(lose, cluster, "A", *DECISIONS),
+        "decisions to A are lost": partial(lose, cluster, "A", *DECISIONS),
         "A's acknowledgments are lost": partial(lose, cluster, "A", *_ACKNOWLEDGMENTS),
         "A loses its leader after voting": partial(_deposed_after_vote, peers),
     }
     for outage, no in cases(cluster, pairwise(outages, OUTCOMES)):
         with outage():
-            shapes = [*SHAPES.values()] if outage is outages["A's decisions are lost"] else [_ALL]
+            shapes = [*SHAPES.values()] if outage is outages["decisions to A are lost"] else [_ALL]
             await _decide_without_a(peers, [peers.new(no, shape=shape) for shape in shapes])
             await asyncio.sleep(1.2)
             peers.leader = peers.leader % _REPLICAS + 1

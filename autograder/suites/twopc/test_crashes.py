@@ -14,7 +14,7 @@ from autograder.suites.twopc.deployment import deploy
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.harness import INVARIANTS, lose
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
-from autograder.suites.twopc.monitor import RELEASE_LIMIT
+from autograder.suites.twopc.monitor import RELEASE_LIMIT, Stage
 from autograder.suites.twopc.scenarios import (
     READ_LIMIT,
     inject_random_fault,
@@ -47,7 +47,10 @@ async def test_recovery_without_client(cluster: Cluster) -> None:
     peers = await scripted_peers.start(cluster)
     await crash_everywhere(peers, RESTART, client_retries=False)
     await recover_backlog(
-        peers, restart_twice, "it is down for an hour, and crashes during recovery", "A"
+        peers,
+        restart_twice,
+        "the coordinator restarts after an hour, and again during recovery",
+        "A",
     )
 
 
@@ -56,7 +59,10 @@ async def test_recovery_without_client(cluster: Cluster) -> None:
 async def test_coordinator_snapshots(cluster: Cluster) -> None:
     """A coordinator that restarts from a snapshot knows its open transactions and its past outcomes."""
     peers = await scripted_peers.start(cluster)
-    await recover_backlog(peers, restart_from_snapshot, "it restarts from a snapshot", "Z")
+    await recover_backlog(
+        peers, restart_from_snapshot, "the coordinator restarts from a snapshot", "Z"
+    )
+    peers.monitor.check_deviations(Stage.RECOVERY)
 
 
 @points(3)
@@ -111,9 +117,9 @@ async def test_participant_state_is_bounded(cluster: Cluster) -> None:
     """A participant's snapshot does not grow with the number of finished transactions."""
     tc = await scripted_coordinator.start(cluster)
     await _send_to_participant(tc, range(_WARM_UP))
-    size = await _settled_size(tc.group)
+    before = await _settled_snapshot(tc.group)
     await _send_to_participant(tc, range(_WARM_UP, _WARM_UP + _TRANSACTIONS))
-    _check_growth("A", size, await _settled_size(tc.group))
+    _check_growth("A", before, await _settled_snapshot(tc.group))
 
 
 async def _send_to_participant(tc: ScriptedCoordinator, numbers: range) -> None:
@@ -144,14 +150,14 @@ async def test_coordinator_state_is_bounded(cluster: Cluster) -> None:
     """The coordinator's snapshot does not grow with the number of finished transactions."""
     peers = await scripted_peers.start(cluster)
     await _send_to_coordinator(peers, range(_WARM_UP))
-    size = await _settled_size(peers.coordinator)
+    before = await _settled_snapshot(peers.coordinator)
     numbers = range(_WARM_UP, _WARM_UP + _TRANSACTIONS)
     await _send_to_coordinator(peers, numbers[:70])
     with lose(cluster, "A", *DECISIONS):  # recovery has to finish these
         await _send_to_coordinator(peers, numbers[70:])
         await peers.coordinator.restart_all()
     await peers.monitor.must_release("the coordinator restarted")
-    _check_growth("the coordinator", size, await _settled_size(peers.coordinator))
+    _check_growth("the coordinator", before, await _settled_snapshot(peers.coordinator))
 
 
 async def _send_to_coordinator(peers: ScriptedPeers, numbers: range) -> None:
@@ -172,16 +178,17 @@ async def _send_to_coordinator(peers: ScriptedPeers, numbers: range) -> None:
             await peers.send_once(sent[-5])
 
 
-async def _settled_size(group: SteeredGroup) -> int:
+async def _settled_snapshot(group: SteeredGroup) -> str:
     await asyncio.sleep(RELEASE_LIMIT + 0.3)
-    return len(await group.take_snapshot())
+    return await group.take_snapshot()
 
 
-def _check_growth(who: str, before: int, after: int) -> None:
-    if after - before > _MAX_GROWTH:
+def _check_growth(who: str, before: str, after: str) -> None:
+    if len(after) - len(before) > _MAX_GROWTH:
         raise req.BOUNDED.broken(
-            f"the snapshot of {who} grew from {before:,} to {after:,} characters during {_TRANSACTIONS} "
-            f"transactions of one client; expected it to grow by at most {_MAX_GROWTH}"
+            f"the snapshot of {who} grew from {len(before):,} to {len(after):,} characters during "
+            f"{_TRANSACTIONS} transactions of one client; expected it to grow by at most {_MAX_GROWTH}"
+            f"\nFrom its middle: {after[len(after) // 2 :][:180]!r}"
         )
 
 

@@ -27,7 +27,7 @@ from autograder.suites.twopc.scripted_coordinator import (
 from autograder.testing import GAPS, Cluster, cases, enforces, points, variants
 from labs.node import RPCError
 
-_DECISIONS = {"Commit": True, "Abort": False}
+_DECISIONS = {"the decision is Commit": True, "the decision is Abort": False}
 _ACCESSES = {"reads": (True, False), "writes": (False, True), "reads and writes": (True, True)}
 _LONG_WAIT = 600.0  # seconds
 _CROWD = 130  # clients
@@ -188,7 +188,7 @@ async def test_duplicate_prepare(cluster: Cluster, fault: Fault) -> None:
 
 
 @points(3)
-@enforces(4, 5)
+@enforces(2, 4, 5)
 @variants(fault=FAULTS)
 async def test_late_prepare(cluster: Cluster, fault: Fault) -> None:
     """A `Prepare` that arrives after its decision takes no locks, because nothing would release them."""
