@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -123,9 +124,7 @@ async def check_counter(cluster: Cluster) -> None:
             while server.saved.last <= last and cluster.now < end:
                 await asyncio.sleep(RETRY_LIMIT / 10)
                 await group.increment((command[0], 0))
-        while server.saved.last <= last:
-            await group.increment(command, load)
-            group.check_log_size(server)  # which ends the loop if no snapshot is taken
+        await group.until_snapshot(last, partial(group.increment, command, load))
         after = f", and the snapshot was saved with the index {server.saved.last}"
         await recover(group)
         await group.increment(("count", 0), after=after)

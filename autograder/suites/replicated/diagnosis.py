@@ -7,25 +7,28 @@ log while the request waited, and not on the scenario.
 from __future__ import annotations
 
 import json
+from collections.abc import Iterator
 
 from autograder.checkers import MAYBE, Operation, VersionedStore, check
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.fakes import FakeGroup
 from autograder.suites.support import rsm_requirements as rsm
+from autograder.suites.support.attempts import describe_attempts
 from autograder.suites.support.exchanges import (
     Exchange,
-    describe_attempts,
     find_exchange,
     find_wrong_id,
     read_exchanges,
 )
+from autograder.suites.support.raft_calls import describe_entries, describe_restore
 from autograder.suites.support.requests import (
     DEPOSED,
     MISMATCH,
     MISSING,
     OK,
     OLD_REQUEST,
+    TIMEOUT,
     UNAVAILABLE,
     RequestFailed,
     describe,
@@ -36,8 +39,13 @@ from autograder.testing import Cluster, Kind, Requirement, Verdict, Violation
 from labs.node import CallTimeout
 
 _NO_RESULT = Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.UNDOCUMENTED_ERROR, Symptom.NEEDLESS_MAYBE
-# A server of step 3 also imports clerk.py, but runs none of it.
-_SERVER_FILES = "replicated/once.py", "replicated/server.py", "replicated/rsm.py"
+_SYMPTOMS = dict.fromkeys(_NO_RESULT, req.COMPLETES) | {
+    Symptom.GAVE_UP: req.KEEPS_TRYING,
+    Symptom.TOO_MANY_REQUESTS: req.REQUEST_RATE,
+    Symptom.WRONG_REJECTION: req.RIGHT_REJECTION,
+}
+_SLOW_PUT = 10_000  # microseconds
+_OF_RESTORE = req.RESTORES_STATE, req.READS_RESTORED_STATE, req.RESTORES_TABLE
 
 
 def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
@@ -48,23 +56,21 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     if (exchange := find_exchange(exchanges, route)) is None:
         requirement = req.LINEARIZABLE if is_result(error.outcome) else req.COMPLETES
         return requirement.broken(
-            str(error), error.evidence, at_fault=route.server, files=_SERVER_FILES
+            str(error), error.evidence, at_fault=route.server, files=req.SERVER_FILES
         )
     earlier = [e for e in exchanges if e.arrived < exchange.arrived and e.key == exchange.key]
     if not is_result(error.outcome):
         requirement = _missing_result(cluster, error, exchange, earlier)
     elif _is_unsubmitted(exchange, earlier):  # the scenario's reason assumes an entry
-        return req.WAITS_FOR_ENTRY.broken(
+        message = (
             f"{error.request.name} ended with {describe(error.outcome or OK)}, although "
-            f"{route.server} had submitted no log entry for it",
-            error.evidence,
-            at_fault=route.server,
-            files=_SERVER_FILES,
-            involved=[route.client],
+            f"{route.server}{' was not the leader and' * (not exchange.at_leader)} had submitted no "
+            "log entry for it"
         )
-    elif _skipped_log(exchange) and not _is_duplicate(exchange, earlier):
-        requirement = req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY
-    elif skipped := _find_unlogged_write(earlier):
+        return _blame(cluster, req.WAITS_FOR_ENTRY, exchange, error, message)
+    elif skipped := _find_unlogged([exchange], earlier) or _find_unlogged(
+        _writes(earlier), earlier
+    ):
         return _unlogged(cluster, skipped, error)
     elif record_of(error):
         return None
@@ -72,44 +78,56 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
         requirement = _wrong_once_result(exchange, earlier)
     else:
         requirement = _wrong_result(cluster, error, exchange, earlier)
-    compaction = _describe_compaction(cluster, exchange) if is_result(error.outcome) else ""
+    is_first = exchange is exchanges[0] and not cluster.trace.injected
+    has_new_case = any(event.kind == "case" for event in cluster.trace.events[exchange.restored :])
+    if is_first or (requirement in _OF_RESTORE and has_new_case):
+        cluster.trace.labels.clear()  # the cause precedes the events that they announce
+    lines = filter(None, _observations(cluster, error, exchange))
+    return _blame(cluster, requirement, exchange, error, "\n".join([str(error), *lines]))
+
+
+def _blame(
+    cluster: Cluster, requirement: Requirement, exchange: Exchange, error: Violation, message: str
+) -> Violation:
+    position = exchange.restored if requirement in _OF_RESTORE else exchange.replied
+    is_about_role = requirement.rule in (req.PLACE, req.FOLLOWER, req.LOST_LEADERSHIP)
     return requirement.broken(
-        f"{error}{compaction}",
+        message,
         error.evidence,
-        at_fault=route.server,
-        files=_SERVER_FILES,
-        involved=[route.client],
+        at_fault=exchange.request.dest,
+        files=req.SERVER_FILES[::-1] if is_about_role else req.SERVER_FILES,
+        involved=[exchange.request.src],
+        moment=cluster.trace.events[position].now if exchange.reply else None,
     )
+
+
+def _observations(cluster: Cluster, error: RequestFailed, exchange: Exchange) -> Iterator[str]:
+    """Yield the facts that a request's outcome omits: the error's text, and the server's inputs."""
+    server, events = exchange.request.dest, cluster.trace.events
+    if not exchange.at_leader or (exchange.was_deposed and not exchange.has_result):
+        return
+    if text := exchange.reply.get("text"):
+        yield f"The error's text: {text!s:.100}"
+    if exchange.reply and error.outcome in (UNAVAILABLE, DEPOSED, TIMEOUT):
+        waited = (events[exchange.replied].now - events[exchange.arrived].now) / 1e6
+        yield f"{server} replied after {waited:.3f} s, while it was still the leader."
+    if not exchange.reply and any(name == "compacted" for name, *_ in exchange.reports):
+        yield f"{server} took a snapshot while the request waited."
+    if exchange.restored:
+        yield describe_restore(cluster, exchange)
+    yield describe_entries(cluster, exchange, error.request.index, 2 if exchange.restored else 5)
 
 
 def _diagnose_missing_snapshot(cluster: Cluster, error: Exception) -> Violation | None:
     """Cite rule 1 if the last request, which should have brought on a snapshot, skipped the log."""
     record = record_of(error)
-    if not record or record.rule != req.SNAPSHOTS or record.kind is not Kind.PROGRESS:
+    if not record or record.rule != req.SNAPSHOTS or record.kind is Kind.SAFETY:
         return None
     exchanges = read_exchanges(cluster)
     if not exchanges or not _is_unsubmitted(exchanges[-1], exchanges):
         return None
     message = mistake_then_symptom(_describe_unlogged(cluster, exchanges[-1]), error)
-    return req.LEADER_SERVES.broken(message, at_fault=record.at_fault, files=_SERVER_FILES)
-
-
-def _describe_compaction(cluster: Cluster, exchange: Exchange) -> str:
-    """Describe the origin of a restored snapshot, if its index was not the last applied one."""
-    if not exchange.restored:
-        return ""
-    _, last = json.loads(cluster.trace.events[exchange.restored].detail)
-    applied: dict[str, int] = {}
-    for event in cluster.trace.events[: exchange.restored]:
-        match json.loads(event.detail) if event.kind == "told" else None:
-            case ["committed" | "installed", index, *_]:
-                applied[event.node] = index
-            case ["compacted", index, _] if index == last < applied.get(event.node, 0):
-                return (
-                    f"\n{event.node} had called compact with the index {last} after `apply` received "
-                    f"entry {applied[event.node]}."
-                )
-    return ""
+    return req.LEADER_SERVES.broken(message, at_fault=record.at_fault, files=req.SERVER_FILES)
 
 
 def _missing_result(
@@ -120,6 +138,8 @@ def _missing_result(
         return req.ACCEPTS_LATEST
     if not exchange.at_leader:
         return rsm.FOLLOWER_REPLIES if error.outcome is None else req.FOLLOWER_ERROR
+    if exchange.reply and {MISSING, MISMATCH} & {*error.allowed} and _applied_new_entry(exchange):
+        return req.PASSES_REJECTION
     is_logged_write = exchange.request.type != "get" and exchange.places("submitted")
     is_denied = error.outcome == UNAVAILABLE and is_logged_write
     if exchange.was_deposed:
@@ -141,18 +161,17 @@ def _wrong_result(
     if not any(map(is_result, error.allowed)):  # its own entry was not applied, but a later one was
         return req.MATCHES_TERM if exchange.was_deposed else req.WAITS_FOR_ENTRY
     if _comes_from_snapshot(cluster, exchange, earlier):
-        # Until a get has worked, the bug may as well be in the get itself.
+        # Until a get has worked, and for the empty string, the bug may as well be in the get itself.
         gets = [
             each for each in cluster.history if each.name == "get" and each not in error.evidence
         ]
         is_proven = exchange.request.type == "put" or any(each.result for each in gets)
-        return req.RESTORES_STATE if is_proven else req.READS_RESTORED_STATE
+        return req.RESTORES_STATE if is_proven and exchange.key else req.READS_RESTORED_STATE
     if {error.outcome, *error.allowed} - {DEPOSED} == {MISSING, MISMATCH}:
         return req.RIGHT_REJECTION
     history = [each for each in cluster.history if each.args[0] == exchange.key]
     if check(history, VersionedStore).verdict is Verdict.FAIL:
-        is_new_leader = any(each.request.dest != exchange.request.dest for each in earlier[-1:])
-        return req.SAME_STORE if is_new_leader else req.STORE_RESULT
+        return req.STORE_RESULT
     return req.READS_AT_ENTRY if exchange.request.type == "get" else rsm.OWN_RESULT
 
 
@@ -164,7 +183,7 @@ def _wrong_once_result(exchange: Exchange, earlier: list[Exchange]) -> Requireme
 
 def _must_be_rejected(exchange: Exchange, earlier: list[Exchange]) -> bool:
     """Return whether the earlier replies show that the versioned store must reject a request."""
-    body, puts = exchange.request.body, [each for each in earlier if each.request.type == "put"]
+    body, puts = exchange.request.body, _writes(earlier)
     if "number" in body or not all(each.has_result or not each.at_leader for each in puts):
         return False
     version = sum("code" not in each.reply for each in puts)
@@ -211,9 +230,12 @@ def _is_duplicate(exchange: Exchange, others: list[Exchange]) -> bool:
     )
 
 
-def _find_unlogged_write(exchanges: list[Exchange]) -> Exchange | None:
-    writes = (each for each in exchanges if each.request.type != "get" and _skipped_log(each))
-    return next((each for each in writes if not _is_duplicate(each, exchanges)), None)
+def _writes(exchanges: list[Exchange]) -> list[Exchange]:
+    return [each for each in exchanges if each.request.type != "get"]
+
+
+def _find_unlogged(exchanges: list[Exchange], others: list[Exchange]) -> Exchange | None:
+    return next((e for e in exchanges if _skipped_log(e) and not _is_duplicate(e, others)), None)
 
 
 def _describe_unlogged(cluster: Cluster, exchange: Exchange) -> str:
@@ -230,12 +252,9 @@ def _describe_unlogged(cluster: Cluster, exchange: Exchange) -> str:
 
 def _unlogged(cluster: Cluster, exchange: Exchange, error: Violation) -> Violation:
     """Report a failure, and the result that explains it by not coming from the log."""
-    return (req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY).broken(
-        f"{error}\n{_describe_unlogged(cluster, exchange)}",
-        error.evidence,
-        at_fault=exchange.request.dest,
-        files=_SERVER_FILES,
-    )
+    requirement = req.MATCHES_TERM if _was_replaced(exchange) else req.WAITS_FOR_ENTRY
+    message = f"{error}\n{_describe_unlogged(cluster, exchange)}"
+    return _blame(cluster, requirement, exchange, error, message)
 
 
 def diagnose_history(cluster: Cluster, error: Exception) -> Violation | None:
@@ -278,9 +297,10 @@ def diagnose_clerk(group: FakeGroup, error: Exception) -> Violation | None:
     """Cite a requirement for an operation of a clerk whose servers are fakes."""
     if not isinstance(error, RequestFailed):
         return None
-    message, [operation] = str(error), error.evidence
+    [operation] = error.evidence
+    message = f"{error}\n{describe_attempts(group.cluster, operation)}"
     if error.outcome is None:
-        message += f"\n{describe_attempts(group.cluster, operation)} The leader is {group.leader}."
+        message += f"\nThe leader is {group.leader}."
         requirement = req.WAITS_FOR_SLOW_REPLY if group.is_far else req.FINDS_LEADER
     elif error.outcome == MAYBE and error.allowed:
         requirement = req.NO_NEEDLESS_MAYBE
@@ -290,7 +310,9 @@ def diagnose_clerk(group: FakeGroup, error: Exception) -> Violation | None:
         requirement = req.RIGHT_REJECTION
     else:
         requirement = req.RAISES_MAYBE if MAYBE in error.allowed else req.RETURNS_REPLY
-    return requirement.broken(message, error.evidence, at_fault=operation.client)
+    return requirement.broken(
+        message, error.evidence, at_fault=operation.client, moment=operation.returned
+    )
 
 
 def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
@@ -300,36 +322,55 @@ def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
     message, operation = str(error), error.evidence[0]
     if operation.error in (UNAVAILABLE, DEPOSED, CallTimeout.code):
         requirement = req.KEEPS_TRYING
-    elif refused := _find_old_request(cluster, operation):
-        body = refused.request.body
-        message += (
-            f"\n{refused.request.dest} replied with OldRequest to its request, which had the "
-        )
-        message += f"client {body.get('client')!r} and the number {body.get('number')}."
+    elif _got_old_request(cluster, operation):
         requirement = req.ACCEPTS_LATEST
     elif isinstance(error, RequestFailed):
         requirement = req.OPERATION_ONCE if is_result(error.outcome) else req.COMPLETES
-    elif error.symptom is Symptom.GAVE_UP:
-        requirement = req.KEEPS_TRYING
-    elif error.symptom is Symptom.TOO_MANY_REQUESTS:
-        requirement = req.REQUEST_RATE
-    elif error.symptom is Symptom.WRONG_REJECTION:
-        requirement = req.RIGHT_REJECTION
-    elif error.symptom in _NO_RESULT:
-        requirement = req.COMPLETES
     else:
-        requirement = req.OPERATION_ONCE if operation.name == "append" else req.LINEARIZABLE
-    at_fault = operation.client if requirement.rule == req.CLERK else ""
+        wrong = req.OPERATION_ONCE if operation.name == "append" else req.LINEARIZABLE
+        requirement = _SYMPTOMS.get(error.symptom, wrong)
     if requirement.rule == req.EXACTLY_ONCE and (mistake := find_wrong_id(cluster, operation)):
-        at_fault, description = mistake
-        message += f"\n{description}"
-    return requirement.broken(message, error.evidence, at_fault=at_fault)
+        clerk, description = mistake
+        message = mistake_then_symptom(description, error)
+        return requirement.broken(message, error.evidence, at_fault=clerk, files=req.CLERK_FILES)
+    message += f"\n{describe_attempts(cluster, operation)}"
+    if requirement.rule == req.CLERK:
+        return requirement.broken(
+            message, error.evidence, at_fault=operation.client, files=req.CLERK_FILES
+        )
+    return requirement.broken(message, error.evidence)
 
 
-def _find_old_request(cluster: Cluster, operation: Operation) -> Exchange | None:
-    """Return an attempt that got OldRequest, if the operation has no result."""
+def _got_old_request(cluster: Cluster, operation: Operation) -> bool:
+    """Return whether an operation has no result, and one of its attempts got OldRequest."""
     if operation.returned is not None and operation.error is None:
-        return None
+        return False
     number = [*cluster.history].index(operation)
     attempts = (each for each in read_exchanges(cluster) if each.request.operation == number)
-    return next((each for each in attempts if each.reply.get("code") == OLD_REQUEST), None)
+    return any(each.reply.get("code") == OLD_REQUEST for each in attempts)
+
+
+def slow_puts(cluster: Cluster, message: str) -> Violation:
+    """Blame the clerk or the leader for the longest phase of the last put, if that put was slow."""
+    put, events = [*cluster.history][-1], cluster.trace.events
+    results = [each for each in _writes(read_exchanges(cluster)) if each.has_result]
+    end = put.returned or put.invoked
+    if not (results and _applied_new_entry(results[-1])) or end - put.invoked < _SLOW_PUT:
+        return req.FAST.broken(message, involved=[put.client])
+    server, during = results[-1].request.dest, events[results[-1].arrived : results[-1].replied + 1]
+    reports = [
+        e.now for e in events[results[-1].arrived :] if e.kind == "told" and e.node == server
+    ]
+    phases = [
+        (put.invoked, during[0].now, put.client, "before the put reached the leader"),
+        (during[0].now, reports[0], server, "between the request and Raft's `submit`"),
+        (reports[-1], during[-1].now, server, "between `apply` and the reply"),
+        (during[-1].now, end, put.client, "between the reply and returning"),
+    ]
+    begin, end, node, phase = max(phases, key=lambda each: each[1] - each[0])
+    return req.FAST.broken(
+        f"{message}\nIn the last put, {node} spent {(end - begin) / 1e3:.0f} ms {phase}.",
+        at_fault=node,
+        files=req.SERVER_FILES[::-1] if node == server else req.CLERK_FILES,
+        moment=end,
+    )

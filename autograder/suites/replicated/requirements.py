@@ -20,6 +20,10 @@ THROUGHPUT = Rule("replicated", "Throughput", 9)
 LINEARIZABILITY = Rule("replicated", "Linearizability", section=INVARIANTS)
 EXACTLY_ONCE = Rule("replicated", "Exactly-once execution", section=INVARIANTS)
 
+# In step 3, a server and a clerk each import the other's files, but run none of their code.
+SERVER_FILES = "replicated/once.py", "replicated/server.py", "replicated/rsm.py"
+CLERK_FILES = "replicated/once.py", "replicated/clerk.py"
+
 # Servers
 WAITS_FOR_ENTRY = Requirement(
     LOG,
@@ -37,7 +41,7 @@ LEADER_SERVES = Requirement(
 READS_AT_ENTRY = Requirement(
     LOG,
     Kind.DEVIATION,
-    "A get returns the state at its own log entry, not an earlier or a later state.",
+    "A get returns the result of executing the log up to its own entry, and no further.",
 )
 MATCHES_TERM = Requirement(
     PLACE,
@@ -61,7 +65,7 @@ DEPOSED_IS_UNSURE = Requirement(
     LOST_LEADERSHIP,
     Kind.SAFETY,
     "A put whose entry may commit gets Deposed, because Unavailable guarantees that it is never executed.",
-    "the guarantee of Unavailable",
+    "linearizability",
 )
 PASSES_REJECTION = Requirement(
     REJECTIONS,
@@ -78,13 +82,7 @@ STORE_RESULT = Requirement(
     LINEARIZABILITY,
     Kind.SAFETY,
     "Each request gets the result or the error that the store of lab `kv` would give after executing "
-    "all earlier log entries once.",
-    "linearizability",
-)
-SAME_STORE = Requirement(
-    LINEARIZABILITY,
-    Kind.SAFETY,
-    "A new leader's results reflect every committed put, including those that it applied as a follower.",
+    "each earlier request in the log once.",
     "linearizability",
 )
 
@@ -92,14 +90,14 @@ SAME_STORE = Requirement(
 RESTORES_STATE = Requirement(
     SNAPSHOTS,
     Kind.SAFETY,
-    "After `restore`, a server has exactly the state that the log had produced at the snapshot's index.",
-    "durability",
+    "A snapshot holds the whole state after the entry at its index, and `restore` replaces the "
+    "server's state with exactly that.",
+    "linearizability",
 )
 READS_RESTORED_STATE = Requirement(
     LINEARIZABILITY,
     Kind.SAFETY,
-    "A get returns the key's latest value and version, also after `snapshot`, `compact` and `restore` "
-    "have carried the state over.",
+    "A get returns the key's latest value and version, both before and after a snapshot is restored.",
     "linearizability",
 )
 SHORT_LOG = Requirement(
@@ -115,7 +113,7 @@ SMALL_SNAPSHOT = Requirement(
 )
 RETRIES_SNAPSHOT = Requirement(
     SNAPSHOTS,
-    Kind.PROGRESS,
+    Kind.COST,
     "If a full disk rejects a snapshot, the server takes one within 5 s after the disk has space again.",
 )
 SURVIVES_FULL_DISK = Requirement(
@@ -127,15 +125,15 @@ FULL_DISK_IS_FINAL = Requirement(
     SNAPSHOTS,
     Kind.SAFETY,
     "A put that got an error because the disk was full is never executed.",
-    "the guarantee of Unavailable",
+    "linearizability",
 )
 
 # Clerks
 FINDS_LEADER = Requirement(
     CLERK,
     Kind.PROGRESS,
-    "A clerk returns the leader's reply within 1 s, or within 3 s if some servers are silent, or "
-    "within 5 s after an election.",
+    "A clerk passes on the leader's result or rejection within 1 s, or within 3 s if some servers are "
+    "silent, or within 5 s after an election.",
 )
 WAITS_FOR_SLOW_REPLY = Requirement(
     CLERK,
@@ -159,7 +157,7 @@ RAISES_MAYBE = Requirement(
     MAYBE,
     Kind.SAFETY,
     "A rejected put raises Maybe if an earlier attempt got Deposed or no reply.",
-    "the guarantee of a put's outcome",
+    "linearizability",
 )
 NO_NEEDLESS_MAYBE = Requirement(
     MAYBE,

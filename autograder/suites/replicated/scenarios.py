@@ -35,6 +35,12 @@ class Planned(NamedTuple):
     args: tuple[Any, ...]
     outcome: Outcome
 
+    @property
+    def allowed(self) -> tuple[Outcome, ...]:
+        """The outcomes that pass. `rejections_change_nothing` checks the error for an absent key."""
+        is_absent = self.args[0] == "put" and self.outcome == MISSING
+        return (MISSING, MISMATCH) if is_absent else (self.outcome,)
+
 
 def every_kind(key: str, absent: str) -> list[Planned]:
     """Return gets and puts, with expected outcomes, that cover success, wrong version and missing key.
@@ -69,7 +75,7 @@ async def wait_for_entries(group: KVGroup, plan: list[Planned], seconds: float) 
         await request.expect_pending(_UNCOMMITTED if request.index else "it is not in the log")
     await group.finish(*requests)
     for request, planned in zip(requests, plan, strict=True):
-        await request.expect(planned.outcome, because=_IN_LOG_ORDER)
+        await request.expect(*planned.allowed, because=_IN_LOG_ORDER)
 
 
 async def puts_wait(group: KVGroup) -> None:
@@ -98,7 +104,7 @@ async def follower_rejects(group: KVGroup) -> None:
             request = group.request(group.leader, *planned.args)
             await request.expect(UNAVAILABLE, because="that server is not the leader")
         await group.elect(group.leader)
-        await group.expect(("get", key), ("a", 1), because="later puts ended with Unavailable")
+        await group.expect(("get", key), ("a", 1), because="only its first put reached a leader")
 
 
 async def entries_are_replaced(group: KVGroup) -> None:
@@ -245,7 +251,7 @@ async def each_gets_its_result(group: KVGroup) -> None:
     await group.commit(group.cluster.random.randrange(1, 4))
     await group.finish(*requests)
     for request, planned in zip(requests, plan, strict=True):
-        await request.expect(planned.outcome, because=_IN_LOG_ORDER)
+        await request.expect(*planned.allowed, because=_IN_LOG_ORDER)
 
 
 async def rejections_change_nothing(group: KVGroup) -> None:
@@ -256,7 +262,7 @@ async def rejections_change_nothing(group: KVGroup) -> None:
     await group.expect(("put", absent, "b", 1), MISSING, because="the key does not exist")
     for _ in range(2):
         await group.expect(("get", absent), MISSING, because="its only put was rejected")
-        await group.expect(("get", key), ("a", 1), because="later puts were rejected")
+        await group.expect(("get", key), ("a", 1), because="only its first put succeeded")
         await fail_over(group)
 
 

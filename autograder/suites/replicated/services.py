@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from abc import abstractmethod
+from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -38,29 +39,38 @@ class ServiceGroup(ScriptedGroup):
     async def take_snapshot(self) -> None:
         """Execute large puts until the leader has taken a snapshot."""
         await self.catch_up(self.leader)
-        last = self.last
-        while self.leader.saved.last <= last:
-            await self.pad()
+        await self.until_snapshot(self.last, self.pad)
+
+    async def until_snapshot(self, last: int, fill: Callable[[], Awaitable[None]]) -> None:
+        """Call `fill` until the leader has a snapshot beyond the index `last`."""
+        for _ in range(50):
+            if self.leader.saved.last > last:
+                return
+            await fill()
             self.check_log_size(self.leader)
-            req.SHORT_LOG.check(
-                self.last < last + 50,
-                f"{self.leader.id} took no snapshot during 50 puts of {len(PADDING)} bytes; expected "
-                f"one whenever the log exceeds max_log = {MAX_LOG}",
-                at_fault=self.leader.id,
-            )
+        raise (req.SHORT_LOG if self.last > last else req.LEADER_SERVES).broken(
+            f"{self.leader.id} submitted {self.last - last} entries for 50 large requests and took no "
+            f"snapshot; expected one whenever the log exceeds max_log = {MAX_LOG}",
+            at_fault=self.leader.id,
+            files=req.SERVER_FILES,
+        )
 
     def check_log_size(self, server: Server) -> None:
         """Require that the entries that a server has applied take at most twice `max_log`."""
         first, last = server.saved.last, server.applied or 0
         sizes = [entry.size for entry in self.log if first < entry.index <= last]
         total = sum(sizes) - max((size for size in sizes if size > MAX_LOG), default=0)
-        start = f"its snapshot at index {first}" if first else "the start of its log"
-        req.SHORT_LOG.check(
-            total <= 2 * MAX_LOG,
-            f"{server.id} has applied {len(sizes)} entries of {sum(sizes):,} bytes since {start}; "
-            f"expected at most {2 * MAX_LOG:,} bytes, twice max_log",
-            at_fault=server.id,
-        )
+        if total > 2 * MAX_LOG:
+            start = f"its snapshot at index {first}" if first else "the start of its log"
+            calls = ", ".join(str(each.last) for each in server.snapshots[-3:])
+            raise req.SHORT_LOG.broken(
+                f"{server.id} has applied {len(sizes)} entries of {sum(sizes):,} bytes since {start}; "
+                f"expected at most {2 * MAX_LOG:,} bytes, twice max_log\n"
+                f"It is {'the leader' if server is self.leader else 'a follower'}, is at index {last}, "
+                f"and {f'last called `compact` with {calls}' if calls else 'has taken no snapshot'}.",
+                at_fault=server.id,
+                files=["replicated/rsm.py"],
+            )
 
 
 class KVGroup(ServiceGroup):

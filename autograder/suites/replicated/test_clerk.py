@@ -11,6 +11,7 @@ from autograder.checkers import MAYBE
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.diagnosis import diagnose_clerk
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
+from autograder.suites.support.attempts import describe_attempts
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, Outcome, Request, invoke
 from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import Cluster, Session, cases, enforces, points, rules
@@ -79,7 +80,7 @@ async def run(group: FakeGroup, clerk: Session, kind: Kind, seconds: float) -> N
 async def test_whoever_leads_is_found(cluster: Cluster) -> None:
     """A clerk finds the leader among five servers within a second, returns its reply, and remembers it."""
     group, clerk = await _start_clerk(cluster, 5)
-    for kind in cases(cluster, _KINDS):
+    for kind in cases(cluster, {f"starting with {label}": kind for label, kind in _KINDS.items()}):
         for leader in cluster.random.sample(group.servers, 5):
             group.leader = leader
             await run(group, clerk, kind, _FIND_LIMIT)
@@ -89,7 +90,8 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
                 if (sent := len(group.attempts) - earlier) != 1:
                     raise operation.failure(
                         f"took {sent} requests; expected one, because {leader} had replied to the "
-                        "previous operation and is still the leader",
+                        "previous operation and is still the leader\n"
+                        + describe_attempts(cluster, clerk.last),
                         req.REMEMBERS_LEADER,
                     )
 
@@ -118,7 +120,7 @@ async def test_what_is_a_maybe(cluster: Cluster) -> None:
         f"an attempt {fault.value}": fault for fault in Attempt if fault is not Attempt.SUCCESS
     }
     rejections = {
-        "no other attempt fails": (0, 0),
+        "no other fault": (0, 0),
         "one Unavailable before it": (1, 0),
         "four Unavailable after it": (0, 4),
     }
@@ -134,7 +136,7 @@ async def test_what_is_a_maybe(cluster: Cluster) -> None:
                 operation = await begin(group, clerk, kind)
                 await operation.expect(*_outcomes(kind, fault), within=_DEFAULT_LIMIT)
                 operation = await begin(group, clerk, _STALE_PUT)
-                because = "no earlier attempt of this put can have been executed"
+                because = "the failed attempt belonged to the previous operation"
                 await operation.expect(MISMATCH, because=because, within=_DEFAULT_LIMIT)
 
 
@@ -193,7 +195,8 @@ async def _run_during_outage(
         await asyncio.sleep(1.0)
         if (sent := len(group.attempts) - earlier) > _MAX_RATE:
             raise operation.failure(
-                f"sent {sent} requests in a second; expected at most {_MAX_RATE}",
+                f"sent {sent} requests in a second; expected at most {_MAX_RATE}\n"
+                + describe_attempts(group.cluster, clerk.last),
                 req.REQUEST_RATE,
                 at_fault=clerk.id,
             )

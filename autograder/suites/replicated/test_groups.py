@@ -6,6 +6,7 @@ import asyncio
 
 from autograder.checkers import VersionedStore
 from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.diagnosis import slow_puts
 from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
 from autograder.suites.replicated.services import MAX_LOG
 from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
@@ -148,11 +149,9 @@ async def test_pace(cluster: Cluster) -> None:
     for n in range(_MIN_THROUGHPUT):
         await clerk.must_put("x", f"v{n}", n + 1)
     took = cluster.now - begin
-    req.FAST.check(
-        took <= 1.0,
-        f"{clerk.id} took {took:.2f} s for {_MIN_THROUGHPUT} puts; expected at most 1 s",
-        involved=[clerk.id],
-    )
+    if took > 1.0:
+        message = f"{clerk.id} took {took:.2f} s for {_MIN_THROUGHPUT} puts; expected at most 1 s"
+        raise slow_puts(cluster, message)
 
 
 test_leaders_are_killed_on_own_layers = on_own_layers(test_leaders_are_killed)

@@ -99,9 +99,11 @@ async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> 
             if operation is latest[operation.client]:
                 await duplicate.expect(*allowed, because=_SAME_REPLY)
             elif operation.type != "get":
-                await duplicate.expect_error(
-                    reply, because="its client has since sent a later request"
+                last = latest[operation.client]
+                because = (
+                    f"it was executed before its client's {last.type} with the number {last.number}"
                 )
+                await duplicate.expect_error(reply, because=because)
             if operation.type != "get":
                 await group.expect_value(key, "bcdef", f"{duplicate.name} must change nothing")
         await read.expect("bcdef", because=_IN_ORDER)
@@ -194,7 +196,7 @@ async def _first_is_kept(group: OnceGroup, write: Operation, other: Operation) -
 
 async def _first_is_rejected(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
     follower = await group.follower()
-    await group.request(follower, *write).expect(UNAVAILABLE, because="it is not the leader")
+    await group.request(follower, *write).expect_error(because="it is not the leader")
     await group.elect(follower)
     retry = await group.do(*write)
     await group.do(*other)

@@ -72,6 +72,7 @@ async def _fill_log(group: KVGroup, requests: Sequence[tuple[object, ...]]) -> N
             f"{server.id} took {taken} snapshots for {len(requests)} commands of {size:,} bytes in "
             f"all; expected about one for every {MAX_LOG:,} bytes",
             at_fault=server.id,
+            files=["replicated/rsm.py"],
         )
 
 
@@ -84,7 +85,9 @@ async def test_no_snapshots_are_wanted(cluster: Cluster) -> None:
         await group.expect(("put", "x", 1_000 * "v", n), OK, because=f"the key has version {n}")
     taken = len(group.leader.snapshots)
     req.FEW_SNAPSHOTS.check(
-        not taken, f"n1 took {taken} snapshots; expected none, because max_log is 0"
+        not taken,
+        f"n1 took {taken} snapshots; expected none, because max_log is 0",
+        files=["replicated/rsm.py"],
     )
 
 
@@ -130,7 +133,7 @@ async def _check_store(cluster: Cluster) -> None:
     await restart_from_snapshot(group)
     for key in _UNUSUAL_STRINGS:
         await group.expect(
-            ("get", key), (key, 1), because="the key had that value before the snapshot"
+            ("get", key), (key, 1), because="`do` and snapshots must handle any string"
         )
 
 
@@ -157,9 +160,7 @@ async def _check_snapshot(group: KVGroup, key: str, puts: list[Request]) -> None
     group.last = last
     await group.restart()
     await group.elect(group.leader)
-    because = (
-        f"it restarted from its snapshot of index {last}, which covers {held} puts of that key"
-    )
+    because = f"it restarted from its snapshot of index {last}, at which the key had version {held}"
     await group.expect(("get", key), (f"{PADDING}{held - 1}", held), because=because)
     await group.expect(("put", key, "old", held - 1), MISMATCH, because=because)
     await group.expect(("put", key, "new", held), OK, because=because)
@@ -191,6 +192,9 @@ async def test_snapshot_takes_the_place_of_all(cluster: Cluster) -> None:
         because = "that is the state after the installed snapshot and the later entries"
         await group.expect(("get", key), ("a", 1) if kept else MISSING, because=because)
         await group.expect(("get", after), ("a", 1), because=because)
+        because = (
+            "only the server's earlier state had that key, and the snapshot replaces that state"
+        )
         await group.expect(("get", own), MISSING, because=because)
         await group.pad()
     await run_races(group, SNAPSHOT_RACES)

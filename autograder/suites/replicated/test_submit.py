@@ -102,16 +102,16 @@ async def test_refusals_are_answers(cluster: Cluster) -> None:
 async def test_group_of_one(cluster: Cluster) -> None:
     """A group of one server works, although its Raft may apply a command before `submit` returns."""
     group = await start_kv(cluster, size=1)
-    server, because = group.leader, "a group of one applies each entry during `submit`"
-    await group.request(server, "put", "x", "a", 0).expect(OK, because=because)
-    in_order = f"that is its result after the earlier requests ({because})"
-    await group.request(server, "put", "x", "b", 0).expect(MISMATCH, because=in_order)
-    await group.request(server, "get", "x").expect(("a", 1), because=in_order)
+    server, because = group.leader, "exactly one put of that key has succeeded"
+    cluster.injected("n1 is a group of one, so Raft calls `apply` before `submit` returns")
+    await group.request(server, "put", "x", "a", 0).expect(OK, because="the key did not exist")
+    await group.request(server, "put", "x", "b", 0).expect(MISMATCH, because=because)
+    await group.request(server, "get", "x").expect(("a", 1), because=because)
     log = [*server.appended]
     await group.restart()
     await server.order(*(("find", *entry.applied[1:]) for entry in log), ("lead", 2, len(log)))
     await group.request(server, "get", "x").expect(
-        ("a", 1), because=f"{because}, after the older entries"
+        ("a", 1), because="Raft applies the older entries and then this one during `submit`"
     )
     for planned in scenarios.every_kind("x", "y"):
-        await group.request(server, *planned.args).expect(planned.outcome, because=in_order)
+        await group.request(server, *planned.args).expect(*planned.allowed)

@@ -10,19 +10,22 @@ from itertools import pairwise
 import msgspec
 
 from autograder.cluster.runner.judgment import failure_message
-from autograder.cluster.runner.violation import mistake_then_symptom
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import KEY, Config
+from autograder.suites.shards.configs import KEY, SHARDS, Config
+from autograder.suites.support.attempts import Body, message_name
 from autograder.suites.support.fake_store import FakeStore, HandledRequest, Put
-from autograder.testing import Cluster, NodeFault, Violation
+from autograder.testing import Cluster, Kind, NodeFault, Requirement, Violation
 
 _Step = tuple[str, int, int]  # a request's type, shard and configuration number
 
 
 def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
-    """Report the first put that overwrote a later configuration, or ended an unfinished move."""
+    """Report the first put of an invalid configuration, over a later one, or before a move's end."""
     if isinstance(error, NodeFault):
         return None
+    if invalid := _find_invalid(cluster, store, error):
+        return invalid
     acknowledged = _acknowledged_steps(cluster)
     for (first, old), (put, new) in pairwise(_stored(store)):
         is_same = (new.number, new.owners) == (old.number, old.owners)
@@ -40,14 +43,48 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
             problem = f"{action}, although no group had acknowledged its {step}"
         else:
             continue
-        return requirement.broken(
-            mistake_then_symptom(
-                f"at {put.now:.3f} s, {put.client} {problem}", failure_message(error)
-            ),
-            at_fault=put.client,
-            files=req.CONTROLLER_FILES,
-        )
+        return _blame(requirement, put, problem, error)
     return None
+
+
+def _find_invalid(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
+    used, record = set(), record_of(error)
+    is_stall = record is not None and record.kind is Kind.PROGRESS
+    for put, new in _stored(store):
+        if new.before is None or put.client not in cluster.members:
+            continue
+        has_idle_group = is_stall and len({*new.owners}) < min(len(new.groups), SHARDS)
+        if len(new.owners) != SHARDS or {*new.owners} - {*new.groups} or has_idle_group:
+            problem = f"stored the owners {new.owners} for the groups {[*new.groups]}"
+            return _blame(req.BALANCED, put, problem, error)
+        if new.number in used and new.number <= new.before.number:
+            problem = f"began a second reconfiguration with the number {new.number}"
+            return _blame(req.HIGHER_NUMBER, put, problem, error)
+        used.add(new.number)
+    return None
+
+
+def _blame(
+    requirement: Requirement, put: HandledRequest, problem: str, error: Exception
+) -> Violation:
+    return requirement.broken(
+        mistake_then_symptom(f"at {put.now:.3f} s, {put.client} {problem}", failure_message(error)),
+        at_fault=put.client,
+        files=req.ASSIGNMENT_FILES if requirement is req.BALANCED else req.CONTROLLER_FILES,
+        moment=round(put.now * 1e6),
+    )
+
+
+def name_with_config(body: Body) -> str:
+    """Name a request or a reply, with the configuration that it refers to or contains."""
+    if "config" in body:
+        return f"{body['type'].title()}(config={body['config']})"
+    try:
+        config = msgspec.json.decode(str(body.get("value")), type=Config)
+    except msgspec.DecodeError:
+        return message_name(body)
+    text = f"config {config.number}{' with `before`' * bool(config.before)}, version {body.get('version')}"
+    return f"put({text})" if body["type"] == "put" else text
 
 
 def _stored(store: FakeStore) -> Iterator[tuple[HandledRequest, Config]]:

@@ -91,7 +91,7 @@ class Deployment:
     def unmoved_shard(self, group: str) -> int:
         """Return a shard that a group keeps during the reconfiguration in progress."""
         config = self.config_store.config
-        with req.STORES_CONFIG.checking(files=req.CONTROLLER_FILES):
+        with req.STORES_CONFIG.checking(files=req.ASSIGNMENT_FILES):
             assert config is not None and config.before is not None, (  # noqa: PT018
                 "1 s after a reconfiguration began with a group down, the stored configuration has no "
                 "`before`; expected the reconfiguration to be in progress"
@@ -101,7 +101,7 @@ class Deployment:
         req.FEW_MOVES.check(
             kept,
             f"all shards of group {group} move; expected it to keep its share",
-            files=req.CONTROLLER_FILES,
+            files=req.ASSIGNMENT_FILES,
         )
         return kept[0]
 

@@ -4,20 +4,17 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
-from dataclasses import replace
 from typing import Any
 
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
+from autograder.suites.shards.config_history import name_with_config
 from autograder.suites.shards.configs import shard_of
-from autograder.suites.support.exchanges import (
-    Exchange,
-    describe_attempts,
-    find_exchange,
-    read_exchanges,
-)
+from autograder.suites.support.attempts import describe_attempts
+from autograder.suites.support.exchanges import Exchange, find_exchange, read_exchanges
+from autograder.suites.support.raft_calls import describe_restore, excerpt
 from autograder.suites.support.requests import (
     DEPOSED,
     MISMATCH,
@@ -33,9 +30,6 @@ from autograder.testing import Cluster, Requirement, Violation
 
 _STEPS = "freeze", "install", "delete"
 _MAX_CHANGES = 4  # that a failure lists
-_RESTORED = (
-    " A snapshot must preserve the state for this, and `restore` must replace all older state."
-)
 
 
 def _shard(exchange: Exchange) -> Any:
@@ -65,11 +59,30 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     shard = _shard(exchange)
     earlier = [e for e in exchanges if e.arrived < exchange.arrived and _shard(e) == shard]
     requirement = _server_requirement(error, exchange, earlier)
-    if earlier and earlier[0].arrived < exchange.restored:
-        requirement = replace(requirement, expected=requirement.expected + _RESTORED)
     message = f"{error}{_describe_changes(exchange, earlier)}"
+    answered, events = _answered(earlier), cluster.trace.events
+    recent = [each for each in _since_last_get(exchange, answered) if each.reply]
+    moves = [e for e in recent if e.request.body.get("state") and not _is_old(e, answered)]
+    old = [each for each in recent if _is_old(each, answered)]
+    position = exchange.replied  # of the event that has most likely gone wrong
+    if earlier and earlier[0].arrived < exchange.restored:
+        message += f"\n{describe_restore(cluster, exchange)}"
+        position = exchange.restored
+    elif moves and requirement.rule in (req.CONTENTS, req.NO_LOSS, req.LINEARIZABILITY):
+        state = excerpt(moves[-1].request.body["state"], exchange.key, route.client)
+        message += f"\nThe state from the Freeze, which {_group(moves[-1])} installed: {state}"
+        deletes = [each for each in old if each.request.type == "delete"]
+        position = (deletes or moves)[-1].replied
+    elif old and requirement in (req.KEEPS_SERVING, req.IGNORES_OLD_STEP):
+        position = old[-1].replied
+    elif requirement is req.SERVES and recent:
+        position = recent[-1].replied
     return requirement.broken(
-        message, at_fault=route.server, involved=[route.client], details={"shard": shard}
+        message,
+        at_fault=events[position].node if exchange.reply else route.server,
+        moment=events[position].now if exchange.reply else None,
+        involved=[route.server, route.client],
+        details={"shard": shard},
     )
 
 
@@ -85,7 +98,7 @@ def _describe_change(change: Exchange, others: list[Exchange]) -> str:
     if change.request.type == "put":
         error = f" ({describe(change.reply['code'])})" if change.reply.get("code") else ""
         kind = "retried put" if _is_retry(change, others) else "put"
-        return f"a {kind} of {short(body['value'])} at {group}{error}"
+        return f"{body['client']}'s {kind} {body['number']} of {short(body['value'])} at {group}{error}"
     name = f"{change.request.type.title()}(config={body['config']}) at {group}"
     if not _is_old(change, others):
         return name
@@ -132,7 +145,7 @@ def _wrong_data(
     error: RequestFailed, exchange: Exchange, earlier: list[Exchange], recent: list[Exchange]
 ) -> Requirement:
     """Choose the requirement for a wrong result by the events since the key was last seen intact."""
-    if _is_retry(exchange, earlier):
+    if _is_retry(exchange, [each for each in earlier if each.reply.get("code") != WRONG_GROUP]):
         return req.PUT_ONCE
     is_other_error = {error.outcome, *error.allowed} == {MISSING, MISMATCH}
     if record_of(error):
@@ -182,9 +195,8 @@ def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
     """Cite a requirement for an operation of a clerk whose groups are fakes."""
     if not isinstance(error, RequestFailed):
         return None
-    message, [operation] = str(error), error.evidence
+    [operation] = error.evidence
     if error.outcome is None:
-        message += f"\n{describe_attempts(cluster, operation)}"
         requirement = req.FINDS_SHARD
     elif not (is_result(error.outcome) and error.allowed):
         requirement = req.KEEPS_TRYING
@@ -192,7 +204,10 @@ def diagnose_clerk(cluster: Cluster, error: Exception) -> Violation | None:
         requirement = req.RETURNS_REPLY
         if renumbered := _renumbered(cluster, [operation], error):
             return renumbered
-    return requirement.broken(message, error.evidence, at_fault=operation.client)
+    message = f"{error}\n{describe_attempts(cluster, operation, name_with_config)}"
+    return requirement.broken(
+        message, error.evidence, at_fault=operation.client, moment=operation.returned
+    )
 
 
 def _renumbered(
@@ -236,7 +251,7 @@ def diagnose_store(cluster: Cluster, error: Exception) -> Violation | None:
         return req.RIGHT_REJECTION.broken(str(error), error.evidence)
     if symptom in (Symptom.OVERDUE, Symptom.UNDOCUMENTED_ERROR):
         return _wrong_owner(cluster, error, req.SERVES) or req.COMPLETES.broken(
-            str(error), error.evidence
+            f"{error}\n{describe_attempts(cluster, operation, name_with_config)}", error.evidence
         )
     rejected = (
         e for e in cluster.history if e.error == MISMATCH and e.args[0] == operation.args[0]
@@ -267,6 +282,7 @@ def _wrong_owner(cluster: Cluster, error: Violation, requirement: Requirement) -
                 f"configuration {step.request.body['config']} and knew of no later configuration.",
                 error.evidence,
                 at_fault=server,
+                moment=cluster.trace.events[exchange.replied].now,
             )
     return None
 

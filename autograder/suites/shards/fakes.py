@@ -49,7 +49,7 @@ class ConfigStore:
                 f"the configuration store has {short(text)} under {KEY!r} ({error}); expected the "
                 "result of `Config.text()`"
             )
-            self._cluster.engine.fail(req.STORES_CONFIG.broken(problem, files=req.CONTROLLER_FILES))
+            self._cluster.engine.fail(req.STORES_CONFIG.broken(problem, files=req.ASSIGNMENT_FILES))
             return None
 
     def check_groups(self, groups: str) -> Config:

@@ -90,19 +90,15 @@ class MoveCheckingGroups(FakeGroupsBase):
         move, sent = Move(shard, config), f"{self._sender} sent group {group}"
         if not 0 <= shard < SHARDS:
             problem = f"{sent} a {type} of {move}; expected a shard below {SHARDS}"
-            self.fail(req.BALANCED.broken(problem, at_fault=self._sender))
+            self.fail(req.STEPS_HAPPEN.broken(problem, at_fault=self._sender))
             return {"type": f"{type}_ok", "state": ""}
         has_effect = type != "delete" or self._frozen.get(move) == group
         if has_effect and (type, group, move) not in self._steps:
             self._steps.add((type, group, move))
             if problem := self._problem(group, type, move, state):
                 message = f"{sent} the first {type} of {move} {problem}"
-                current = self._config_store.config
-                requirement = (
-                    req.BALANCED if current and len(current.owners) != SHARDS else req.STEP_ORDER
-                )
                 self.fail(
-                    requirement.broken(
+                    req.STEP_ORDER.broken(
                         message,
                         at_fault=self._sender,
                         files=req.CONTROLLER_FILES,
@@ -123,8 +119,8 @@ class MoveCheckingGroups(FakeGroupsBase):
             stored = "no configuration" if current is None else f"configuration {current.number}"
             stored += " without `before`" if current and current.before is None else ""
             return (
-                f"while the configuration store had {stored}; expected configuration "
-                f"{move.config} with `before`"
+                f"while the configuration store had {stored}; expected the number of a stored "
+                "configuration with `before`"
             )
         if type == "freeze" and owner != group:
             return "although that group did not serve the shard; expected a freeze only at the old group"

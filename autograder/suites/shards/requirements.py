@@ -16,9 +16,15 @@ CONTROLLER = Rule("shards", "The controller", 7)
 CRASHES = Rule("shards", "Controller crashes", 8)
 CONCURRENCY = Rule("shards", "Concurrent controllers", 9)
 LINEARIZABILITY = Rule("shards", "Linearizability", section=INVARIANTS)
-NO_LOSS = Rule("shards", "At most one owner, and no loss", section=INVARIANTS)
+NO_LOSS = Rule(
+    "shards",
+    "At most one owner, and no loss",
+    section=INVARIANTS,
+    guarantee="exclusive ownership of shards",
+)
 
-CONTROLLER_FILES = "shards/mover.py", "shards/spread.py"
+CONTROLLER_FILES = ("shards/mover.py",)
+ASSIGNMENT_FILES = "shards/spread.py", "shards/mover.py"
 
 # Assignment
 BALANCED = Requirement(
@@ -41,7 +47,7 @@ REFUSES = Requirement(
     OWNERSHIP,
     Kind.SAFETY,
     "A get or put gets WrongGroup unless the group has the shard at that request's position in the log.",
-    "exclusive ownership of shards",
+    NO_LOSS.guarantee,
 )
 REPLIES = Requirement(
     OWNERSHIP,
@@ -136,8 +142,8 @@ FREES_SPACE = Requirement(
 FINDS_SHARD = Requirement(
     CLERK,
     Kind.PROGRESS,
-    "A clerk rereads the configuration and tries a shard's old and new group. It finds the shard "
-    "within 1 s, or within 3 s if one group is down.",
+    "A clerk finds the group that has the shard and passes on its result or rejection within 1 s, or "
+    "within 3 s if another group is down.",
 )
 KEEPS_TRYING = Requirement(
     CLERK,
@@ -199,11 +205,16 @@ STORES_CONFIG = Requirement(
     "A controller stores each new configuration as `Config.text()`, with a higher number and with the "
     "old one in `before`.",
 )
+HIGHER_NUMBER = Requirement(
+    MOVE,
+    Kind.SAFETY,
+    "Each new configuration has a higher number, or else groups take its steps for duplicates.",
+    "the durability of shards",
+)
 RETURNS = Requirement(
     CONTROLLER,
     Kind.PROGRESS,
-    "`join` and `leave` retry after timeouts, Maybe and conflicts, and return within 5 s once all "
-    "groups reply.",
+    "`join` and `leave` raise no error, and return within 5 s once all groups reply.",
 )
 AWAITS_SHARDS = Requirement(
     CONTROLLER,

@@ -18,6 +18,8 @@ from autograder.suites.support.fake_log import FAKE_LOG
 from autograder.suites.support.fake_raft import Server
 from autograder.suites.support.requests import (
     DEPOSED,
+    MISMATCH,
+    MISSING,
     OK,
     UNAVAILABLE,
     Outcome,
@@ -149,6 +151,10 @@ class ShardGroup(ScriptedGroup):
         """Execute an operation, which must end with one of the allowed outcomes."""
         await self.expect((operation,), *allowed, because=because)
 
+    async def reject(self, put: Put, because: str) -> Outcome:
+        """Execute a put, which must get either of the two rejections, and return that error."""
+        return await (await self.do(put)).expect(MISSING, MISMATCH, because=because)
+
     async def write(self, client: str, key: str, value: str, version: int) -> Put:
         """Execute a client's next put, which must succeed, and return it."""
         put = self.clients.put(client, key, value, version)
@@ -178,6 +184,7 @@ class ShardGroup(ScriptedGroup):
     async def give(self, shard: int, to: ShardGroup) -> int:
         """Move a shard to another group in all three steps, and return the configuration's number."""
         config = next(self.clients.configs)
+        self.cluster.injected(f"shard {shard} moves from group {self.name} to {to.name}")
         await to.install(shard, config, await self.freeze(shard, config))
         await self.delete(shard, config)
         return config

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, Config, key_in
+from autograder.suites.shards.configs import SHARDS, Config, key_in, shard_of
 from autograder.suites.shards.diagnosis import diagnose_clerk
 from autograder.suites.shards.fakes import ConfigStore, FakeGroups
 from autograder.suites.support.rates import BURST_FACTOR
@@ -77,7 +77,7 @@ class ClerkHarness:
 
     async def end(self, operation: Request, kind: Kind, seconds: float = _FIND_LIMIT) -> None:
         """Wait up to `seconds` for an operation, which must end with `kind.outcome`."""
-        because = "that is its result at the group that has the shard"
+        because = f"group {self.groups.owners[shard_of(self.key)]} has the shard"
         await operation.expect(kind.outcome, because=because, within=seconds)
 
     async def run_directly(self, kind: Kind, shard: int) -> None:
@@ -391,6 +391,7 @@ async def test_one_of_two_groups_is_dead(cluster: Cluster) -> None:
         Config(2, owners, {name: groups.servers[name] for name in "BC"}, before)
     )
     for kind in cases(cluster, _KINDS):
+        cluster.injected("the stored configuration shows the shard moving from group A to B")
         for has in "AB":
             harness.clerk, groups.owners[0] = next(harness.clerks), has
             with cluster.network.rule(rules.delay(0.02, 0.03), among=groups.servers[has]):

@@ -3,18 +3,23 @@
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from string import ascii_uppercase
 from typing import Any
 
-from autograder.checkers import MAYBE
+from msgspec.structs import replace
+
+from autograder.checkers import MAYBE, Operation
+from autograder.cluster.runner.judgment import failure_message
+from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.suites.shards import requirements as req
+from autograder.suites.shards.config_history import name_with_config
 from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
+from autograder.suites.support.attempts import describe_attempts
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.fake_store import (
     HandledRequest,
@@ -25,7 +30,6 @@ from autograder.suites.support.fake_store import (
     no_faults,
     unreliable,
 )
-from autograder.suites.support.pending import operation_name
 from autograder.suites.support.requests import OK, Request, RequestFailed
 from autograder.suites.support.scripted_group import skip_time
 from autograder.testing import (
@@ -60,20 +64,36 @@ class ControllerHarness:
         self.cluster = cluster
         self.config_store = ConfigStore(cluster)
         self.groups = MoveCheckingGroups(cluster, self.config_store, names)
-        self._calls: dict[Request, tuple[str, str]] = {}  # the controller and the method of each
-        cluster.trace.diagnoses.append(self._diagnose)
+        self._calls: dict[Request, Operation] = {}
+        cluster.trace.diagnoses += [self._diagnose, self._add_requests]
 
     def _diagnose(self, error: Exception) -> Violation | None:
         if not isinstance(error, RequestFailed):
             return None
-        controller, method = self._calls.get(error.request, ("", "join"))
+        call = self._calls[error.request]
         if error.outcome is None and self.config_store.is_contended and self.groups.silent:
             requirement = req.LATE_RETURNS
-        elif method == "finish":
+        elif call.name == "finish":
             requirement = req.FINISHES
         else:
             requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
-        return requirement.broken(str(error), at_fault=controller, files=req.CONTROLLER_FILES)
+        return requirement.broken(str(error), at_fault=call.node, files=req.CONTROLLER_FILES)
+
+    def _add_requests(self, error: Exception) -> Violation | None:
+        """List the requests of the controller at fault, or else of the one that was active last."""
+        record = record_of(error)
+        if record is None or record.rule == req.BALANCE or record.moment is not None:
+            return None
+        calls = {call.node: call for call in self._calls.values()}
+        active = (
+            event.node for event in reversed(self.cluster.trace.events) if event.node in calls
+        )
+        if (call := calls.get(record.at_fault or next(active, ""))) is None:
+            return None
+        requests = describe_attempts(self.cluster, call, name_with_config)
+        violation = Violation(f"{failure_message(error)}\n{requests}")
+        attach_record(violation, replace(record, files=record.files or req.CONTROLLER_FILES))
+        return violation
 
     async def start_controller(self, joined: str = "") -> Member:
         """Start a controller on a new node, and have it add the groups in `joined`."""
@@ -85,14 +105,14 @@ class ControllerHarness:
             await self.change(controller, "join", group)
         return controller
 
-    def begin(self, mover: Member, name: str, group: str = "") -> Request:
+    def begin(self, mover: Member, name: str, group: str = "", servers_of: str = "") -> Request:
         """Have a controller start a `join`, a `leave` or a `finish`."""
         args: list[Any] = [] if name == "finish" else [group]
-        text = operation_name(mover.id, name, *args)
+        call = Operation(mover.id, name, tuple(args), self.cluster.engine.now, node=mover.id)
         if name == "join":
-            args.append(self.groups.servers[group])
-        request = Request(text, self.cluster.ask(mover, name, *args, type=None))
-        self._calls[request] = mover.id, name
+            args.append(self.groups.servers[servers_of or group])
+        request = Request(f"{mover.id}'s {call}", self.cluster.ask(mover, name, *args, type=None))
+        self._calls[request] = call
         return request
 
     async def change(self, mover: Member, name: str, group: str = "") -> None:
@@ -100,7 +120,7 @@ class ControllerHarness:
         await self.begin(mover, name, group).expect(OK, within=CHANGE_LIMIT)
 
     def check(self, groups: str, before: Config | None = None) -> Config:
-        """Require a complete, balanced configuration of exactly these groups, and return it.
+        """Require a complete configuration of exactly these groups, and return it.
 
         Every shard must be at the group that the configuration names.
 
@@ -123,10 +143,9 @@ class ControllerHarness:
                 f"{stored}, as in the configuration",
                 details={"shard": shard},
             )
-        counts = Counter({group: current.owners.count(group) for group in groups})
         req.BALANCED.check(
-            counts.total() == SHARDS and max(counts.values()) - min(counts.values()) <= 1,
-            f"the groups have {dict(counts)} shards; expected {SHARDS} in all, differing by at most one",
+            sum(map(current.owners.count, groups)) == SHARDS,
+            f"the shards have the owners {current.owners}; expected {SHARDS} from the groups {groups}",
         )
         if before is not None:
             req.STORES_CONFIG.check(
@@ -134,17 +153,26 @@ class ControllerHarness:
                 f"the new configuration has the number {current.number}; "
                 f"expected more than {before.number}",
             )
-            moved = sum(a != b for a, b in zip(before.owners, current.owners, strict=True))
-            least = fewest_moves(before.owners, groups)
-            req.FEW_MOVES.check(
-                moved <= least, f"{moved} shards moved; expected {least}, the fewest possible"
-            )
         leftover = self.groups.leftover()
         req.DELETES.check(
             not leftover,
             f"{leftover} after the controller returned; expected it to send Delete first",
         )
         return current
+
+
+def _check_balance(config: Config, before: Config | None) -> None:
+    counts = {group: config.owners.count(group) for group in config.groups}
+    req.BALANCED.check(
+        max(counts.values()) - min(counts.values()) <= 1,
+        f"the groups have {counts} shards; expected {SHARDS} in all, differing by at most one",
+    )
+    if before is not None:
+        moved = sum(a != b for a, b in zip(before.owners, config.owners, strict=True))
+        least = fewest_moves(before.owners, [*config.groups])
+        req.FEW_MOVES.check(
+            moved <= least, f"{moved} shards moved; expected {least}, the fewest possible"
+        )
 
 
 def groups_after(groups: str, name: str, group: str) -> str:
@@ -170,7 +198,10 @@ async def test_groups_join_and_leave(cluster: Cluster) -> None:
         if group not in earlier:  # a group that returns may have other servers
             harness.groups.replace_server(group)
         await harness.change(controller, name, group)
-        return harness.check(groups, before if earlier != {*groups} else None)
+        before = before if earlier != {*groups} else None
+        config = harness.check(groups, before)
+        _check_balance(config, before)
+        return config
 
     for step in ("+A", "+B", "+C", "+C", "-A", "+D", "+A", "-B", "-B"):
         await change("join" if step[0] == "+" else "leave", step[1])
@@ -335,10 +366,8 @@ async def test_first_move_is_finished(cluster: Cluster) -> None:
     for _ in range(2):
         await harness.change(controller, "finish")
         harness.check("A")
-    other_servers = cluster.ask(controller, "join", "A", harness.groups.servers["B"], type=None)
-    await Request(f"{controller.id}'s second join('A')", other_servers).expect(
-        OK, within=CHANGE_LIMIT
-    )
+    cluster.injected("join('A') is called with other servers, although A is already a member")
+    await harness.begin(controller, "join", "A", servers_of="B").expect(OK, within=CHANGE_LIMIT)
     harness.check("A")
 
 
@@ -348,6 +377,7 @@ async def test_work_is_finished(cluster: Cluster) -> None:
     """A controller completes a crashed controller's reconfiguration, from any step, before its own."""
     harness = ControllerHarness(cluster, "ABCDE")
     controller = await harness.start_controller("ABD")
+    harness.check("ABD")  # the crashed controller's steps build on this state
     progress: dict[str, Callable[[int], int]] = {
         "no step was done": lambda shard: 0,
         "some steps were done": lambda shard: shard % 4,

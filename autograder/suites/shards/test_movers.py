@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
+from itertools import cycle
 
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config
@@ -193,7 +194,7 @@ async def _finish_late(harness: ControllerHarness, late: Member, other: Member) 
     for moment in cases(harness.cluster, points):
         await harness.change(other, "join", "C")
         config = harness.check("ABCE")
-        spare = iter("ABE")
+        spare = cycle("ABE")
         owners = tuple(next(spare) if owner == "C" else owner for owner in config.owners)
         await harness.config_store.write(
             Config(config.number + 1, owners, harness.groups.members("ABE"), config)

@@ -21,6 +21,7 @@ from autograder.suites.shards.scripted import (
 )
 from autograder.suites.support import scripted_group
 from autograder.suites.support.marks import needs_processes
+from autograder.suites.support.raft_calls import excerpt
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
 from autograder.testing import Cluster, cases, enforces, points
 
@@ -167,7 +168,7 @@ async def test_everything_travels(cluster: Cluster) -> None:
         x, y = key_in(shard), key_in(shard, "other")
         await old.create(shard)
         rejected = old.clients.put("ann", x, "rejected", 3)
-        await old.check(rejected, MISSING, because="the key does not exist")
+        await old.reject(rejected, because="the key does not exist")
         puts = [await old.write("ann", x, f"v{n}", n) for n in range(3)]
         await old.give(shard, new)
         await new.check(Get(x), ("v2", 3), because="group A had that value when it froze the shard")
@@ -207,10 +208,10 @@ async def test_last_answer_is_kept(cluster: Cluster) -> None:
         await a.create(first)
         await b.create(second)
         empty = put("cat", x, "c", 1)
-        await a.check(empty, MISSING, because="the key does not exist")
+        error = await a.reject(empty, because="the key does not exist")
         await a.give(first, b)  # it has no key, only a rejection
         await b.write("bob", x, "b", 0)
-        await b.check(empty, MISSING, because=_SAME_REPLY)
+        await b.check(empty, error, because=_SAME_REPLY)
         await b.give(first, a)
         await a.write("ann", x, "a", 1)
         last = await b.write("ann", y, "a", 0)
@@ -260,12 +261,11 @@ async def test_refused_stays_refused(cluster: Cluster) -> None:
         key = key_in(shard)
         await old.create(shard)
         rejected, outdated = {}, []
-        for version, (client, error) in enumerate((("bob", MISSING), ("cat", MISMATCH))):
+        for version, client in enumerate(("bob", "cat")):
             earlier, last = (old.clients.put(client, key, f"{client}'s", 2) for _ in range(2))
             for put in (earlier, last):
-                await old.check(put, error, because=f"the key has had {version} puts")
+                rejected[last] = await old.reject(put, because=f"the key has had {version} puts")
             await old.write("ann", key, "ann's", version)
-            rejected[last] = error
             outdated.append(earlier)
         for group in (old, new):
             if group is new:
@@ -405,19 +405,21 @@ async def test_deleted_is_gone(cluster: Cluster) -> None:
         gone = next(a.clients.configs)  # to a group that the test does not start
         await b.freeze(shard, gone)
         await b.delete(shard, gone)
+        cluster.injected(f"a late Install of the deleted shard {shard} reaches group B")
         await b.install(shard, moved, state)
         await _check_snapshot_size(b)
 
 
 async def _check_snapshot_size(group: ShardGroup) -> None:
     await group.take_snapshot()
-    size = len(group.leader.snapshots[-1].data)
-    req.FREES_SPACE.check(
-        size <= _MAX_SNAPSHOT,
-        f"{group.leader.id}'s snapshot has {size:,} characters; expected at most "
-        f"{_MAX_SNAPSHOT:,}, because its group has deleted every long key and value",
-        at_fault=group.leader.id,
-    )
+    size = len(data := group.leader.snapshots[-1].data)
+    if size > _MAX_SNAPSHOT:
+        raise req.FREES_SPACE.broken(
+            f"{group.leader.id}'s snapshot has {size:,} characters; expected at most "
+            f"{_MAX_SNAPSHOT:,}, because its group has acknowledged a Freeze and a Delete for every "
+            f"shard with a long key or value\nThe snapshot: {excerpt(data)}",
+            at_fault=group.leader.id,
+        )
 
 
 @points(1)

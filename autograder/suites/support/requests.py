@@ -35,7 +35,7 @@ def describe(outcome: Outcome) -> str:
     """Format an outcome for a failure message."""
     if isinstance(outcome, int):
         return _NAMES.get(outcome) or error_name(outcome)
-    if isinstance(outcome, tuple):
+    if isinstance(outcome, tuple) and isinstance(outcome[1], int):
         return f"{short(outcome[0])} at version {outcome[1]}"
     return short(outcome)
 

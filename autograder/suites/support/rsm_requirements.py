@@ -31,7 +31,7 @@ UNAVAILABLE_IS_FINAL = Requirement(
     FOLLOWER,
     Kind.SAFETY,
     "A server replies with Unavailable only if the request was not executed and never will be.",
-    "the guarantee of Unavailable",
+    "linearizability",
 )
 APPLY_RETURNS = Requirement(
     REJECTIONS,

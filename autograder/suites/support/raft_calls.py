@@ -1,0 +1,85 @@
+"""Descriptions of the entries and snapshots that the fake Raft passed to a server."""
+
+from __future__ import annotations
+
+import json
+import re
+from typing import Any
+
+from autograder.suites.support.exchanges import Exchange
+from autograder.testing import Cluster
+
+_MAX_EXCERPT = 110  # characters
+
+
+def excerpt(text: str, *words: Any) -> str:
+    """Shorten serialized state to the parts around these words, and its end."""
+    text = re.sub(r"(.)\1{8,}", r"\1\1\1...", text).replace("\n", " ")
+    if len(text) <= _MAX_EXCERPT:
+        return text or "''"
+    starts = [found.start() for word in words if (found := _find(word, text))] or [45]
+    shown = {*range(starts[0] - 45, starts[0] + 25), *range(starts[-1] - 1, starts[-1] + 25)}
+    marked = (c if n in shown or n >= len(text) - 12 else "\n" for n, c in enumerate(text))
+    return re.sub("\n+", " ... ", "".join(marked)).strip()
+
+
+def _find(word: Any, text: str) -> re.Match[str] | None:
+    return re.search(rf"\b{re.escape(str(word))}\b", text) if word else None
+
+
+def _reports(cluster: Cluster, end: int) -> list[tuple[str, list[Any]]]:
+    return [(e.node, json.loads(e.detail)) for e in cluster.trace.events[:end] if e.kind == "told"]
+
+
+def describe_restore(cluster: Cluster, exchange: Exchange) -> str:
+    """Quote the snapshot that a server had restored before a request, and a wrong index if it had one."""
+    _, last = json.loads(cluster.trace.events[exchange.restored].detail)
+    server, applied = exchange.request.dest, dict[str, int]()
+    descriptions, covered = dict[str, str](), ""
+    for node, report in _reports(cluster, exchange.restored):
+        match report if node[0] == server[0] else None:
+            case ["committed" | "installed", index, *entry]:
+                applied[node] = index
+                if entry and index == last and _find(exchange.key, text := json.dumps(entry[1])):
+                    covered = f"\nEntry {last} was {excerpt(text, exchange.key)}."
+            case ["compacted", index, str(data)] if index == last:
+                text = excerpt(data, exchange.key, exchange.request.body.get("client"))
+                if last < applied.get(node, 0):
+                    text += (
+                        f"\n{node} had called compact with the index {last} after `apply` received "
+                        f"entry {applied[node]}."
+                    )
+                descriptions.setdefault(node, text)
+    texts = {*descriptions.values()}  # servers may have taken different snapshots at that index
+    contents = f": {texts.pop()}" if len(texts) == 1 else "."
+    return f"{server} had restored the snapshot of index {last}{contents}{covered}"
+
+
+def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limit: int) -> str:
+    """List the last applied commands that mention a request's key, up to its own index."""
+    server, lines = exchange.request.dest, list[str]()
+    earlier = [report for node, report in _reports(cluster, exchange.arrived) if node == server]
+    leads, last, later = False, 0, 0
+    first: dict[str, int] = {}  # the first index of each command
+    for report in (*earlier, *exchange.reports):
+        match report:
+            case ["began" | "installed", index]:
+                lines, last, later, leads = [], index, 0, False
+            case ["leading" | "following" | "resigned" as role, *_]:
+                leads = role == "leading"
+            case ["committed", index, *_] if own and index > own:
+                later += 1
+            case ["committed", index, term, command]:
+                if _find(exchange.key, text := json.dumps(command)) or index == own:
+                    note = "" if leads else ", as a follower"
+                    note += ", after a gap in the indexes" * (
+                        index > last + 1 and not exchange.reply
+                    )
+                    if "number" in exchange.request.body and first.setdefault(text, index) < index:
+                        note += f", same as {first[text]}"
+                    lines.append(f"index {index}, term {term}{note}: {excerpt(text, exchange.key)}")
+                last = index
+    title = f"The last entries that {server}'s `apply` received for that key:"
+    rest = [f"It received {later} more before the reply."] * bool(later and exchange.reply)
+    is_informative = len(lines) > bool(exchange.restored and exchange.reply)
+    return "\n".join([title, *lines[-limit:], *rest]) if is_informative else ""
