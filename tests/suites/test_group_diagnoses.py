@@ -14,6 +14,8 @@ FOLLOWER_SKIPS = edited(
     RSM, APPLY, f"        if not self._raft.leads:\n            return\n{APPLY}"
 )
 DROPS_ERRORS = edited(RSM, "future.set_exception(rejection)", "return")
+HIDES_ERRORS = edited(RSM, "set_exception(rejection)", "set_exception(Unavailable())")
+SKIPS_LOG = edited(RSM, "place = self._raft.submit(command)", "return self._machine.do(command)")
 
 
 @pytest.mark.parametrize(
@@ -22,6 +24,8 @@ DROPS_ERRORS = edited(RSM, "future.set_exception(rejection)", "return")
         (stored("replicated/answered_when_submitted"), "another_command_at_its_index", "1"),
         (stored("replicated/known_by_index"), "another_command_at_its_index", "2"),
         (DROPS_ERRORS, "follower_does_nothing", "5"),
+        (HIDES_ERRORS, "deposed_server_does_not_know", "5"),
+        (SKIPS_LOG, "rules_hold_after_snapshots", "1"),
         (FOLLOWER_SKIPS, "snapshot_takes_the_place_of_all", "Linearizability"),
         (stored("shards/copied_and_switched"), "shard_travels_back_and_forth", "2"),
         (stored("raft/follows_only_its_candidate"), "rules_after_a_snapshot", "4"),
@@ -94,6 +98,18 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
             "In the earlier term",
         ),
         (
+            stored("replicated/snapshot_without_versions"),
+            "snapshot_is_the_whole_store",
+            '"x1": ["ppp...4", 1]',
+        ),
+        (stored("replicated/answers_at_looks"), "pace", "ms between `apply` and the reply"),
+        (stored("replicated/deposed_is_no_doubt"), "what_is_a_maybe", "put to n1: Deposed"),
+        (
+            edited("shards/mover.py", "source, Delete", "config.groups[new], Delete"),
+            "groups_join_and_leave",
+            "6 x Delete(config=2) to B2: ok",
+        ),
+        (
             edited(RSM, "compact(place.index,", "compact(place.index - 1,"),
             "snapshot_is_the_whole_store",
             "had called compact with the index",
@@ -114,6 +130,24 @@ def test_a_failure_states_the_step_that_preceded_it(mutant, test, fact, tmp_path
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of(mutant.lab)[f"test_{test}"], USUAL_SEED, host="inline")
     assert fact in outcome.seen
+
+
+@pytest.mark.parametrize(
+    ("mutant", "own", "other"),
+    [
+        (stored("shards/by_remainder"), "groups_join_and_leave", "no_step_is_left_out"),
+        (
+            edited("shards/server.py", " if key in self.entries else KeyDoesNotExist.code", ""),
+            "only_shards_that_are_here",
+            "refused_stays_refused",
+        ),
+    ],
+    ids=str,
+)
+def test_a_harmless_deviation_fails_only_the_test_of_its_rule(mutant, own, other, tmp_path):
+    root, suite = apply(mutant, SOLUTIONS, tmp_path / "root"), suite_of(mutant.lab)
+    assert run_on(root, suite[f"test_{own}"], USUAL_SEED, host="inline").failure
+    assert not run_on(root, suite[f"test_{other}"], USUAL_SEED, host="inline").seen
 
 
 def test_the_output_of_a_test_application_does_not_displace_the_students(tmp_path):

@@ -15,6 +15,7 @@ from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import KEY, SHARDS, Config
 from autograder.suites.support.attempts import Body, message_name
 from autograder.suites.support.fake_store import FakeStore, HandledRequest, Put
+from autograder.suites.support.requests import RequestFailed
 from autograder.testing import Cluster, Kind, NodeFault, Requirement, Violation
 
 _Step = tuple[str, int, int]  # a request's type, shard and configuration number
@@ -49,7 +50,7 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
 
 def _find_invalid(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
     used, record = set(), record_of(error)
-    is_stall = record is not None and record.kind is Kind.PROGRESS
+    is_stall = record.kind is Kind.PROGRESS if record else isinstance(error, RequestFailed)
     for put, new in _stored(store):
         if new.before is None or put.client not in cluster.members:
             continue
