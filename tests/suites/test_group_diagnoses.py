@@ -15,6 +15,7 @@ FOLLOWER_SKIPS = edited(
 )
 DROPS_ERRORS = edited(RSM, "future.set_exception(rejection)", "return")
 HIDES_ERRORS = edited(RSM, "set_exception(rejection)", "set_exception(Unavailable())")
+ONE_WAITER = edited(RSM, "future = self._waiting[", "self._waiting = {}; future = self._waiting[")
 SKIPS_LOG = edited(RSM, "place = self._raft.submit(command)", "return self._machine.do(command)")
 
 
@@ -25,6 +26,7 @@ SKIPS_LOG = edited(RSM, "place = self._raft.submit(command)", "return self._mach
         (stored("replicated/known_by_index"), "another_command_at_its_index", "2"),
         (DROPS_ERRORS, "follower_does_nothing", "5"),
         (HIDES_ERRORS, "deposed_server_does_not_know", "5"),
+        (ONE_WAITER, "get_waits_for_its_entry", "1"),
         (SKIPS_LOG, "rules_hold_after_snapshots", "1"),
         (FOLLOWER_SKIPS, "snapshot_takes_the_place_of_all", "Linearizability"),
         (stored("shards/copied_and_switched"), "shard_travels_back_and_forth", "2"),

@@ -82,7 +82,8 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     has_new_case = any(event.kind == "case" for event in cluster.trace.events[exchange.restored :])
     if is_first or (requirement in _OF_RESTORE and has_new_case):
         cluster.trace.labels.clear()  # the cause precedes the events that they announce
-    lines = filter(None, _observations(cluster, error, exchange))
+    had_key = any(each.arrived < exchange.restored for each in earlier)
+    lines = filter(None, _observations(cluster, error, exchange, had_key))
     return _blame(cluster, requirement, exchange, error, "\n".join([str(error), *lines]))
 
 
@@ -95,13 +96,15 @@ def _blame(
         message,
         error.evidence,
         at_fault=exchange.request.dest,
-        files=req.SERVER_FILES[::-1] if is_about_role else req.SERVER_FILES,
+        files=req.SERVER_FILES[::-1] if is_about_role or not exchange.reply else req.SERVER_FILES,
         involved=[exchange.request.src],
         moment=cluster.trace.events[position].now if exchange.reply else None,
     )
 
 
-def _observations(cluster: Cluster, error: RequestFailed, exchange: Exchange) -> Iterator[str]:
+def _observations(
+    cluster: Cluster, error: RequestFailed, exchange: Exchange, had_key: bool
+) -> Iterator[str]:
     """Yield the facts that a request's outcome omits: the error's text, and the server's inputs."""
     server, events = exchange.request.dest, cluster.trace.events
     if not exchange.at_leader or (exchange.was_deposed and not exchange.has_result):
@@ -111,11 +114,11 @@ def _observations(cluster: Cluster, error: RequestFailed, exchange: Exchange) ->
     if exchange.reply and error.outcome in (UNAVAILABLE, DEPOSED, TIMEOUT):
         waited = (events[exchange.replied].now - events[exchange.arrived].now) / 1e6
         yield f"{server} replied after {waited:.3f} s, while it was still the leader."
-    if not exchange.reply and any(name == "compacted" for name, *_ in exchange.reports):
-        yield f"{server} took a snapshot while the request waited."
-    if exchange.restored:
+    if not exchange.reply and (submitted := len(exchange.places("submitted"))) > 1:
+        yield f"{server} submitted {submitted} commands while the request waited."
+    if is_restored := bool(exchange.restored) and (not exchange.reply or had_key):
         yield describe_restore(cluster, exchange)
-    yield describe_entries(cluster, exchange, error.request.index, 2 if exchange.restored else 5)
+    yield describe_entries(cluster, exchange, error.request.index, 2 if is_restored else 5)
 
 
 def _diagnose_missing_snapshot(cluster: Cluster, error: Exception) -> Violation | None:
@@ -147,7 +150,8 @@ def _missing_result(
     if ["filled", True] in exchange.reports:
         return req.SURVIVES_FULL_DISK
     has_rejected = any(each.error in (MISSING, MISMATCH) for each in cluster.history)
-    if not has_rejected and _applied_new_entry(exchange) and _must_be_rejected(exchange, earlier):
+    ran_alone = len(exchange.places("submitted")) == 1 and _applied_new_entry(exchange)
+    if not has_rejected and ran_alone and _must_be_rejected(exchange, earlier):
         return req.PASSES_REJECTION
     if is_denied:
         return rsm.UNAVAILABLE_IS_FINAL

@@ -71,8 +71,8 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     elif moves and requirement.rule in (req.CONTENTS, req.NO_LOSS, req.LINEARIZABILITY):
         state = excerpt(moves[-1].request.body["state"], exchange.key, route.client)
         message += f"\nThe state from the Freeze, which {_group(moves[-1])} installed: {state}"
-        deletes = [each for each in old if each.request.type == "delete"]
-        position = (deletes or moves)[-1].replied
+        changes = [each for each in old if each.request.type != "freeze"]
+        position = (changes or moves)[-1].replied
     elif old and requirement in (req.KEEPS_SERVING, req.IGNORES_OLD_STEP):
         position = old[-1].replied
     elif requirement is req.SERVES and recent:

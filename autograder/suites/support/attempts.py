@@ -45,6 +45,10 @@ def describe_attempts(
     groups: dict[tuple[str, str, int], list[tuple[int, str, int]]] = defaultdict(list)
     for position, (time, request) in enumerate(sent):
         replied, reply = replies.get(request.msg_id, (time, "no reply yet"))
+        is_late = any(
+            time + _SLOW_REPLY < later < replied for later, _ in sent[position + 1 : position + 2]
+        )
+        reply = f"a late {reply}" if is_late else reply
         key = name(request.body), reply, position * (len(sent) <= _MAX_LINES)
         groups[key].append((time, request.dest, replied - time))
     lines = []

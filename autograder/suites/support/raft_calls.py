@@ -67,6 +67,8 @@ def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limi
                 lines, last, later, leads = [], index, 0, False
             case ["leading" | "following" | "resigned" as role, *_]:
                 leads = role == "leading"
+            case ["compacted", index, _] if lines and index < (own or 0):
+                lines.append(f"({server} then took a snapshot at index {index})")
             case ["committed", index, *_] if own and index > own:
                 later += 1
             case ["committed", index, term, command]:
