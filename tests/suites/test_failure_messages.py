@@ -59,7 +59,7 @@ def test_a_recognizable_order_is_named(found: str, order: str) -> None:
         (
             "mapreduce/worker_gives_up_at_the_first_loss",
             suite_of("mapreduce")["test_long_silence"],
-            "get_task, only once",
+            "sent only once",
         ),
     ],
 )

@@ -54,7 +54,22 @@ def run(folder: Path, edit: Edit, test: str, design: str = "") -> Outcome:
             "each_task_runs_once",
             "both sent the name",
         ),
-        (Edit(WORKER, "POLL = 0.1", "POLL = 20"), "task_is_reassigned_after_ten_seconds", "wait"),
+        (Edit(WORKER, "POLL = 0.1", "POLL = 20"), "task_is_reassigned_after_ten_seconds", "Wait"),
+        (
+            Edit(WORKER, "in _decode_lines(lines)", "in dict(_decode_lines(lines)).items()"),
+            "any_text",
+            "received 1 value",
+        ),
+        (
+            Edit(WORKER, "TIMEOUT = 0.3", "TIMEOUT = 2"),
+            "worker_gives_up_without_coordinator",
+            "times from",
+        ),
+        (
+            Edit(WORKER, "self._map(task)", "self._map(task); self._map(task)"),
+            "each_task_runs_once",
+            "a single assignment",
+        ),
     ],
 )
 def test_the_provided_messages_identify_the_program(
@@ -134,6 +149,20 @@ def test_wrong_output_names_its_stage(old: str, new: str, stage: str, tmp_path: 
     assert stage in outcome.seen.partition("\n")[0]
     assert outcome.is_unsafe
     assert outcome.failure.files == (WORKER,)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "task"),
+    [(MAP, FULL_PATH, "map_task"), ("in sorted(groups)", "in groups", "reduce_task")],
+)
+def test_wrong_data_has_the_moment_of_its_phase(
+    old: str, new: str, task: str, tmp_path: Path
+) -> None:
+    outcome = run(
+        tmp_path, Edit(WORKER, old, new), "inverted_index" if old == MAP else "word_count"
+    )
+    arrivals = (e for e in outcome.trace.events if e.kind == "deliver" and e.message.type == task)
+    assert outcome.failure.moment == next(arrivals).now
 
 
 def test_a_wrong_file_name_is_not_an_early_reduce(tmp_path: Path) -> None:

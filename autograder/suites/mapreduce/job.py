@@ -64,6 +64,7 @@ class Job(Workers):
         self.n_reduce = n_reduce
         self.pairs: list[list[Pair]] = []  # emitted by `app` for each input; only for diagnoses
         cluster.shares_folder = True
+        cluster.trace.faults_since = cluster.engine.now  # earlier faults hit another job
         self.watch = OutputWatcher(cluster, self.folder, n_reduce)
         self.done_at = math.inf  # when all output files were first seen
         self._expected: Mapping[str, str] | None = None  # None stands for the word counts
@@ -86,7 +87,9 @@ class Job(Workers):
             COORDINATOR, self._name("coordinator"), files=self.inputs, n_reduce=self.n_reduce
         )
         if number := self.coordinator.id.removeprefix("coordinator"):
-            meaning = f"the coordinator of this test's job {number}, which has its own workers"
+            meaning = (
+                f"the coordinator of this test's job {number}, begun at {self.cluster.now:.1f} s"
+            )
             self.cluster.trace.glossary[self.coordinator.id] = meaning
         self.cluster.trace.watchers.append(self._snapshots)
         self.cluster.trace.diagnoses.append(self._find_cause)
@@ -183,10 +186,10 @@ class Job(Workers):
         last = str(self.folder / f"mr-out-{self.n_reduce - 1}")  # spares most polls the other files
         await self.poll_until(lambda: os.access(last, os.F_OK) and not self.missing(), within)
         if not self.is_complete():
-            states = "; ".join(map(self._state, (self.coordinator, *self.workers)))
+            when = f"within {within:g} s" if self.running() else "before all nodes had stopped"
             is_empty = not (self._expected_output() or self.coordinator.running)
             raise (req.EMPTY_OUTPUTS if is_empty else req.PROGRESSES).broken(
-                f"{join_names(self.missing())} did not appear within {within:g} s ({states})",
+                f"{join_names(self.missing())} did not appear {when}",
                 involved=(self.coordinator.id,),
             )
         self.done_at = min(self.done_at, self.cluster.now)
@@ -205,14 +208,6 @@ class Job(Workers):
         if self._expected is not None:
             return self._expected
         return count_words(self.files)
-
-    def _state(self, member: Member) -> str:
-        if member.running:
-            return f"{member.id} {'is paused' if member.paused else 'is running'}"
-        how = (
-            "exited" if member.exit_status and member.exit_status.code is not None else "was killed"
-        )
-        return f"{member.id} {how} at {(member.ended_at or 0) / 1e6:.1f} s"
 
     async def finish(self, expected: Mapping[str, str] | None = None, within: float = 60.0) -> None:
         """Wait for the job to complete, and check its output as `check` does."""
@@ -271,6 +266,7 @@ class Job(Workers):
                     f"{change.node} was killed and left the file {change.path.name!a} behind; "
                     "expected a temporary name that does not begin with mr-",
                     at_fault=change.node,
+                    moment=round(change.now * 1e6),
                 )
 
     async def wait_for_all_exits(self, busy: float = 0.0) -> None:

@@ -129,7 +129,8 @@ def read_output(path: Path) -> Iterable[Line]:
     for line, following in pairwise(sorted(lines, key=lambda line: line.key)):
         if following.key == line.key:
             raise WrongOutput(
-                f"{following.place}: the key {_quote(line.key)} is repeated; expected one line per key"
+                f"{following.place}: the key {_quote(line.key)} is repeated, with the values "
+                f"{_quote(line.value)} and {_quote(following.value)}; expected one line per key"
             )
     return lines
 

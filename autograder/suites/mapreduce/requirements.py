@@ -15,8 +15,11 @@ PARTITIONING = Rule("mapreduce", "Partitioning is deterministic", section=INVARI
 COMPLETION = Rule("mapreduce", "Completed tasks have their files", section=INVARIANTS)
 REPORTS = Rule("mapreduce", "Reports identify their task", section=INVARIANTS)
 
+COORDINATOR_FILES = ("mapreduce/coordinator.py",)
 WORKER_FILES = ("mapreduce/worker.py",)
 EARLIEST_GIVE_UP = 15.0  # seconds without a reply, after which a worker may exit
+_CORRECTNESS = "the correctness of the output"
+_COMPLETENESS = "the completeness of the output"
 
 PROGRESSES = Requirement(
     None, Kind.PROGRESS, "The workers keep running tasks until every output file exists."
@@ -32,33 +35,32 @@ MAPS_EVERY_INPUT = Requirement(TASKS, Kind.DEVIATION, "The app's `map` is called
 MAP_ARGUMENTS = Requirement(
     TASKS,
     Kind.DEVIATION,
-    "`map` receives the file name exactly as it appears in `files`, and the whole, unchanged contents.",
+    "`map` receives the file name exactly as in `files`, and the unchanged result of `read_input`.",
 )
 RIGHT_VALUES = Requirement(
     TASKS,
     Kind.SAFETY,
-    "The output equals that of `sequential.py`: every input, name, key, "
-    "value and result is passed on unchanged, and none is lost or repeated.",
-    "correct output",
+    "Every pair from `map` reaches `reduce` once and unchanged, and every result reaches the output.",
+    _CORRECTNESS,
 )
 ORDERED_VALUES = Requirement(
     TASKS,
     Kind.SAFETY,
     "`reduce` receives the values of a key in the order of the inputs.",
-    "correct output",
+    _CORRECTNESS,
 )
 
 OUTPUT_FORMAT = Requirement(
     FILES,
     Kind.SAFETY,
-    "An output file has one line from `format_line` per key.",
-    "correct output",
+    "An output file has one line per key from `format_line`, which escapes tabs and line breaks.",
+    _CORRECTNESS,
 )
 OWN_PARTITION = Requirement(
     FILES,
     Kind.SAFETY,
     "Map task X writes each pair to one file mr-X-Y, and mr-out-Y has only the keys in the files mr-*-Y.",
-    "correct output",
+    _CORRECTNESS,
 )
 SORTED_OUTPUT = Requirement(FILES, Kind.DEVIATION, "The lines of an output file are sorted by key.")
 FILE_NAMES = Requirement(
@@ -72,7 +74,7 @@ EMPTY_OUTPUTS = Requirement(
 FILES_REMAIN = Requirement(
     FILES,
     Kind.SAFETY,
-    "A task's files remain in `folder`, because any task may run again.",
+    "Files remain in `folder`, because another task, or a second run of one, may need them.",
     "the durability of completed tasks",
 )
 
@@ -104,6 +106,9 @@ PARALLEL = Requirement(
     ORDER,
     Kind.PROGRESS,
     "The tasks of the current phase run on all available workers, including those that join later.",
+)
+SPREADS_KEYS = Requirement(
+    ORDER, Kind.PROGRESS, "Keys are spread over all reduce tasks, so that these run in parallel."
 )
 
 REASSIGNS = Requirement(
@@ -142,7 +147,7 @@ COMPLETE_AT_EXIT = Requirement(
     SHUTDOWN,
     Kind.SAFETY,
     "The coordinator ends the job only after each of the `n_reduce` reduce tasks has completed.",
-    "complete output",
+    _COMPLETENESS,
 )
 COORDINATOR_EXITS = Requirement(
     SHUTDOWN,
@@ -163,13 +168,13 @@ ONE_PARTITION = Requirement(
     PARTITIONING,
     Kind.SAFETY,
     "All map tasks write a key to the same single partition, and only that reduce task outputs it.",
-    "correct output",
+    _CORRECTNESS,
 )
 FILES_BEFORE_REPORT = Requirement(
     COMPLETION,
     Kind.SAFETY,
     "A worker reports a task only after all of the task's files exist.",
-    "complete output",
+    _COMPLETENESS,
 )
 WRITES_FILES = Requirement(
     COMPLETION,
@@ -185,5 +190,5 @@ REPORTS_OWN_TASK = Requirement(
     REPORTS,
     Kind.SAFETY,
     "A report has the kind and the number of the task that the worker completed.",
-    "complete output",
+    _COMPLETENESS,
 )

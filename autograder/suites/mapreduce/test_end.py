@@ -15,6 +15,7 @@ JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
 
 @points(5)
 @enforces(7)
+@enforces(section="What must always hold")
 async def test_nobody_exits_early(cluster: Cluster) -> None:
     """Neither the coordinator nor a worker exits before the output is complete."""
     job = Job(cluster, texts(cluster, 3))

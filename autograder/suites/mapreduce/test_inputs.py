@@ -31,7 +31,8 @@ async def test_any_text(cluster: Cluster) -> None:
     inputs = {f"pairs-{n}": tricky_pairs(cluster.random) for n in range(3)}
     inputs["pairs-0"] += [("long", LONG_VALUE), ("nothing", ""), *[("often", "")] * KEY_REPEATS]
     files = {name: to_json(pairs) for name, pairs in inputs.items()}
-    job = Job(cluster, files, n_reduce=12, app=make_app("pairs.py:Pairs", sort=True))
+    job = Job(cluster, files, n_reduce=12)
+    job.use_logged_app(str(APPS / "pairs.py:Pairs"), sort=True)
     job.pairs = list(inputs.values())
     await job.start(2)
     await job.finish(
@@ -46,7 +47,8 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
     """`reduce` receives a list of all values for its key, in the order of the inputs."""
     inputs = [[("key", str(cluster.random.random()))] * 2 for _ in range(12)]
     files = {f"input-{12 - n}": to_json(pairs) for n, pairs in enumerate(inputs)}
-    job = Job(cluster, files, n_reduce=1, app=make_app("pairs.py:Pairs", sort=False))
+    job = Job(cluster, files, n_reduce=1)
+    job.use_logged_app(str(APPS / "pairs.py:Pairs"), sort=False)
     job.pairs = inputs
     await job.start(3)
     for worker in job.workers:  # so that map tasks finish out of order
@@ -107,6 +109,7 @@ async def test_one_input(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 2)
+@enforces(section="What must always hold")
 async def test_more_reduces_than_keys(cluster: Cluster) -> None:
     """Every reduce task creates an output file, even if it has no keys."""
     job = Job(cluster, {"one": "sea whale sea", "two": "whale"}, n_reduce=7)

@@ -60,8 +60,8 @@ async def test_files_have_their_names(cluster: Cluster) -> None:
     absent = [x for x in range(3) if not list(job.folder.glob(f"mr-{x}-*"))]
     if absent:
         raise req.FILE_NAMES.broken(
-            f"a reduce task began while no file mr-{absent[0]}-Y existed; "
-            "expected the files of every map task"
+            f"a reduce task began while no file mr-{absent[0]}-Y existed; with 3 map tasks and 2 reduce "
+            f"tasks, `folder` had {sorted({p.name for p in job.folder.iterdir()} - {*job.files})!a:.200}"
         )
     await job.finish()
     job.check_names()

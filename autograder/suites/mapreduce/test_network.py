@@ -69,6 +69,7 @@ async def test_long_silence(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(6)
+@enforces(section="What must always hold")
 @needs_crash_points
 async def test_duplicated_messages(cluster: Cluster) -> None:
     """The job completes although every message is duplicated, during the map phase or later."""

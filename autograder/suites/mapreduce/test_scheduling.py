@@ -34,7 +34,7 @@ async def test_reduces_run_in_parallel(cluster: Cluster) -> None:
     at_once = max_concurrency(job.runs("reduce"))
     req.PARALLEL.check(
         at_once == 3,
-        f"at most {at_once} of 3 workers ran a reduce task at the same time; expected 3",
+        f"at most {at_once} of 3 workers were in the app's reduce at the same time; expected 3",
     )
 
 
@@ -56,6 +56,7 @@ async def test_each_task_runs_once(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(4)
+@enforces(section="What must always hold")
 async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
     """No reduce task starts until all map tasks have completed, even if one of them completes twice."""
     job = Job(cluster, texts(cluster, 4))

@@ -112,7 +112,7 @@ class Workers:
         def own() -> list[Call]:
             return [run for run in self.runs() if run.node == worker.id]
 
-        await self._until(lambda: bool(own()), f"{worker.id} starts a task", worker.id)
+        await self._until(lambda: bool(own()), f"{worker.id} calls map or reduce", worker.id)
         return own()[0]
 
     async def begun_again(self, run: Call, within: float) -> Call:

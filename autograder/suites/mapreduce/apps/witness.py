@@ -7,7 +7,6 @@ import random
 import shutil
 import sys
 import time
-import zlib
 from collections import Counter
 from collections.abc import Iterator
 from contextvars import ContextVar
@@ -45,8 +44,6 @@ def mount(folder: str) -> None:
 
 def log_arguments(nonce: str, kind: str, name: object, data: object) -> None:
     """Print a line such as `@nonce reduce received ["sea", ["2", "1"]]`, for arguments of any type."""
-    if kind == "map" and isinstance(data, str):
-        data = f"{len(data)} characters, checksum {zlib.crc32(ascii(data).encode()):08x}"
     text = json.dumps([name, data], skipkeys=True, default=lambda v: f"<{type(v).__name__}>")
     print(f"@{nonce} {kind} received {text}\n", end="")
 

@@ -14,6 +14,7 @@ from autograder.cluster.runner.violation import attach_record, mistake_then_symp
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis import data, files, liveness, scheduling
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
+from autograder.suites.mapreduce.diagnosis.protocol import REPORTS, describe
 from autograder.testing import Failure, Kind, NodeFault, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]
@@ -23,7 +24,7 @@ _FALSE_MESSAGES = scheduling.invalid_task, files.wrong_report, files.early_repor
 _LOST_DATA = *_FALSE_MESSAGES, scheduling.early_reduce, files.deleted_file
 _BAD_DATA = *_LOST_DATA, files.torn_file, files.shared_temporary, files.rewritten_in_place
 _MAP_SIDE = data.wrong_map_arguments, data.wrong_intermediates
-_PARTITIONS = data.copied_partitions, data.split_key, data.foreign_key
+_PARTITIONS = files.unwritten_file, data.copied_partitions, data.split_key, data.foreign_key
 _EXITS = *_FALSE_MESSAGES, scheduling.early_end, liveness.early_worker_exit
 _REPEATS = liveness.unreported_task, scheduling.early_reassignment, scheduling.early_repeat
 _STALLS = (
@@ -35,29 +36,38 @@ _STALLS = (
     scheduling.early_reduce,
     files.deleted_file,
     liveness.slow_polling,
+    liveness.repeated_call,
     scheduling.abandoned_call,
-    liveness.unanswered_request,
+    data.uneven_partitions,
 )
 _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
-    req.PROGRESSES: _STALLS,
+    req.PROGRESSES: (*_STALLS, liveness.last_exchange),
     req.REASSIGNS: _STALLS,
     req.PARALLEL: _STALLS,
     req.EMPTY_OUTPUTS: _STALLS,
-    req.COORDINATOR_EXITS: (files.wrong_report, liveness.unreported_task),
+    req.COORDINATOR_EXITS: (
+        files.wrong_report,
+        liveness.unreported_task,
+        liveness.lingering_coordinator,
+    ),
+    req.WORKER_EXITS: (liveness.repeated_call, liveness.lingering_worker),
     req.STAYS: (*_EXITS, files.unwritten_file),
-    req.RUNS_ONCE: (*_FALSE_MESSAGES, *_REPEATS),
+    req.RUNS_ONCE: (*_FALSE_MESSAGES, liveness.repeated_call, *_REPEATS, liveness.overtaken_report),
     req.MAPS_FIRST: _LOST_DATA,
     req.FILE_NAMES: _LOST_DATA,
     req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, *_MAP_SIDE, data.wrong_reduce),
     req.MAP_ARGUMENTS: (scheduling.invalid_task,),
     req.MAPS_EVERY_INPUT: _LOST_DATA,
-    req.ORDERED_VALUES: (scheduling.invalid_task,),
+    req.ORDERED_VALUES: (scheduling.invalid_task, data.wrong_order),
+    req.SORTED_OUTPUT: (),
     req.ONE_PARTITION: (scheduling.invalid_task, files.shared_temporary, *_PARTITIONS),
     req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary, files.rewritten_in_place),
     req.ATOMIC_FILES: (*_BAD_DATA, files.written_in_place),
 }
 # If the coordinator's messages were right, only the workers can have broken these.
 _ON_DATA = req.RIGHT_VALUES, req.ORDERED_VALUES, req.ATOMIC_FILES, req.FILE_NAMES, req.MAP_ARGUMENTS
+_ON_PARTITIONS = req.ONE_PARTITION, req.OWN_PARTITION, req.SPREADS_KEYS
+_IN_REDUCE = req.ORDERED_VALUES, req.SORTED_OUTPUT, req.OUTPUT_FORMAT
 _NO_EXCEPTION = "The program raises no unexpected exception."
 _NOT_FOUND = re.compile(r"FileNotFoundError: [^']*'(?:[^']*[/\\])?([^'/\\]+)'")
 # Exceptions that no earlier mistake explains.
@@ -83,18 +93,16 @@ def find_cause(run: Evidence, error: Exception) -> Exception | None:
         elif symptom is req.EMPTY_OUTPUTS and requirement in (req.WRITES_FILES, req.PROGRESSES):
             requirement = req.EMPTY_BEFORE_REPORT if requirement is req.WRITES_FILES else symptom
         return _violation(run, mistake._replace(requirement=requirement), str(error))
-    if record and run.steps:
-        if symptom in _ON_DATA:
-            attach_record(error, replace(record, files=req.WORKER_FILES))
-        elif symptom is req.COORDINATOR_EXITS and not run.unreported("reduce"):
-            attach_record(error, replace(record, at_fault=run.coordinator))
+    if record and run.steps and symptom in (*_ON_DATA, *_IN_REDUCE):
+        moment = _microseconds(run.start_of("reduce")) if symptom in _IN_REDUCE else None
+        attach_record(error, replace(record, files=req.WORKER_FILES, moment=moment))
     return None
 
 
 def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
     """Find the mistake behind a node's exception, or blame its program if its input was valid."""
     summary, text = str(fault).partition("\n")[0], f"{fault}\n{fault.traceback}".rstrip()
-    name = exception_name(summary)
+    name, text = exception_name(summary), text.replace(str(run.job.folder), "<folder>")
     if not name or name in _SELF_EVIDENT or fault.infinite_loop:
         return None
     is_worker = fault.node != run.coordinator
@@ -105,15 +113,22 @@ def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
         searches = *searches, files.unwritten_file
     if mistake := _first(run, searches):
         return _violation(run, mistake._replace(involved=(*mistake.involved, fault.node)), text)
+    received = run.messages(fault.node, "deliver")
     if run.steps and is_worker:  # another worker may have written the file that this one read
         record = replace(record, files=req.WORKER_FILES)
-    elif (run.steps and run.has_unique_names) or not any(
-        (event.kind, event.node) == ("deliver", fault.node) for event in run.events
-    ):
+    elif (run.steps and run.has_unique_names) or not received:
         record = replace(record, at_fault=fault.node)
     else:
         return None
-    violation = Violation(text)
+    first, *rest = text.split("\n")
+    notes = [
+        f"The last message to {m.dest} was {describe(m)} from {m.src}." for _, m in received[-1:]
+    ]
+    copies = [
+        m for _, m in received if m.type in REPORTS and describe(m) == describe(received[-1][1])
+    ]
+    notes += [f"That task had been reported before, by {m.src}." for m in copies[-2:-1]]
+    violation = Violation("\n".join([first, *notes, *rest]))
     attach_record(violation, record)
     return violation
 
@@ -127,10 +142,19 @@ def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
     if run.coordinator != "coordinator":  # which is the ID of an earlier job's node
         sentence = sentence.replace("the coordinator", run.coordinator)
     is_on_data = run.steps and any(expected == each.expected for each in _ON_DATA)
-    by_worker = is_on_data or mistake.requirement in (req.ONE_PARTITION, req.OWN_PARTITION)
+    blamed: tuple[str, ...] = ()
+    if run.steps and mistake.at_fault == run.coordinator:
+        blamed = req.COORDINATOR_FILES
+    elif is_on_data or (run.steps and mistake.at_fault) or mistake.requirement in _ON_PARTITIONS:
+        blamed = req.WORKER_FILES
     return mistake.requirement.broken(
         mistake_then_symptom(sentence, symptom),
         at_fault=mistake.at_fault,
-        files=req.WORKER_FILES if by_worker else (),
+        files=blamed,
         involved=(*mistake.involved, run.coordinator),
+        moment=_microseconds(mistake.now),
     )
+
+
+def _microseconds(seconds: float | None) -> int | None:
+    return None if seconds is None else round(seconds * 1e6)

@@ -2,43 +2,45 @@
 
 from __future__ import annotations
 
-import zlib
 from collections import Counter
 from collections.abc import Iterable, Iterator
-from itertools import combinations
+from contextlib import suppress
+from itertools import combinations, groupby
+from pathlib import PurePath
+from typing import Any
 
+from autograder.checkers.labels import counted
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import read_arguments
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
-from autograder.suites.mapreduce.diagnosis.files import omitted_input
 from autograder.suites.mapreduce.diagnosis.intermediates import read_bytes, read_pairs
 from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, Task
+from autograder.suites.mapreduce.faults import WRITING
 from autograder.suites.mapreduce.inputs import Pair
-from autograder.suites.mapreduce.output import read_output
+from autograder.suites.mapreduce.output import WrongOutput, read_output
+from autograder.testing import Requirement
 
-_MAX_SHOWN = 90  # characters
+_MAX_SHOWN = 70  # characters
+_FEW_PAIRS = 5  # so few lost pairs can equal an input by chance
+_MANY_KEYS = 50  # a hash leaves no partition without some of them
 
 
 def wrong_map_arguments(run: Evidence) -> Iterator[Mistake]:
     """Find a call of `map` with an unknown name, or with contents other than the input's."""
     for node, name, found in read_arguments(run.job.workers, run.job.nonce, "map"):
+        content = run.contents.get(name, "")
+        text = content if isinstance(content, str) else content.decode(errors="replace")
         if name not in run.inputs:
-            yield Mistake(req.MAP_ARGUMENTS, wrong_name(node, name, run.inputs), involved=(node,))
-        elif (content := run.contents.get(name)) is not None:
-            text = content if isinstance(content, str) else content.decode(errors="replace")
-            wanted = f"{len(text)} characters, checksum {zlib.crc32(ascii(text).encode()):08x}"
-            if found != wanted:
-                yield Mistake(
-                    req.MAP_ARGUMENTS,
-                    f"map on {node} received the wrong contents for {name}: "
-                    f"{found!s:.{_MAX_SHOWN}}; expected {wanted}",
-                    involved=(node,),
-                )
+            yield _at(run, "map", wrong_name(node, name, run.inputs), req.MAP_ARGUMENTS)
+        elif name in run.contents and found != text:
+            size = f"{len(str(found))} characters, {_show(found)}"
+            flaw = f"{size}; expected {len(text)}, {_show(text)}"
+            yield _at(run, "map", f"map received the wrong contents: {flaw}", req.MAP_ARGUMENTS)
 
 
 def wrong_name(node: str, name: str, inputs: list[str]) -> str:
     """Describe a call of `map` with a name that is not among the inputs."""
-    similar = [each for each in inputs if each in name or name in each]
+    similar = [each for each in inputs if PurePath(each).stem == PurePath(name).stem]
     wanted = ascii(similar[0]) if len(similar) == 1 else f"one of {_show(inputs)}"
     return f"map on {node} received the file name {_show(name)}; expected {wanted}"
 
@@ -58,47 +60,82 @@ def wrong_intermediates(run: Evidence) -> Iterator[Mistake]:
         if extra and not extra.keys() <= set(pairs) and extra <= others:
             flaws.append("each extra pair is one that map emits for another input")
         if flaws:
-            yield Mistake(
-                req.RIGHT_VALUES,
-                f"the intermediate files mr-{x}-* differ from the {len(pairs)} pair(s) that map "
-                f"emits for {run.inputs[x]!a}: {'; '.join(flaws)}",
-            )
+            emitted = f"the {counted(len(pairs), 'pair')} that map emits for {run.inputs[x]!a}"
+            sentence = f"the intermediate files mr-{x}-* differ from {emitted}: {'; '.join(flaws)}"
+            yield _at(run, "map", sentence)
 
 
 def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
     """Compare the arguments of `reduce` with the emitted pairs. Must follow `wrong_intermediates`."""
-    wanted = _group(pair for pairs in run.pairs for pair in pairs)
-    calls = read_arguments(run.job.workers, run.job.nonce, "reduce") if wanted else []
     stored = "the intermediate files hold the right pairs, but " if read_pairs(run) else ""
-    for mistake in omitted_input(run):
-        yield mistake._replace(sentence=stored + mistake.sentence)
+    calls = read_arguments(run.job.workers, run.job.nonce, "reduce")
+    is_logged = read_arguments(run.job.workers, run.job.nonce, "map")
+    if not (run.pairs and is_logged) or len(calls) < len(run.job.runs("reduce")):
+        if stored:
+            yield _at(run, "reduce", f"{stored}the reduce tasks' output is wrong")
+        return
+    wanted = _group(pair for pairs in run.pairs for pair in pairs)
+    received = {key: values for _, key, values in calls}
+    skipped = sorted(wanted.keys() - received.keys())
+    omitted = _omitted_tasks(run, received)
     for node, key, values in calls:
-        is_list = isinstance(values, list)
-        if not is_list or sorted(map(ascii, values)) != sorted(map(ascii, wanted.get(key, ()))):
-            instead = f"expected {_show(wanted[key])}" if key in wanted else "map emits no such key"
-            yield Mistake(
-                req.RIGHT_VALUES,
-                f"{stored}reduce on {node} received {_show(values)} for the key {_show(key)}; "
-                + instead,
-                involved=(node,),
+        right, is_list = wanted.get(key, []), isinstance(values, list)
+        if not is_list or sorted(map(ascii, values)) != sorted(map(ascii, right)):
+            amount = counted(len(values), "value") if is_list else "no list"
+            found = f"reduce on {node} received {amount} for the key {_show(key)}: {_show(values)}"
+            sources = counted(sum(key in dict(pairs) for pairs in run.pairs), "map task")
+            instead = (
+                f"{sources} emitted {len(right)}: {_show(right)}"
+                if right
+                else "map emits no such key"
             )
-    skipped = wanted.keys() - {key for _, key, _ in calls}
-    skipped -= {call.name for call in run.calls if call.kind == "reduce"}
-    if skipped and read_arguments(run.job.workers, run.job.nonce, "map"):
+            yield _at(run, "reduce", f"{stored}{found}; {instead}{omitted}")
+    if skipped:
         yield from foreign_key(run)
-        yield Mistake(
-            req.RIGHT_VALUES,
-            f"{stored}reduce was never called for {len(skipped)} of the {len(wanted)} keys: "
-            + _show(sorted(skipped)),
-        )
-    elif calls and wanted.keys() == {key for _, key, _ in calls}:
-        yield Mistake(
-            req.RIGHT_VALUES,
-            "reduce received the right values for every key, "
-            "but the output files differ from the results that it returned",
-        )
-    elif stored:
-        yield Mistake(req.RIGHT_VALUES, f"{stored}the reduce tasks' output is wrong")
+        key = skipped[0]
+        keys = f"{len(skipped)} of the {len(wanted)} keys, such as {_show(key)}"
+        origins = [x for x, pairs in enumerate(run.pairs) if key in dict(pairs)]
+        keys += f" with the values {_show(wanted[key])}, first emitted by map task {origins[0]}"
+        yield _at(run, "reduce", f"{stored}reduce was never called for {keys}{omitted}")
+    flaw = "the output files differ from the results that it returned"
+    opened = Counter((c.node, c.path.name) for c in run.changes if c.operation in WRITING)
+    for (node, name), times in opened.most_common(1):
+        flaw += f" ({node} opened {name} for writing {times} times)" * (times > 1)
+    yield _at(run, "reduce", f"reduce received the right values for every key, but {flaw}")
+
+
+def _omitted_tasks(run: Evidence, received: dict[str, Any]) -> str:
+    """Name the map tasks whose pairs are exactly the ones that `reduce` did not receive."""
+    lost = Counter(pair for pairs in run.pairs for pair in pairs)
+    lost.subtract((k, str(v)) for k, vs in received.items() if isinstance(vs, list) for v in vs)
+    tasks = [x for x, pairs in enumerate(run.pairs) if pairs and Counter(pairs) <= lost]
+    is_telling = lost.total() > _FEW_PAIRS and len(tasks) < len(run.pairs)
+    if not is_telling or lost != Counter(pair for x in tasks for pair in run.pairs[x]):
+        return ""
+    names = f"map task{'s' * (len(tasks) > 1)} {_show(tasks)[1:-1]}"
+    return f". It missed all pairs of {names}, and no others (n_map={len(run.inputs)})"
+
+
+def wrong_order(run: Evidence) -> Iterator[Mistake]:
+    """Name the map task behind each value that `reduce` received, if all pairs have one key."""
+    sources = {pair: x for x, pairs in enumerate(run.pairs) for pair in pairs}
+    for _, key, values in read_arguments(run.job.workers, run.job.nonce, "reduce"):
+        if {key} == dict(sources.keys()).keys() and isinstance(values, list):
+            texts = [str(value) for value in values]
+            order = [x for x, _ in groupby(sources.get((key, text)) for text in texts)]
+            if texts != sorted(texts):  # which the check itself recognizes
+                sentence = f"reduce received the map tasks' values in the order {_show(order)}"
+                yield _at(run, "reduce", sentence, req.ORDERED_VALUES)
+
+
+def uneven_partitions(run: Evidence) -> Iterator[Mistake]:
+    """Find a completed job in which a reduce task had none of many keys."""
+    paths = [] if run.missing() else [run.job.folder / f"mr-out-{y}" for y in range(run.n_reduce)]
+    with suppress(WrongOutput):
+        counts = [len([*read_output(path)]) for path in paths]
+        if sum(counts) >= _MANY_KEYS and 0 in counts:
+            sentence = f"the partitioning gave reduce task {counts.index(0)} no key to work on"
+            yield _at(run, "map", f"{sentence} (keys per task: {counts})", req.SPREADS_KEYS)
 
 
 def copied_partitions(run: Evidence) -> Iterator[Mistake]:
@@ -107,11 +144,8 @@ def copied_partitions(run: Evidence) -> Iterator[Mistake]:
     for x, pairs in enumerate(run.pairs):
         first, *others = (files.get((x, y)) for y in range(run.n_reduce))
         if pairs and first and set(others) == {first}:
-            yield Mistake(
-                req.OWN_PARTITION,
-                f"map task {x} wrote identical contents ({len(first)} bytes) to all of its files, "
-                f"mr-{x}-0 to mr-{x}-{len(others)}; expected each pair in only one of them",
-            )
+            sentence = f"the files mr-{x}-0 to mr-{x}-{len(others)} all have identical contents"
+            yield _at(run, "map", f"{sentence} ({len(first)} bytes)", req.OWN_PARTITION)
 
 
 def split_key(run: Evidence) -> Iterator[Mistake]:
@@ -137,7 +171,7 @@ def split_key(run: Evidence) -> Iterator[Mistake]:
             where = f"different partitions: mr-{x}-{y} and mr-{x2}-{y2}"
             found.setdefault(rank, f"{who} wrote the key {_show(key)} to {where}")
     if found:
-        yield Mistake(req.ONE_PARTITION, found[min(found)])
+        yield _at(run, "map", found[min(found)], req.ONE_PARTITION)
 
 
 def foreign_key(run: Evidence) -> Iterator[Mistake]:
@@ -145,6 +179,8 @@ def foreign_key(run: Evidence) -> Iterator[Mistake]:
     homes = {key: y for (_, y), pairs in read_pairs(run).items() for key, _ in pairs}
     workers, found = _sole_workers(run), dict[bool, str]()
     order = list(workers)
+    if run.steps and not workers.keys() >= {*run.tasks("map")}:
+        return  # a second run of a map task may have moved the key
     for task in run.tasks("reduce"):
         path = run.job.folder / f"mr-out-{task.number}"
         for line in read_output(path) if path.exists() else ():
@@ -159,7 +195,11 @@ def foreign_key(run: Evidence) -> Iterator[Mistake]:
                 + (f", which {worker} ran after {home}" if ran_both else ""),
             )
     if found:
-        yield Mistake(req.OWN_PARTITION, found[min(found)])
+        yield _at(run, "reduce", found[min(found)], req.OWN_PARTITION)
+
+
+def _at(run: Evidence, phase: str, text: str, broken: Requirement = req.RIGHT_VALUES) -> Mistake:
+    return Mistake(broken, text, now=run.start_of(phase))
 
 
 def _sole_workers(run: Evidence) -> dict[Task, str]:
@@ -178,4 +218,4 @@ def _group(pairs: Iterable[Pair]) -> dict[str, list[str]]:
 
 def _show(value: object) -> str:
     text = ascii(value)
-    return text if len(text) <= _MAX_SHOWN else f"{text[: _MAX_SHOWN - 30]}...{text[-30:]}"
+    return text if len(text) <= _MAX_SHOWN else f"{text[: _MAX_SHOWN - 25]}...{text[-22:]}"

@@ -21,16 +21,17 @@ from autograder.suites.mapreduce.diagnosis.protocol import (
 )
 from autograder.suites.mapreduce.inputs import Pair
 from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Event, Member, Requirement
+from autograder.testing import Event, Member, Message, Requirement
 
 
 class Mistake(NamedTuple):
-    """A broken requirement, its description, the node at fault if it is known, and related nodes."""
+    """A broken requirement, its description, the node at fault, related nodes and the time."""
 
     requirement: Requirement
     sentence: str
     at_fault: str = ""
     involved: tuple[str, ...] = ()
+    now: float | None = None
 
 
 class FileChange(NamedTuple):
@@ -45,6 +46,11 @@ class FileChange(NamedTuple):
     def is_final(self) -> bool:
         """Whether the name is that of an intermediate or output file."""
         return re.fullmatch(r"mr-(out|\d+)-\d+", self.path.name) is not None
+
+    def mistake(self, requirement: Requirement, action: str, *others: str) -> Mistake:
+        """Blame the worker for this operation."""
+        sentence = f"at {self.now:.3f} s, {self.node} {action}"
+        return Mistake(requirement, sentence, self.node, others, self.now)
 
 
 def file_changes(events: Iterable[Event]) -> list[FileChange]:
@@ -142,6 +148,15 @@ class Evidence:
             (s.worker, s.fields["worker"]) for s in self.steps if s.sends("get_task", *REPORTS)
         }
         return len(pairs) == len(dict(pairs)) == len({name for _, name in pairs})
+
+    def messages(self, node: str, kind: str) -> list[tuple[float, Message]]:
+        """Return the time and the message of a node's `send` or `deliver` events."""
+        events = (event for event in self.events if (event.node, event.kind) == (node, kind))
+        return [(event.now / 1e6, event.message) for event in events if event.message]
+
+    def start_of(self, kind: str) -> float | None:
+        """Return the time at which a worker first received a task of a phase, if that is known."""
+        return next((step.now for step in self.steps if step.delivers(f"{kind}_task")), None)
 
     def tasks(self, kind: str) -> list[Task]:
         """Return the tasks of a phase."""

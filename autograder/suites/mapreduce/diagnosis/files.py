@@ -7,15 +7,12 @@ import os
 from collections.abc import Iterator
 from pathlib import PurePath
 
+from autograder.checkers.labels import counted
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, FileChange, Mistake
 from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, REPORTS, Step, Task
 from autograder.suites.mapreduce.faults import RENAMING, WRITING
-from autograder.suites.mapreduce.inputs import count_words
-from autograder.suites.mapreduce.output import WrongOutput, check_contents
-
-_FEW_INPUTS = 8  # trying each input takes quadratic time
-_MANY_WORDS = 5  # with fewer in an input, another loss can give the same counts
+from autograder.testing import Requirement
 
 
 def deleted_file(run: Evidence) -> Iterator[Mistake]:
@@ -30,11 +27,7 @@ def deleted_file(run: Evidence) -> Iterator[Mistake]:
         ran_twice = len(readers) > 1 if run.steps else len(set(names)) < len(names)
         is_gone = not os.access(run.job.folder / name, os.F_OK)
         if name in (run.not_found, *run.missing()) or (ran_twice and is_gone):
-            yield Mistake(
-                req.FILES_REMAIN,
-                f"{change.node} deleted {name} at {change.now:.1f} s, while the job still needed it",
-                change.node,
-            )
+            yield change.mistake(req.FILES_REMAIN, f"deleted {name}, which the job still needed")
 
 
 def torn_file(run: Evidence) -> Iterator[Mistake]:
@@ -42,32 +35,22 @@ def torn_file(run: Evidence) -> Iterator[Mistake]:
     for event in run.events:
         if (event.kind, event.detail) != ("crash", "while writing a file"):
             continue
-        killed = f"{event.node} was killed at {event.now / 1e6:.1f} s while writing"
         own = [change for change in run.changes if change.node == event.node]
         if own and own[-1].operation in WRITING and own[-1].is_final:
-            yield Mistake(
-                req.ATOMIC_FILES,
-                f"{killed} {own[-1].path.name} directly under its final name",
-                event.node,
-            )
+            action = f"opened {own[-1].path.name} under its final name (directly or by copying)"
         elif len(own) > 1 and own[-1].operation in RENAMING and own[-1].path == own[-2].path:
-            yield Mistake(
-                req.ATOMIC_FILES,
-                f"{killed} {own[-1].path.name}, which it had renamed before closing it",
-                event.node,
-            )
+            action = f"renamed {own[-1].path.name} before closing it"
+        else:
+            continue
+        yield own[-1].mistake(req.ATOMIC_FILES, f"{action}, and was killed while writing it")
 
 
 def written_in_place(run: Evidence) -> Iterator[Mistake]:
     """Find a file that was opened for writing under its final name."""
     for change in run.changes:
         if change.operation in WRITING and change.is_final:
-            yield Mistake(
-                req.ATOMIC_FILES,
-                f"{change.node} opened {change.path.name} for writing under its final name at "
-                f"{change.now:.1f} s",
-                change.node,
-            )
+            action = f"opened {change.path.name} for writing under its final name"
+            yield change.mistake(req.ATOMIC_FILES, action)
 
 
 def rewritten_in_place(run: Evidence) -> Iterator[Mistake]:
@@ -76,13 +59,8 @@ def rewritten_in_place(run: Evidence) -> Iterator[Mistake]:
     for change in run.changes:
         is_direct = change.operation in WRITING and change.is_final
         if is_direct and (first := writers.setdefault(change.path, change.node)) != change.node:
-            yield Mistake(
-                req.ATOMIC_FILES,
-                f"{first} had created {change.path.name}, and {change.node} opened it for writing "
-                f"under that final name at {change.now:.1f} s",
-                change.node,
-                (first,),
-            )
+            action = f"opened {first}'s file {change.path.name} for writing under its final name"
+            yield change.mistake(req.ATOMIC_FILES, action, first)
 
 
 def shared_temporary(run: Evidence) -> Iterator[Mistake]:
@@ -96,14 +74,11 @@ def shared_temporary(run: Evidence) -> Iterator[Mistake]:
             reuses = change.operation in WRITING and (change.node, change.path) in renamed
             deletes = change.operation == "os.remove" and (first.node, first.path) in renamed
             if reuses or (deletes and (run.not_found or run.missing())):
-                yield Mistake(
+                yield change.mistake(
                     req.OWN_TEMPORARY,
-                    f"{change.node} {'opened' if reuses else 'deleted'} the temporary file "
-                    f"{change.path.name} "
-                    f"at {change.now:.1f} s, "
-                    f"which {first.node} had opened at {first.now:.1f} s and not yet renamed",
-                    change.node,
-                    (first.node,),
+                    f"{'opened' if reuses else 'deleted'} the temporary file {change.path.name}, "
+                    f"which {first.node} had opened at {first.now:.3f} s and not yet renamed",
+                    first.node,
                 )
         if change.operation in WRITING:
             writers[change.path] = change
@@ -120,11 +95,7 @@ def wrong_report(run: Evidence) -> Iterator[Mistake]:
             tasks.append(step.task)
         elif step.sends(*REPORTS) and step.task not in reversed(tasks):
             actual = tasks[-1] if tasks else "no task"
-            yield Mistake(
-                req.REPORTS_OWN_TASK,
-                f"{_reported(step)}, but it had received {actual}",
-                step.worker,
-            )
+            yield _false_report(req.REPORTS_OWN_TASK, step, f"but it had received {actual}")
 
 
 def early_report(run: Evidence) -> Iterator[Mistake]:
@@ -141,11 +112,8 @@ def early_report(run: Evidence) -> Iterator[Mistake]:
         skipped = run.job.app is None and not any(begin <= now <= step.now for now in work)
         if continued or (skipped and can_map and step.task.kind == "map"):
             when = "before it had finished" if continued else "without running"
-            yield Mistake(
-                req.FILES_BEFORE_REPORT,
-                f"{_reported(step)}, {when} the task: {absent[0]} did not exist",
-                step.worker,
-            )
+            flaw = f"{when} the task: {absent[0]} did not exist"
+            yield _false_report(req.FILES_BEFORE_REPORT, step, flaw)
 
 
 def unwritten_file(run: Evidence) -> Iterator[Mistake]:
@@ -154,31 +122,27 @@ def unwritten_file(run: Evidence) -> Iterator[Mistake]:
     for step, absent in _reports_without_files(run):
         wrote = any(change.now <= step.now for change in run.changes)
         keeps_nothing = not (needed or wrote or any(run.job.folder.glob("mr-[0-9]*")))
+        later = set(absent).difference(run.snapshots.absent(step.task))  # written by another task
         for name in absent:
-            if name in needed or keeps_nothing:
+            if name in needed or name in later or keeps_nothing:
                 yield from shared_temporary(run)
-                yield Mistake(
-                    req.WRITES_FILES,
-                    f"{_reported(step)}, but there was no file {name} in `folder`",
-                    step.worker,
-                )
+                flaw = f"but there was no file {name} in `folder`. {_work(run, step)}"
+                yield _false_report(req.WRITES_FILES, step, flaw)
 
 
-def omitted_input(run: Evidence) -> Iterator[Mistake]:
-    """Find an input without which a word count's output would be right."""
-    for number, name in enumerate(run.inputs if len(run.inputs) <= _FEW_INPUTS else ()):
-        if len(set(run.contents.get(name, "").split())) < _MANY_WORDS:
-            continue
-        others = count_words({other: text for other, text in run.contents.items() if other != name})
-        try:
-            check_contents(run.job.folder, run.n_reduce, others)
-        except WrongOutput:
-            continue
-        if others and list(run.contents.values()).count(run.contents.get(name, "")) == 1:
-            yield Mistake(
-                req.RIGHT_VALUES,
-                f"the output lacks exactly the pairs of map task {number} ({name})",
-            )
+def _work(run: Evidence, report: Step) -> str:
+    """Describe the file operations between a worker's latest assignment and its report."""
+    given = [s.now for s in run.steps if s.delivers(*ASSIGNMENTS) and s.worker == report.worker]
+    begin = max((now for now in given if now <= report.now), default=0.0)
+    own = [c for c in run.changes if c.node == report.worker and begin <= c.now <= report.now]
+    if not (opened := [c.path.name for c in own if c.operation in WRITING]):
+        is_empty = report.task.kind == "map" and run.pairs[report.task.number :][:1] == [[]]
+        return "It wrote no file during that task" + ", whose input has no pairs" * is_empty
+    renamed = sum(c.operation in RENAMING for c in own)
+    names = ", ".join(opened[:3]) + ", ..." * (len(opened) > 3)
+    return (
+        f"During that task, it wrote {counted(len(opened), 'file')} ({names}) and renamed {renamed}"
+    )
 
 
 def _reports_without_files(run: Evidence) -> Iterator[tuple[Step, list[str]]]:
@@ -191,5 +155,6 @@ def _reports_without_files(run: Evidence) -> Iterator[tuple[Step, list[str]]]:
                 yield step, absent
 
 
-def _reported(step: Step) -> str:
-    return f"{step.worker} reported {step.task} complete at {step.now:.1f} s"
+def _false_report(requirement: Requirement, step: Step, flaw: str) -> Mistake:
+    sentence = f"{step.worker} reported {step.task} complete at {step.now:.3f} s, {flaw}"
+    return Mistake(requirement, sentence, step.worker, now=step.now)

@@ -1,19 +1,25 @@
-"""Mistakes by which a worker stops taking part in an unfinished job."""
+"""Mistakes by which a node stops too early, wastes time or does not stop."""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Iterator
-from itertools import groupby
+from itertools import pairwise
 
+from autograder.checkers.labels import counted
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
-from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, REPORTS, Step, fields_of
-from autograder.testing import Message
+from autograder.suites.mapreduce.diagnosis.protocol import (
+    ASSIGNMENTS,
+    REPORTS,
+    Step,
+    Task,
+    describe,
+)
 
 _PROMPT_REPLY = 0.25  # seconds; a slower reply may have missed the worker's timeout
 _LONG_SILENCE = 15.0  # seconds
-_LONG_PAUSE = 5.0  # seconds within which an idle worker must receive an overdue task
+_LONG_PAUSE = 3.0  # seconds in which an idle worker can miss a phase of a test's job
 
 
 def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
@@ -22,7 +28,7 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
     unfinished_until = math.inf if run.missing() else max(first_calls.values(), default=0.0)
     for worker in sorted(run.job.workers, key=exit_time):
         ended = exit_time(worker)
-        sent, received = _messages(run, worker.id, "send"), _messages(run, worker.id, "deliver")
+        sent, received = run.messages(worker.id, "send"), run.messages(worker.id, "deliver")
         is_dismissed = run.steps and any(message.type == "exit" for _, message in received)
         if ended >= min(unfinished_until, exit_time(run.job.coordinator)) or is_dismissed:
             continue
@@ -37,38 +43,66 @@ def early_worker_exit(run: Evidence) -> Iterator[Mistake]:
         sentence = f"{worker.id} left the unfinished job at {ended:.1f} s"
         if worker.exit_status and worker.exit_status.code:
             sentence += " with an error"
-        if received and received[-1][1].type == "error":
-            text = fields_of(received[-1][1]).get("text")
-            sentence += f", after the coordinator had replied with the error {text!a:.200}"
-        elif trying and not (received and ended - received[-1][0] < 0.01):
-            sentence += f", after trying to reach the coordinator for only {trying:.1f} s"
-            sentence += _describe_last_request(sent, answered, {m.in_reply_to for _, m in received})
-        elif received:
-            when, last = received[-1]
-            sentence += f"; the last message that it had received was {last.type} at {when:.1f} s"
+        culprit = worker.id if run.steps or not received else ""
+        sentence += f". {_last_exchange(run, worker.id)}"
+        yield Mistake(req.STAYS, sentence, culprit, (worker.id,), ended)
+
+
+def _last_exchange(run: Evidence, worker: str) -> str:
+    """Describe a worker's last request, its consecutive attempts and their outcome."""
+    sent = [(now, m) for now, m in run.messages(worker, "send") if m.in_reply_to is None]
+    if not sent:
+        return f"{worker} sent no request"
+    replies = {m.in_reply_to: (now, m) for now, m in reversed(run.messages(worker, "deliver"))}
+    end, last = sent[-1]
+    request = f"{worker}'s last request, {describe(last)},"
+    if reply := replies.get(last.msg_id):
+        return f"{request} was sent at {end:.3f} s and got {describe(reply[1])} at {reply[0]:.3f} s"
+    begin, attempts, delays = end, 1, []
+    for now, message in reversed(sent[:-1]):
+        arrival, _ = replies.get(message.msg_id, (math.inf, None))
+        if arrival <= begin or message.type != last.type:
+            break
+        begin, attempts = now, attempts + 1
+        delays += [arrival - now] * (arrival < math.inf)
+    often = f"{attempts} times from {begin:.1f} s to" if attempts > 1 else "only once, at"
+    outcome = f"each reply took {min(delays):.3f} s or more" if delays else "got no reply"
+    lost = sum(m.msg_id not in replies for now, m in sent if now < begin)
+    earlier = f" (unanswered requests earlier in the run: {lost})" if lost else ""
+    return f"{request} was sent {often} {end:.1f} s, and {outcome}{earlier}"
+
+
+def lingering_worker(run: Evidence) -> Iterator[Mistake]:
+    """Describe a worker that has outlived its coordinator."""
+    for id in (w.id for w in run.job.workers if w.running and not run.job.coordinator.running):
+        exits = [step.now for step in run.steps if step.delivers("exit") and step.worker == id]
+        notice = f"{id} received Exit at {exits[0]:.1f} s. " if exits else ""
+        yield Mistake(req.WORKER_EXITS, notice + _last_exchange(run, id), id)
+
+
+def lingering_coordinator(run: Evidence) -> Iterator[Mistake]:
+    """Describe the last replies of a coordinator that has received all reports."""
+    if run.steps and not run.unreported("reduce"):
+        replies = {s.worker: s for s in run.steps if s.sends("exit", "wait", *ASSIGNMENTS)}
+        faults = {e.node: e.kind for e in run.events if e.kind in ("crash", "pause", "resume")}
+        notes = {"crash": " (later killed)", "pause": " (later paused)"}
+        last = [
+            f"{s.task if s.sends(*ASSIGNMENTS) else describe(s.message)} to {s.worker}"
+            f"{notes.get(faults.get(s.worker, ''), '')} at {s.now:.1f} s"
+            for s in sorted(replies.values(), key=lambda step: step.now)[-4:]
+        ]
+        sentence = "the coordinator had a report for every reduce task, but did not exit"
+        sentence += f". Its last replies to GetTask: {'; '.join(last)}"
         yield Mistake(
-            req.STAYS, sentence, worker.id if run.steps or not received else "", (worker.id,)
+            req.COORDINATOR_EXITS, sentence, run.coordinator if run.has_unique_names else ""
         )
-
-
-def _describe_last_request(
-    sent: list[tuple[float, Message]], since: float, replied: set[int | None]
-) -> str:
-    """Name a worker's last request, and count its consecutive attempts from the time `since` on."""
-    types = [m.type for now, m in reversed(sent) if m.msg_id is not None and now >= since]
-    name, attempts = next(groupby(types))
-    count = len(list(attempts))
-    often = "only once" if count == 1 else f"{count} times"
-    lost = sum(m.type == name and m.msg_id not in replied for now, m in sent if now < since)
-    earlier = f" (earlier, it had continued after {lost} unanswered {name})" if lost else ""
-    return f"; it sent its last request, {name}, {often}{earlier}"
 
 
 def silent_worker(run: Evidence) -> Iterator[Mistake]:
     """Find an idle worker that has long been waiting for a lost message, or for no message at all."""
     lost = [event.message for event in run.events if event.kind == "drop" and event.message]
     for worker in run.job.workers:
-        sent = _messages(run, worker.id, "send")
+        sent = run.messages(worker.id, "send")
         if not (sent and worker.running and run.job.coordinator.running) or worker.paused:
             continue
         when, last = sent[-1]
@@ -77,45 +111,37 @@ def silent_worker(run: Evidence) -> Iterator[Mistake]:
         silence = run.job.cluster.now - max([when, *busy, *resumed])
         if last.msg_id is None or silence < _LONG_SILENCE:
             continue
-        sentence = (
-            f"{worker.id} sent nothing for {silence:.1f} s after its {last.type} at {when:.1f} s"
-        )
-        replies = [
-            m for _, m in _messages(run, worker.id, "deliver") if m.in_reply_to == last.msg_id
-        ]
-        if replies and run.steps:
-            yield Mistake(
-                req.PROGRESSES, f"{sentence}, although it received {replies[0].type}", worker.id
-            )
-        elif not replies and any(
-            m.number == last.number or (m.dest, m.in_reply_to) == (worker.id, last.msg_id)
-            for m in lost
-        ):
-            yield Mistake(
-                req.RETRIES, f"{sentence}, when that request or its reply was lost", worker.id
-            )
+        sentence = f"{_last_exchange(run, worker.id)}. It then sent nothing for {silence:.1f} s"
+        if any(m.in_reply_to == last.msg_id for _, m in run.messages(worker.id, "deliver")):
+            if run.steps:
+                yield Mistake(req.PROGRESSES, sentence, worker.id)
+        elif any(m == last or (m.dest, m.in_reply_to) == (worker.id, last.msg_id) for m in lost):
+            yield Mistake(req.RETRIES, sentence, worker.id)
 
 
 def slow_polling(run: Evidence) -> Iterator[Mistake]:
-    """Find a worker that waited so long after a `Wait` that it could miss a reassignment's deadline."""
+    """Find a worker that waited so long after a reply that it could miss a task."""
     disturbed = {event.node for event in run.events if event.kind in ("pause", "crash")}
     for worker in run.job.workers:
         own = [step for step in run.steps if step.worker == worker.id]
         times = [*(step.now for step in own[1:]), min(run.job.cluster.now, exit_time(worker))]
         calls = [call for call in run.calls if call.node == worker.id]
         for step, end in zip(own, times, strict=False):
-            is_long = step.delivers("wait") and end - step.now > _LONG_PAUSE
-            if (
-                is_long
-                and worker.id not in disturbed
-                and not any(c.begin < end and step.now < c.end for c in calls)
-            ):
-                yield Mistake(
-                    req.PARALLEL,
-                    f"{worker.id} received Wait at {step.now:.1f} s, "
-                    f"and did not ask again for {end - step.now:.1f} s",
-                    worker.id,
-                )
+            is_long = step.delivers("wait", "noted") and end - step.now > _LONG_PAUSE
+            is_free = is_long and not any(c.begin < end and step.now < c.end for c in calls)
+            if is_free and worker.id not in disturbed:
+                sentence = f"{worker.id} received {describe(step.message)} at {step.now:.1f} s"
+                sentence += f", and did not ask again for {end - step.now:.1f} s"
+                yield Mistake(req.PARALLEL, sentence, worker.id, now=step.now)
+
+
+def repeated_call(run: Evidence) -> Iterator[Mistake]:
+    """Find a worker that repeated a call of `map` or `reduce` within one run of a task."""
+    for one, other in pairwise(sorted(run.calls) if run.steps else ()):
+        times = (s.now for s in run.steps if s.worker == one.node)
+        if one[:3] == other[:3] and not any(one.begin < now <= other.begin for now in times):
+            sentence = f"{one.node} ran {one.task} more than once for a single assignment"
+            yield Mistake(req.RUNS_ONCE, sentence, one.node, now=other.begin)
 
 
 def unreported_task(run: Evidence) -> Iterator[Mistake]:
@@ -134,27 +160,31 @@ def unreported_task(run: Evidence) -> Iterator[Mistake]:
             if given and any(
                 c.node == step.worker and given.now <= c.now <= step.now for c in run.changes
             ):
-                yield Mistake(
-                    req.REPORTS_TASKS,
-                    f"{step.worker} ran {given.task}, "
-                    f"and asked for another task at {step.now:.1f} s without reporting it",
-                    step.worker,
-                )
+                sent = [m for now, m in run.messages(step.worker, "send") if now >= given.now]
+                instead = f" (it sent {describe(sent[0])})" * (sent[0].type in REPORTS)
+                sentence = f"{step.worker} ran {given.task}, and asked for another task"
+                sentence += f" at {step.now:.3f} s without reporting it{instead}"
+                yield Mistake(req.REPORTS_TASKS, sentence, step.worker, now=step.now)
 
 
-def unanswered_request(run: Evidence) -> Iterator[Mistake]:
-    """Find a coordinator that has stopped replying. It may hold requests on purpose, so blame nobody."""
-    replied = max((now for now, _ in _messages(run, run.coordinator, "send")), default=-math.inf)
-    for now, message in _messages(run, run.coordinator, "deliver"):
-        if message.msg_id is not None and replied < now < run.job.cluster.now - _LONG_SILENCE:
-            yield Mistake(
-                req.PROGRESSES,
-                f"the coordinator received {message.type} from {message.src} at {now:.1f} s, "
-                "and sent no message from then on",
-                involved=(message.src,),
+def overtaken_report(run: Evidence) -> Iterator[Mistake]:
+    """Find a task that was assigned again to a worker whose report of it had not arrived."""
+    sent: dict[tuple[str, Task], Step] = {}
+    for step in run.steps:
+        if step.sends(*REPORTS):
+            sent[step.worker, step.task] = step
+        elif step.sends(*ASSIGNMENTS) and (report := sent.get((step.worker, step.task))):
+            sentence = (
+                f"{step.worker} sent {describe(report.message)} at {report.now:.3f} s, but its "
+                "GetTask reached the coordinator before that report, and got the same task again"
             )
+            yield Mistake(req.RUNS_ONCE, sentence, involved=(step.worker,), now=step.now)
 
 
-def _messages(run: Evidence, node: str, kind: str) -> list[tuple[float, Message]]:
-    events = (event for event in run.events if (event.node, event.kind) == (node, kind))
-    return [(event.now / 1e6, event.message) for event in events if event.message]
+def last_exchange(run: Evidence) -> Iterator[Mistake]:
+    """Describe the end of a stall without a known cause. A coordinator may hold requests on purpose."""
+    for worker in reversed(run.job.workers):
+        if (worker.running and not worker.paused) or exit_time(worker) < math.inf:
+            heard, sent = (len(run.messages(run.coordinator, k)) for k in ("deliver", "send"))
+            totals = f"In all, the coordinator received {counted(heard, 'message')} and sent {sent}"
+            yield Mistake(req.PROGRESSES, f"{_last_exchange(run, worker.id)}. {totals}")

@@ -76,6 +76,12 @@ def fields_of(message: Message) -> dict[str, Any]:
         return {}
 
 
+def describe(message: Message) -> str:
+    """Format a message as in "MapDone(number=2)", without the worker's name."""
+    fields = (f"{key}={value!a}" for key, value in fields_of(message).items() if key != "worker")
+    return f"{message.type.title().replace('_', '')}({', '.join(fields):.160})".removesuffix("()")
+
+
 def read_step(event: Event) -> Step | None:
     """Parse a provided message. Assignments and reports may have extra integers, such as an attempt."""
     if event.message is None or (wanted := _FIELDS.get(event.message.type)) is None:

@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import math
-from collections import Counter
 from collections.abc import Iterator
 
+from autograder.checkers.labels import counted
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import Call
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake, exit_time
@@ -17,12 +17,14 @@ from autograder.suites.mapreduce.diagnosis.protocol import (
     fields_of,
 )
 from autograder.suites.mapreduce.inputs import count_words
+from autograder.testing import Requirement
 
 _TIMEOUT = 10.0  # seconds
 # Times in seconds, with margins for the coordinator's own delays.
 _TOO_EARLY = 9.9  # for a reassignment
 _OVERDUE = 14.0  # the last chance for a worker that asks once a second
 _REACTION = 1.0  # for a report to take effect
+_MAX_REPORTS = 6  # listed in a message
 
 
 def invalid_task(run: Evidence) -> Iterator[Mistake]:
@@ -36,19 +38,18 @@ def invalid_task(run: Evidence) -> Iterator[Mistake]:
         if not step.sends(*ASSIGNMENTS):
             continue
         flaws = [
-            f" with {name}={step.fields[name]!a:.100}; expected {name}={value!a}"
+            f" with {name}={step.fields[name]!a:.100}; expected {name}={value!a} (the job has {_size(run)})"
             for name, value in valid.get(step.task, {}).items()
             if step.fields[name] != value
         ]
-        for flaw in flaws if step.task in valid else [", but the job has no such task"]:
-            yield Mistake(req.VALID_TASKS, _assigned(step) + flaw, run.coordinator, (step.worker,))
+        for flaw in flaws if step.task in valid else [f", but the job has {_size(run)}"]:
+            yield _wrong_reply(req.VALID_TASKS, step, flaw)
 
 
 def early_reduce(run: Evidence) -> Iterator[Mistake]:
     """Find a reduce task that began before a map task had completed."""
     for step, task in _false_claims(run, "reduce_task", "map"):
-        sentence = f"{_assigned(step)}, {_although(run, task, step.now)}"
-        yield Mistake(req.MAPS_FIRST, sentence, run.coordinator, (step.worker,))
+        yield _wrong_reply(req.MAPS_FIRST, step, _although(run, task, step.now))
     maps = [call for call in run.calls if call.kind == "map"]
     if run.steps or not maps or any(call.name not in run.inputs for call in maps):
         return
@@ -61,30 +62,29 @@ def early_reduce(run: Evidence) -> Iterator[Mistake]:
         if is_needed and name not in finished:
             yield Mistake(
                 req.MAPS_FIRST,
-                f"a reduce task began at {begin:.1f} s, before the map of {name} had finished",
+                f"a reduce task began at {begin:.3f} s, before the map of {name} had finished",
             )
 
 
 def early_end(run: Evidence) -> Iterator[Mistake]:
     """Find a coordinator that exited, or replied `Exit`, before the job was complete."""
     ended, missing = exit_time(run.job.coordinator), run.missing()
-    exited = f"the coordinator exited at {ended:.1f} s"
+    exited = f"the coordinator exited at {ended:.3f} s"
     if ended < math.inf and not any(e.kind == "deliver" for e in run.events):
-        yield Mistake(req.STAYS, f"{exited}, before it had received a message", run.coordinator)
+        sentence = f"{exited}, before it had received a message. The job has {_size(run)}"
+        yield Mistake(req.STAYS, sentence, run.coordinator)
     if ended < math.inf and run.steps:
         is_reducing = any(step.sends("reduce_task") for step in run.steps)
+        decided = next((step.now for step in run.steps if step.sends("exit")), None)
+        if decided is not None:
+            decided = max((step.now for step in run.reports(decided)), default=decided)
         for task in filter(run.snapshots.absent, run.unreported("reduce")):
             requirement = req.COMPLETE_AT_EXIT if is_reducing else req.STAYS
-            yield Mistake(requirement, f"{exited}, {_although(run, task, ended)}", run.coordinator)
+            sentence = exited + _although(run, (*run.unreported("map"), task)[0], ended)
+            yield Mistake(requirement, sentence, run.coordinator, now=decided)
     for step, task in _false_claims(run, "exit", "reduce"):
         pending = (*run.unreported("map", step.now), task)[0]
-        yield Mistake(
-            req.STAYS,
-            f"the coordinator replied Exit to {step.worker} at {step.now:.1f} s, "
-            f"{_although(run, pending, step.now)}",
-            run.coordinator,
-            (step.worker,),
-        )
+        yield _wrong_reply(req.STAYS, step, _although(run, pending, step.now))
     if ended < math.inf and missing and not run.steps:
         reduced = {call.name for call in run.calls if call.kind == "reduce" and call.end <= ended}
         if reduced and (keys := count_words(run.contents).keys() - reduced):
@@ -116,25 +116,27 @@ def early_reassignment(run: Evidence) -> Iterator[Mistake]:
                 late = _lateness(run, report)
                 yield Mistake(
                     req.ACCEPTS_LATE_REPORTS if late else req.RUNS_ONCE,
-                    f"{_assigned(step)}, although {report.worker}'s report of that task had "
-                    f"already arrived at {report.now:.1f} s{late}",
+                    f"{_reply(step)}, although {report.worker}'s report of that task had "
+                    f"already arrived at {report.now:.3f} s{late}",
                     run.coordinator if run.has_unique_names else "",
                     (report.worker, step.worker),
+                    report.now if late else step.now,
                 )
             if held.worker == step.worker:
                 continue
             holders[step.task] = step
             if (age := step.now - held.now) < _TOO_EARLY:
-                sentence, culprit = (
-                    f"{_assigned(step)}, only {age:.1f} s after assigning it to {held.worker}",
-                    run.coordinator,
-                )
+                sentence = f"{_reply(step)}, only {age:.3f} s after assigning it to {held.worker}"
                 if (name := names.get(step.worker)) == names.get(held.worker):
-                    sentence = (
-                        f"{' and '.join(workers)} both sent the name {name!a:.60}, and {sentence}"
+                    shared = f"{' and '.join(workers)} both sent the name {name!a:.60}"
+                    yield Mistake(
+                        req.RUNS_ONCE, f"{shared}, and {sentence}", step.worker, workers, step.now
                     )
-                    culprit = step.worker
-                yield Mistake(req.RUNS_ONCE, sentence, culprit, workers)
+                first = next(s for s in run.steps if s.sends(*ASSIGNMENTS) and s.task == step.task)
+                sentence += f" (its first assignment was at {first.now:.3f} s)" * (
+                    first is not held
+                )
+                yield Mistake(req.RUNS_ONCE, sentence, run.coordinator, workers, step.now)
 
 
 def early_repeat(run: Evidence) -> Iterator[Mistake]:
@@ -159,7 +161,7 @@ def early_repeat(run: Evidence) -> Iterator[Mistake]:
             are_distinct = fields_of(greetings[first.node]) != fields_of(greetings[call.node])
             yield Mistake(
                 req.RUNS_ONCE,
-                f"the coordinator sent {call.name} to {first.node} and {call.node} only {age:.1f} "
+                f"the coordinator sent {call.name} to {first.node} and {call.node} only {age:.3f} "
                 "s apart, and both mapped it",
                 run.coordinator if are_distinct else "",
                 (first.node, call.node),
@@ -188,13 +190,10 @@ def withheld_task(run: Evidence) -> Iterator[Mistake]:
             for task in (
                 task for task in pending["map"] or pending["reduce"] if task not in current
             ):
-                yield Mistake(
-                    req.REASSIGNS if task in holders else req.PARALLEL,
-                    f"the coordinator replied Wait to {step.worker} at {step.now:.1f} s, "
-                    f"{_although(run, task, step.now, ends_phase=False)}",
-                    run.coordinator,
-                    (step.worker, holders.get(task, step).worker),
-                )
+                flaw = _although(run, task, step.now, with_reports=task not in holders)
+                if busy := [f"{t} on {w}" for t, w in current.items() if task not in holders]:
+                    flaw += f". In progress: {', '.join(busy[:3])}"
+                yield _wrong_reply(req.REASSIGNS if task in holders else req.PARALLEL, step, flaw)
 
 
 def abandoned_call(run: Evidence) -> Iterator[Mistake]:
@@ -208,7 +207,7 @@ def abandoned_call(run: Evidence) -> Iterator[Mistake]:
         if is_lost and heard[-1].now / 1e6 > call.begin + _OVERDUE:
             yield Mistake(
                 req.REASSIGNS,
-                f"{call.node} began {task} at {call.begin:.1f} s and never finished it, "
+                f"{call.node} began {task} at {call.begin:.3f} s and never finished it, "
                 "and no other worker took it over",
                 involved=(call.node,),
             )
@@ -223,24 +222,25 @@ def _false_claims(run: Evidence, type: str, kind: str) -> Iterator[tuple[Step, T
                 yield step, task
 
 
-def _although(run: Evidence, task: Task, now: float, ends_phase: bool = True) -> str:
-    """Describe an unreported task, and any report that could have been mistaken for its own."""
-    assigned = [step for step in run.steps if step.sends(*ASSIGNMENTS) and step.now <= now]
-    text = f"although it had not yet assigned {task}"
-    if own := [step for step in assigned if step.task == task]:
+def _although(run: Evidence, task: Task, now: float, with_reports: bool = True) -> str:
+    """Describe an unreported task, and the reports that the coordinator had received."""
+    text = f", although it had not yet assigned {task}"
+    if own := [s for s in run.steps if s.sends(*ASSIGNMENTS) and s.now <= now and s.task == task]:
         text = (
-            f"although it had received no report for {task}, "
-            f"which it had assigned to {own[-1].worker} at {own[-1].now:.1f} s"
+            f", although it had received no report for {task}, "
+            f"which it had assigned to {own[-1].worker} at {own[-1].now:.3f} s"
         )
-    reports, clues = run.reports(now), []
-    reducing = min((step.now for step in assigned if step.task.kind == "reduce"), default=now)
-    if late := [s for s in reports if s.task == Task("map", task.number) and s.now > reducing]:
-        clues.append(f"a late report for {late[0].task} had arrived at {late[0].now:.1f} s")
-    counts = Counter(step.task for step in reports if step.task.kind == task.kind)
-    if ends_phase and counts.total() >= len(run.tasks(task.kind)):
-        [(repeated, times)] = counts.most_common(1)
-        clues.append(f"it had received {times} reports for {repeated}")
-    return f"{text} ({', and '.join(clues)})" if clues else text
+    twins = [s for s in run.reports(now) if s.task == Task("map", task.number)]
+    if with_reports and twins and twins[-1].now > (run.start_of("reduce") or now):
+        text += f" (a late report for {twins[-1].task} had arrived at {twins[-1].now:.3f} s)"
+    tasks = [step.task for step in run.reports(now)]
+    names = [f"{t.kind} {t.number}" + " again" * (tasks.index(t) < n) for n, t in enumerate(tasks)]
+    listed = "..., " * (len(names) > _MAX_REPORTS) + ", ".join(names[-_MAX_REPORTS:])
+    return text + f". The job has {_size(run)}. Reports so far: {listed or 'none'}" * with_reports
+
+
+def _size(run: Evidence) -> str:
+    return f"{counted(len(run.inputs), 'map task')} and {counted(run.n_reduce, 'reduce task')}"
 
 
 def _lateness(run: Evidence, report: Step) -> str:
@@ -250,10 +250,16 @@ def _lateness(run: Evidence, report: Step) -> str:
     age = report.now - max((s.now for s in sent if s.worker == report.worker), default=report.now)
     if age < _TIMEOUT:
         return ""
-    text = f". That report was late: it came {age:.1f} s after the assignment to {report.worker}"
+    text = f". That report was late: it came {age:.3f} s after the assignment to {report.worker}"
     holder = sent[-1].worker
     return text if holder == report.worker else f"{text}, and {holder} had the task by then"
 
 
-def _assigned(step: Step) -> str:
-    return f"the coordinator assigned {step.task} to {step.worker} at {step.now:.1f} s"
+def _reply(step: Step) -> str:
+    is_task = step.sends(*ASSIGNMENTS)
+    action = f"assigned {step.task}" if is_task else f"replied {step.message.type.title()}"
+    return f"the coordinator {action} to {step.worker} at {step.now:.3f} s"
+
+
+def _wrong_reply(requirement: Requirement, step: Step, flaw: str) -> Mistake:
+    return Mistake(requirement, _reply(step) + flaw, step.message.src, (step.worker,), step.now)
