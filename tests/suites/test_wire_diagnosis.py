@@ -9,10 +9,13 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
+from autograder.report.failure_text import split_evidence
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import start
+from autograder.suites.lock import requirements as lock
 from autograder.testing import First, Kind, Requirement, is_request, suite_of
 from tests.helpers import run_on, write_root
+from tests.mutants.mutants import SOLUTIONS, apply, mutants_of
 
 SERVER, CLERK = "kv/server.py", "kv/clerk.py"
 GET = "return self._entries[request.key]"
@@ -22,11 +25,11 @@ SLEEP = "await __import__('asyncio').sleep"
 @pytest.mark.parametrize(
     ("file", "old", "new", "broken"),
     [
-        (SERVER, GET, "return GetOk('A', 1)", req.SAME_STRINGS),
-        (CLERK, "return entry.value", "return 'A'", req.SAME_STRINGS),
+        (SERVER, GET, "return GetOk('A', 1)", req.CURRENT_ENTRY),
+        (CLERK, "return entry.value", "return 'A'", req.CURRENT_ENTRY),
         (SERVER, GET, "raise PreconditionFailed('no')", req.DOCUMENTED_OUTCOME),
         (SERVER, GET, f"{SLEEP}(99)", req.SERVER_REPLIES),
-        (CLERK, "return entry.value, entry.version", f"{SLEEP}(99)", req.FINISHES),
+        (CLERK, "return entry.value, entry.version", f"{SLEEP}(99)", req.ENDS_AT_REPLY),
         # In the next three cases, the put raises Maybe.
         (SERVER, "return PutOk()", f"return {SLEEP}(0.3, PutOk())", req.SERVER_REPLIES),
         (SERVER, "request.version != version", "True", req.VERSION_CHECK),
@@ -65,7 +68,7 @@ FACTS = {
         SERVER,
         "if entry is None and",
         "self._entries.setdefault(request.key, GetOk('', 0))\n        if entry is None and",
-        "for this key: KeyDoesNotExist to c1's put",
+        "for this key:\nc1's put('x', 'a', 1): KeyDoesNotExist",
     ),
     "clients_race_on_one_key": (
         SERVER,
@@ -149,6 +152,8 @@ def test_message_has_the_decisive_fact_and_no_provoked_warning(test: str, tmp_pa
 
 READ = "if version and (await self.get(key))[1] != version: raise PreconditionFailed('no')"
 READS_FIRST = CLERK, "request = Put", f"{READ}\n        request = Put"
+FIVE_TRIES = CLERK, "TIMEOUT\n        while True", "TIMEOUT\n        for _ in range(5)"
+REPEATS_PUT = LOCK, "Failed:\n                return", f"Failed:\n                {SLEEP}(POLL)"
 GUESSES = (
     CLERK,
     "request = Put",
@@ -164,6 +169,15 @@ GUESSES = (
         (READS_FIRST, "doubt_ends_with_its_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
         (GUESSES, "lost_reply", Kind.SAFETY, req.OUTCOMES, "sent no Put"),
         ((LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"), "nested", Kind.PROGRESS, None, "changing hands"),
+        (
+            (LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"),
+            "pace",
+            Kind.COST,
+            lock.POLLING,
+            "that acquire returned",
+        ),
+        (FIVE_TRIES, "silent_server_is_not_hammered", Kind.PROGRESS, req.RETRIES, "1 to 5 each"),
+        (REPEATS_PUT, "nested", Kind.PROGRESS, lock.PROGRESS, "PreconditionFailed, 4"),
     ],
 )
 def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):
@@ -174,4 +188,13 @@ def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):
     path.write_text(path.read_text().replace(old, new))
     outcome = run_on(tmp_path, suite_of(lab)[f"test_{test}"], SEED, host="inline")
     assert (outcome.failure.kind, outcome.failure.rule) == (kind, rule)
-    assert fact in outcome.seen
+    assert fact in split_evidence(outcome.seen)[0]
+
+
+@pytest.mark.parametrize(
+    "test", ["busy_server", "clerks_of_one_node_are_apart", "server_is_heard_and_does_not_hear"]
+)
+def test_maybe_after_put_ok_passes_tests_of_other_subjects(test, tmp_path):
+    [mutant] = [each for each in mutants_of("kv") if each.name == "maybe_for_a_retry_that_is_done"]
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    assert run_on(root, suite_of("kv")[f"test_{test}"], SEED, host="inline").seen == ""

@@ -68,6 +68,8 @@ def expected_outcome(attempts: Sequence[Attempt], outcome: Any, reply: Any) -> s
     if attempts[-1] is Attempt.REPLIED:
         if reply is None and Attempt.REPLY_LOST in attempts:
             return "" if is_maybe else "Maybe, because the server rejected a retry"
+        if reply is None and is_maybe and Attempt.REQUEST_LOST in attempts:
+            return ""  # needless, but that is the subject of `test_lost_request`
         return "" if outcome == reply else "success, because the server accepted the last attempt"
     error = (
         outcome

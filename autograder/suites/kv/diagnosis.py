@@ -19,7 +19,7 @@ from autograder.suites.kv.server_audit import (
 )
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, most_serious
-from autograder.testing import Requirement, Verdict
+from autograder.testing import Cluster, NodeFault, Requirement, Verdict
 
 _DELAYS = {
     Symptom.OVERDUE: req.FINISHES,
@@ -32,27 +32,36 @@ _DELAYS = {
 def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     """Return the mistake behind a failed check, or None to keep the check's own record."""
     cluster = wire.cluster
-    symptom = error.symptom if isinstance(error, OperationFailed) else None
     clerks = [session.id for session in cluster.sessions if session.member.running]
     if slow := cites(error, req.ONE_REQUEST, req.PACE, req.LOSSY_PACE):
         return wire.blame_pace(slow, req.SERVER_REPLIES)
     history = [operation for operation in cluster.history if operation.client in clerks]
-    ended = [operation for operation in history if operation.returned is not None]
     if cites(error, req.RETRY_INTERVAL):  # a clerk that has given up is silent too
-        return _clerk_mistake(wire, ended)
+        return _clerk_mistake(wire, history) or _long_pause(wire, history)
+    if cites(error, req.REQUEST_RATE):
+        busiest = sorted(history, key=lambda operation: -len(Attempts(wire, operation).calls))
+        return _delay(wire, req.REQUEST_RATE, busiest)
     if cites(error, req.REJECTS_INVALID):
         return server_mistake(wire)
     if record_of(error) and not cites(error, req.LINEARIZABLE, req.DOCUMENTED_OUTCOME):
         return None
+    return _audit(wire, error, history)
+
+
+def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | None:
+    """Check both programs after a failure that cites no rule. `history` has no fake clerks."""
+    symptom = error.symptom if isinstance(error, OperationFailed) else None
+    clerks = {operation.client for operation in history}
     suspects = [operation for operation in evidence_of(error) if operation.client in clerks]
     delay = _DELAYS.get(symptom) if symptom else None
     if symptom is None and timed_out(error):
         suspects, delay = [each for each in history if each.returned is None], req.FINISHES
     mistakes = (
         _clerk_mistake(wire, suspects),
+        _long_pause(wire, (each for each in suspects if each.returned is None)),
         server_mistake(wire),
         _error_reply(wire, evidence_of(error)),
-        _clerk_mistake(wire, ended),
+        _clerk_mistake(wire, history),
     )
     if mistake := most_serious(mistakes):
         return mistake
@@ -62,7 +71,23 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         return None
     if symptom is Symptom.WRONG_VALUE and _is_inaccurate(wire):
         return Mistake(req.LINEARIZABLE)
-    return _extra_get(wire, suspects) or Mistake(req.DOCUMENTED_OUTCOME)
+    if not suspects:
+        return Mistake(req.DOCUMENTED_OUTCOME)
+    failed, attempts = suspects[0], Attempts(wire, suspects[0])
+    if failed.name == "put" and attempts.extra:  # a Get can absorb a fault meant for the Put
+        return Mistake(req.ONLY_PUT, str(attempts), failed.client)
+    return Mistake(req.DOCUMENTED_OUTCOME, str(attempts))
+
+
+def explain_result_type(cluster: Cluster, server: str, error: Exception) -> Exception | None:
+    """Add the attempts of an operation whose result has the wrong type, which leaves it pending."""
+    client = error.node if isinstance(error, NodeFault) and not error.traceback else ""
+    pending = [each for each in cluster.history if each.client == client and each.returned is None]
+    if len(pending) != 1:
+        return None
+    attempts = Attempts(Wire(cluster, server), pending[0])
+    broken = req.KEEPS_RETRYING if attempts.is_unanswered else req.DOCUMENTED_OUTCOME
+    return broken.broken(f"{error}\n{attempts}", pending, at_fault=client)
 
 
 def _is_inaccurate(wire: Wire) -> bool:
@@ -71,22 +96,18 @@ def _is_inaccurate(wire: Wire) -> bool:
     return check(history, VersionedStore).verdict is Verdict.FAIL
 
 
-def _extra_get(wire: Wire, suspects: list[Operation]) -> Mistake | None:
-    """Find a successful put that also sent a Get, which can absorb a fault meant for the Put."""
-    for put in (each for each in suspects if each.name == "put" and each.error is None):
-        if any(call.operation is put and call.body.type == "get" for call in wire.calls):
-            return Mistake(req.ONLY_PUT, f"For {put}, {put.client} also sent a Get.", put.client)
-    return None
+def _long_pause(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:
+    return most_serious(Attempts(wire, operation).long_pause() for operation in operations)
 
 
 def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> Mistake:
     if not suspects:
         return wire.blame_delay(requirement, req.SERVER_REPLIES, "")
     attempts = Attempts(wire, suspects[0])
-    if requirement is req.REQUEST_RATE and attempts.has_outcome:
-        requirement = req.FINISHES
+    if attempts.has_outcome and suspects[0].returned is None:
+        return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client)
     mistake = wire.blame_delay(requirement, req.SERVER_REPLIES, suspects[0].client)
-    return mistake._replace(proof=mistake.proof or str(attempts))
+    return mistake._replace(proof=mistake.proof or f"{attempts}{attempts.timing}")
 
 
 def _clerk_mistake(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:

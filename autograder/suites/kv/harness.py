@@ -3,20 +3,28 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from pathlib import Path
 
 from autograder.checkers import VersionedStore
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.diagnosis import find_mistake
+from autograder.suites.kv.diagnosis import explain_result_type, find_mistake
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
-from autograder.suites.support.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL, Clerk
+from autograder.suites.support.versioned_clerk import (
+    MAX_REQUEST_RATE,
+    MAX_RETRY_INTERVAL,
+    Clerk,
+    Result,
+)
 from autograder.suites.support.wire import explain_failures
 from autograder.testing import Cluster, Member, assert_linearizable
 
 RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the network heals
 OUTAGE = 20.0  # seconds for which the server is unreachable
+# The outcomes of a retried put that receives PutOk. Only `test_lost_request` rejects a needless Maybe.
+RETRIED = Result.APPLIED, Result.MAYBE
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"
 CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
@@ -34,6 +42,7 @@ class Store:
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
         explain_failures(cluster, server.id, find_mistake)
+        cluster.trace.diagnoses.append(partial(explain_result_type, cluster, server.id))
 
     @property
     def server(self) -> Member:

@@ -3,13 +3,15 @@
 from autograder.failure import INVARIANTS
 from autograder.testing import Kind, Requirement, Rule
 
+_ACCURACY = "the accuracy of reported outcomes"
+
 VERSIONS = Rule("kv", "Versions", 1)
 CONDITIONAL_PUTS = Rule("kv", "Conditional puts", 2)
 RETRIES = Rule("kv", "Retries", 3)
 MAYBE = Rule("kv", "Maybe", 4)
 STRINGS = Rule("kv", "Strings", 5)
 MEMORY = Rule("kv", "Memory", 6)
-OUTCOMES = Rule("kv", "Outcomes are accurate", section=INVARIANTS, guarantee="accurate outcomes")
+OUTCOMES = Rule("kv", "Outcomes are accurate", section=INVARIANTS, guarantee=_ACCURACY)
 READS = Rule("kv", "Reads are never stale", section=INVARIANTS)
 ONE_VALUE = Rule("kv", "Each version has one value", section=INVARIANTS)
 
@@ -39,8 +41,7 @@ RIGHT_REJECTION = Requirement(
 MISSING_KEY = Requirement(
     VERSIONS,
     Kind.SAFETY,
-    "A get raises KeyDoesNotExist if and only if no put of the key has succeeded. Neither a get "
-    "nor a rejected put creates a key.",
+    "A get raises KeyDoesNotExist if and only if no put of the key has succeeded.",
     "linearizability",
 )
 
@@ -55,17 +56,14 @@ CURRENT_ENTRY = Requirement(
 VERSION_CHECK = Requirement(
     CONDITIONAL_PUTS,
     Kind.SAFETY,
-    "A put succeeds if and only if it specifies the key's version, which is the number of the "
-    "key's successful puts.",
+    "A put succeeds if and only if it specifies the key's version, or 0 for a missing key. Each "
+    "successful put, and nothing else, adds 1 to the version.",
     "linearizability",
-)
-REJECTION_CHANGES_NOTHING = Requirement(
-    CONDITIONAL_PUTS, Kind.SAFETY, "A rejected put changes nothing.", "linearizability"
 )
 LAST_ACCEPTED_VALUE = Requirement(
     CONDITIONAL_PUTS,
     Kind.SAFETY,
-    "A successful put sets the value, and a rejected put leaves it unchanged.",
+    "A successful put sets the value, and a rejected put changes nothing.",
     "linearizability",
 )
 ATOMIC_WRITE = Requirement(
@@ -84,7 +82,7 @@ ONE_WINNER = Requirement(
 INDEPENDENT_KEYS = Requirement(
     STRINGS,
     Kind.SAFETY,
-    "An operation on one key affects no other key, however similar the keys are.",
+    "An operation on one key affects no other key.",
     "data integrity",
 )
 REJECTS_INVALID = Requirement(
@@ -117,6 +115,9 @@ FINISHES = Requirement(
     "The clerk retries at least every 5 s, waits long enough for each reply, and ends the "
     "operation at a result or a rejection.",
 )
+ENDS_AT_REPLY = Requirement(
+    RETRIES, Kind.PROGRESS, "An operation ends once it has received a result or a rejection."
+)
 OWN_SERVER = Requirement(
     RETRIES, Kind.PROGRESS, "Each clerk sends its requests to the server that it was created with."
 )
@@ -147,21 +148,22 @@ PACE = Requirement(
 LOSSY_PACE = Requirement(
     RETRIES,
     Kind.COST,
-    "If every tenth message is lost, a clerk completes 3 operations every 2 s, even after an outage.",
+    "If every tenth message is lost, a clerk completes 3 operations every 2 s, so each "
+    "operation's first retries come within 1 s.",
 )
 MAYBE_AFTER_RETRY = Requirement(
     MAYBE,
     Kind.SAFETY,
     "If one attempt at a put has no reply and another is rejected, the clerk raises Maybe, "
     "because it can't tell whether the put was applied.",
-    "accurate outcomes",
+    _ACCURACY,
 )
 OPEN_AFTER_UNAVAILABLE = Requirement(
     MAYBE,
     Kind.SAFETY,
     "A put never raises Unavailable after an attempt that had no reply, because that attempt may "
     "have been applied.",
-    "accurate outcomes",
+    _ACCURACY,
 )
 NO_MAYBE_FOR_GET = Requirement(MAYBE, Kind.DEVIATION, "A get never raises Maybe.")
 NO_MAYBE_AFTER_SUCCESS = Requirement(
@@ -170,22 +172,23 @@ NO_MAYBE_AFTER_SUCCESS = Requirement(
 NO_MAYBE_WITHOUT_RETRY = Requirement(
     MAYBE,
     Kind.DEVIATION,
-    "A put that was sent once and rejected raises the server's error and not Maybe, whatever has "
-    "happened to other operations.",
+    "A put that was sent once and rejected raises the server's error, and not Maybe.",
 )
-SAME_PUT = Requirement(
+NO_OTHER_ERROR = Requirement(
+    MAYBE, Kind.DEVIATION, "If a retry receives PreconditionFailed, the put raises Maybe."
+)
+SAME_REQUEST = Requirement(
     OUTCOMES,
     Kind.SAFETY,
-    "Every attempt at a put has the caller's key, value and version, so that the put is applied "
-    "at most once.",
-    "at-most-once puts",
+    "Every attempt at an operation sends exactly the caller's arguments.",
+    _ACCURACY,
 )
 REPORTS_REPLY = Requirement(
     OUTCOMES,
     Kind.SAFETY,
-    "A put reports success or a rejection only if the server has sent that reply to one of its "
-    "own requests.",
-    "accurate outcomes",
+    "A put returns normally if and only if it has received PutOk, and raises only a rejection "
+    "that it has received.",
+    _ACCURACY,
 )
 FRESH_READ = Requirement(
     READS,

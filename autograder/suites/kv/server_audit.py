@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from collections import defaultdict
 from collections.abc import Iterator
+from difflib import SequenceMatcher
 from itertools import groupby, takewhile
 from typing import NamedTuple
 
 from autograder.checkers import Operation, VersionedStore, check
 from autograder.checkers.history import format_call, short
+from autograder.checkers.labels import counted
 from autograder.suites.kv import requirements as req
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, most_serious
@@ -45,6 +48,11 @@ def is_documented(request: Body, reply: Body) -> bool:
     """Return whether the handout has this kind of reply for this kind of request."""
     codes = {"get": (None, MISSING), "put": (None, MISSING, MISMATCH)}
     return reply.code in codes.get(request.type, ())
+
+
+def is_plain(text: str) -> bool:
+    """Return whether a string is so ordinary that its form cannot explain a failure."""
+    return re.fullmatch(r"\d|[a-z][a-z\d]{0,8}( [a-z\d.]{1,9}){0,3}", text) is not None
 
 
 def server_mistake(wire: Wire) -> Mistake | None:
@@ -139,20 +147,28 @@ def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
             why = f"while it was still handling {rival.sender}'s {describe_request(rival.body)}"
     what = f"{describe_reply(reply)} to {call.sender}'s {describe_request(request)}"
     proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply, named)}"
-    return Mistake(broken, proof, wire.server)
+    return Mistake(broken, proof, wire.server, call.answered)
 
 
 def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -> str:
-    """List the last requests before a wrong reply, except `named`: those for its key, if any."""
+    """List the last requests before a wrong reply, except `named`, for the most similar key."""
     earlier = [*takewhile(lambda pair: pair[1] is not wrong, wire.replies)]
-    same_key = [pair for pair in earlier if pair[0].body.key == call.body.key]
+    keys, key = dict.fromkeys(other.body.key for other, _ in earlier), call.body.key
+    if keys and key not in keys:
+        start = key[:50].lower()
+        key = max(keys, key=lambda k: SequenceMatcher(None, k[:50].lower(), start).ratio())
     texts = (
-        f"{describe_reply(reply)} to {other.sender}'s {describe_request(other.body)}"
-        for other, reply in same_key or earlier
-        if other is not named
+        f"\n{other.sender}'s {describe_request(other.body)}: {describe_reply(reply)}"
+        for other, reply in earlier
+        if other is not named and other.body.key == key
     )
-    shown = "; then ".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
-    return shown and f"\nBefore that, for {'this key' if same_key else 'other keys'}: {shown}."
+    shown = "".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
+    since = takewhile(lambda pair: pair[0].body.key != key, reversed(earlier))
+    if shown and key == call.body.key and (puts := sum(r.type == "put_ok" for _, r in since)):
+        shown += f"\nThen it accepted {counted(puts, 'put')} of other keys."
+    return (
+        shown and f"\nBefore that, for {'this' if key == call.body.key else 'another'} key:{shown}"
+    )
 
 
 def _broken_by_put(request: Body, reply: Body, past: _Past) -> Requirement:
@@ -167,7 +183,7 @@ def _broken_by_get(reply: Body, past: _Past) -> Requirement:
     if reply.code is not None:
         return req.SAME_STRINGS if values[-1:] == [""] else req.MISSING_KEY
     if reply.value in past.rejected and reply.value not in values[-2:]:
-        return req.REJECTION_CHANGES_NOTHING
+        return req.LAST_ACCEPTED_VALUE
     if not values:
         is_confused = reply.version and reply.value in past.others
         return req.INDEPENDENT_KEYS if is_confused else req.MISSING_KEY
@@ -175,18 +191,18 @@ def _broken_by_get(reply: Body, past: _Past) -> Requirement:
         return req.CURRENT_ENTRY
     if reply.value in past.rejected[-1:]:
         return req.LAST_ACCEPTED_VALUE
-    return req.CURRENT_ENTRY if reply.value in values else req.SAME_STRINGS
+    if reply.value in values or (is_plain(values[-1]) and reply.value not in past.others):
+        return req.CURRENT_ENTRY
+    return req.SAME_STRINGS
 
 
 def _describe_past(reply: Body, past: _Past) -> str:
-    text, version = "although it had accepted no put of that key", len(past.puts)
-    if past.puts:
-        value = past.puts[-1].body.value
-        text = f"although the key's last accepted put had the value {short(value)}"
-        if value != reply.value and short(value) == short(reply.value):
-            text += f", with {len(value):,} characters (the reply has {len(reply.value):,})"
-    if reply.type == "get_ok" and reply.value in past.rejected:
-        text += f". It had also rejected a put of {short(reply.value)}"
-    if past.puts or past.others:
+    if not past.puts:
+        return "although it had accepted no put of that key"
+    value, version = past.puts[-1].body.value, len(past.puts)
+    text = f"although its accepted puts give the key {short(value)} with version {version}"
+    if value != reply.value and short(value) == short(reply.value):
+        text += f" ({len(value):,} characters; the reply has {len(reply.value):,})"
+    if past.others and reply.version != version:
         text += f". Accepted puts: {version} of this key, {version + len(past.others)} of all keys"
     return text

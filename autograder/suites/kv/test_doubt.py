@@ -97,7 +97,7 @@ class OvertakenByRetry:
 
 
 @points(2)
-@enforces(4)
+@enforces(2, 4)
 async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
     """A retried put of a missing key raises `KeyDoesNotExist` or `Maybe`, and doesn't create the key."""
     store = await start_clerks(cluster)
@@ -112,7 +112,7 @@ async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(3, 4)
+@enforces(2, 3, 4)
 async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     """Each put of a clerk has its own outcome, even if another put is equal to it or was retried."""
     store = await start_clerks(cluster)
@@ -169,7 +169,8 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
     results = sorted(put.result().value for put in puts)
     expected = sorted(result.value for result in (Result.APPLIED, Result.MAYBE))
     req.DOCUMENTED_OUTCOME.check(
-        results == expected,
+        results == expected
+        or ({*results} == {Result.MAYBE.value} and store.requests("put_ok") == 2),
         f"of two puts with the same version, one {' and one '.join(results)}; "
         "expected one to succeed and the other to raise Maybe",
     )

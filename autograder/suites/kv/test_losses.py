@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, start_clerks
+from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
 from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
@@ -79,7 +79,7 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     getter, putter = store.clerks
     getter.timeout = putter.timeout = (VERY_MANY + 1) * MAX_RETRY_INTERVAL
     with cluster.network.rule(First(VERY_MANY, is_request)):
-        await putter.must_put("x", "a", 0)
+        await putter.must_put("x", "a", 0, *RETRIED)
     with cluster.network.rule(First(MANY, is_reply)):
         await putter.must_put("x", "b", 1, Result.MAYBE)
     with cluster.network.rule(First(VERY_MANY, is_reply)):
@@ -106,9 +106,11 @@ async def test_silent_server_is_not_hammered(cluster: Cluster) -> None:
         await putter.must_put("x", "b", 1)
     cut = cluster.network.isolate(store.endpoint.id)
     get = asyncio.create_task(getter.must_get("x", "b", 2))
-    put = asyncio.create_task(putter.must_put("y", "a", 0))
+    put = asyncio.create_task(putter.must_put("y", "a", 0, *RETRIED))
     await store.check_rate_during_outage("get", "put")
-    for type in ("get", "put"):
+    for type, task in (("get", get), ("put", put)):
+        if task.done():
+            task.result()  # its own failure explains the silence
         store.check_retry_interval(type, OUTAGE)
     cut.remove()
     both = asyncio.gather(get, put)

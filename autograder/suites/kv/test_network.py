@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from random import Random
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_clerks, start_server
+from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start, start_clerks, start_server
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Result, random_updates
 from autograder.testing import (
@@ -123,7 +123,7 @@ async def test_far_server(cluster: Cluster) -> None:
         with cluster.network.rule(slow, what=f"the next {DELAYED} messages take {seconds:g} s"):
             result = await clerk.must_put("x", "refused", 0, Result.REJECTED, Result.MAYBE)
         if result is Result.MAYBE and store.requests("put") == before + 1:
-            raise req.NO_MAYBE_WITHOUT_RETRY.broken(
+            raise req.DOCUMENTED_OUTCOME.broken(
                 f"{clerk.id}: its put was sent once and raised Maybe; expected PreconditionFailed",
                 [clerk.session.last],
             )
@@ -156,7 +156,7 @@ async def test_server_is_heard_and_does_not_hear(cluster: Cluster) -> None:
     store = await start(cluster, clerks=2)
     one, two = store.clerks
     cut = cluster.network.cut({one.member.id}, {store.server.id})
-    put = asyncio.create_task(one.must_put("x", "a", 0))
+    put = asyncio.create_task(one.must_put("x", "a", 0, *RETRIED))
     await asyncio.sleep(3)
     await two.must_miss("x")
     cut.remove()

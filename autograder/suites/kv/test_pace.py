@@ -7,7 +7,7 @@ import itertools
 from collections.abc import Awaitable, Callable
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, start
+from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start
 from autograder.suites.support.versioned_clerk import Result
 from autograder.testing import Cluster, enforces, points, rules, within
 
@@ -32,10 +32,8 @@ async def test_one_request_is_enough(cluster: Cluster) -> None:
         await clerk.must_get("x", str(version), version + 1)
     gets, puts = store.requests("get"), store.requests("put")
     req.ONE_REQUEST.check(
-        gets <= OPERATIONS, f"{OPERATIONS} gets took {gets} requests; expected one each"
-    )
-    req.ONE_REQUEST.check(
-        puts <= OPERATIONS, f"{OPERATIONS} puts took {puts} requests; expected one each"
+        max(gets, puts) <= OPERATIONS,
+        f"{OPERATIONS} gets and {OPERATIONS} puts together sent {gets} Get and {puts} Put requests",
     )
     store.check()
 
@@ -66,7 +64,7 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
     getter, putter = store.clerks
     await putter.must_put("x", "a", 0)
     with cluster.network.isolate(store.server.id):
-        both = asyncio.gather(getter.must_get("x", "a", 1), putter.must_put("y", "0", 0))
+        both = asyncio.gather(getter.must_get("x", "a", 1), putter.must_put("y", "0", 0, *RETRIED))
         await asyncio.sleep(OUTAGE)
     await within(RECOVERY_LIMIT, both, "both operations return after the partition heals")
     for clerk in store.clerks:
@@ -80,7 +78,7 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
     )
     req.LOSSY_PACE.check(
         min(gets, puts) >= SECONDS * MIN_LOSSY_RATE,
-        f"after an outage, one clerk completed {gets} gets in {SECONDS:g} s, and another {puts} puts; "
+        f"one clerk completed {gets} gets in {SECONDS:g} s, and another {puts} puts; "
         f"expected at least {SECONDS * MIN_LOSSY_RATE:g} each",
     )
     store.check()

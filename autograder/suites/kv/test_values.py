@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, start_clerks, start_server
+from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start_clerks, start_server
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, First, enforces, is_request, points
@@ -110,7 +110,7 @@ async def test_clerk_changes_no_text(cluster: Cluster) -> None:
         await two.must_get(key, value, 1)
     one.timeout = RECOVERY_LIMIT
     with cluster.network.rule(First(1, is_request), what="the next request is lost"):
-        await one.must_put("large", "\n" * MIB, 0)
+        await one.must_put("large", "\n" * MIB, 0, *RETRIED)
     await two.must_get("large", "\n" * MIB, 1)
     store.check()
 

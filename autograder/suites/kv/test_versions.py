@@ -56,6 +56,7 @@ async def test_missing_key(cluster: Cluster) -> None:
 
 
 @points(3)
+@enforces(1)
 @enforces(section="What must always hold")
 async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
     """A get returns the latest value that any client put, even if its clerk has an earlier get pending."""

@@ -13,9 +13,10 @@ from autograder.catalog import SUITES
 from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.diagnosis import Cause, find_mistake
+from autograder.suites.lock.diagnosis import Audit, Cause, describe, find_mistake
 from autograder.suites.support.fake_store import FakeStore
-from autograder.suites.support.wire import Mistake, Wire, explain_failures
+from autograder.suites.support.last_requests import describe_requests
+from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import (
     Cluster,
     Member,
@@ -66,9 +67,10 @@ class Client:
         try:
             return await self._session.invoke(operation, name, type=type)
         except RPCError as error:
+            method = "acquire or release" if operation.endswith("_in_vain") else operation
             raised = "Maybe" if error.code == MAYBE else error.__class__.__name__
             raise self._handles_errors.broken(
-                f"{self.id}'s {operation} of the {self._kind} {short(name)} raised {raised} ({error}); "
+                f"{self.id}'s {method} of the {self._kind} {short(name)} raised {raised} ({error}); "
                 f"expected the {self._kind} to handle the clerk's exceptions",
                 [self._session.last],
                 at_fault=self.id,
@@ -241,6 +243,17 @@ def last_acquire(cluster: Cluster, client: Client, name: str) -> Operation:
 
 def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     """Return the mistake behind a failure. A wait for a busy lock does not break rule 2."""
+    if cites(error, req.PACE):
+        return Mistake(req.PACE, Audit(wire, _REQUIREMENTS).slowest_turn())
+    if cited := cites(
+        error, req.HANDLES_ERRORS, req.RELEASE_RETURNS, req.REQUEST_RATE, req.KEEPS_POLLING
+    ):
+        name = "release" if cited is req.RELEASE_RETURNS else "acquire"
+        pending = (o for o in wire.cluster.history if o.name == name and o.returned is None)
+        if failed := next(iter(evidence_of(error) or pending), None):
+            is_certain = evidence_of(error) or wire.server not in wire.cluster.members
+            requests = describe_requests(wire, failed, describe(failed))
+            return Mistake(cited, requests, failed.client if is_certain else "")
     mistake = find_mistake(_REQUIREMENTS, wire, error)
     if mistake is None or mistake.requirement is not req.ACQUIRES:
         return mistake
@@ -252,7 +265,8 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
     if not busy or overdue - busy:
         return mistake
-    return Mistake(req.FINISHES, f"The lock was still changing hands. {mistake.proof}".strip())
+    turn = mistake.proof and (Audit(wire, _REQUIREMENTS).slowest_turn() or mistake.proof)
+    return Mistake(req.FINISHES, f"The lock was still changing hands. {turn}".strip())
 
 
 async def start(

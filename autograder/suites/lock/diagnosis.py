@@ -8,7 +8,7 @@ from __future__ import annotations
 import enum
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
-from itertools import takewhile
+from itertools import pairwise, takewhile
 from typing import NamedTuple
 
 from autograder.checkers import MAYBE, Operation
@@ -23,6 +23,12 @@ _SETTLED = 2_000_000  # microseconds in which a client should have acted on a re
 _PROMPT = 1_000  # microseconds in which a server replies unless it waits
 # The microseconds after which each of these operations cancels its acquire.
 _CANCELED = {"wait_in_vain": 100_000, "acquire_in_vain": 50_000}
+_PHASES = (
+    "until that acquire returned",
+    "more until the test called release",
+    "more until the release's put arrived",
+    "more until the put of a waiting client arrived",
+)
 
 
 class Cause(enum.Enum):
@@ -73,12 +79,13 @@ class Write(NamedTuple):
             outcome += " and raised Maybe"
         if self.is_late and self.operation.name in ("acquire", "release"):
             outcome += f" after that {self.operation.name} had already returned"
-        sender = _describe(self.operation)
+        sender = describe(self.operation)
         if self.precedes_cancel:
             sender = self.operation.client  # in its acquire, or in the release that follows it
+        key = "" if (self.body.key,) == self.operation.args else f" of key {brief(self.body.key)}"
         return (
-            f"{sender} put {brief(self.body.value)} on version {self.body.version} "
-            f"of the key {short(self.body.key)} at {self.now / 1e6:.4f} s, which was {outcome}"
+            f"{sender} put {brief(self.body.value)} on version {self.body.version}{key} "
+            f"at {self.now / 1e6:.4f} s, which was {outcome}"
         )
 
 
@@ -120,20 +127,18 @@ class Audit:
                 return self._unearned(acquire, other)
         writes = (_of(acquire, self._applied)[-1] for acquire in (first, second))
         earlier, later = sorted(writes, key=lambda write: write.now)
-        is_gone = not self._is_running(earlier.operation)
-        cause = Cause.HOLDER_GONE if is_gone else Cause.OVERWRITTEN
-        is_next = (later.body.key, later.body.version) == (
-            earlier.body.key,
-            earlier.body.version + 1,
+        owner, taker = earlier.operation, later.operation
+        if earlier.body.key != later.body.key:
+            keys = " and ".join(short(write.body.key) for write in (earlier, later))
+            return self._blame(Cause.OVERWRITTEN, f"Their last puts had different keys: {keys}")
+        cause = Cause.OVERWRITTEN if self._is_running(owner) else Cause.HOLDER_GONE
+        if later.body.version != earlier.body.version + 1:
+            return self._blame(cause, str(earlier), shown=taker)
+        proof = (
+            f"{taker.client} overwrote {brief(earlier.body.value)}, which {owner.client} had stored "
+            f"{(later.now - earlier.now) / 1e6:.3f} s earlier"
         )
-        if is_next:
-            waited = (later.sent - later.operation.invoked) / 1e6
-            proof = (
-                f"{earlier}. {later.operation.client} overwrote it at {later.now / 1e6:.4f} s, "
-                f"after trying for {waited:.3f} s"
-            )
-            return self._blame(cause, proof, later.operation)
-        return self._blame(cause, f"{earlier}. Then {later}", shown=later.operation)
+        return self._blame(cause, proof, taker)._replace(moment=later.sent)
 
     def _intrusion(self, holder: Operation, until: int) -> Mistake | None:
         """Find a put by anything but an acquire that replaced the holder's value up to `until`."""
@@ -154,16 +159,15 @@ class Audit:
                 return None  # the previous holder may free the lock or hand it over
         causes = {"release": Cause.FOREIGN_RELEASE, "forget": Cause.HOLDER_GONE}
         proof = f"While {holder.client} was the holder, {write}"
-        if own and culprit.client != holder.client:
-            value = own[-1].body.value
-            if any(
-                (w.operation.client, w.body.value) == (culprit.client, value) for w in self._writes
-            ):
-                proof += f". {holder.client} and {culprit.client} both put {brief(value)}"
+        values = {w.body.value for w in self._writes if w.operation.client == culprit.client}
+        if own and culprit.client != holder.client and own[-1].body.value in values:
+            proof += f". {holder.client} and {culprit.client} both put {brief(own[-1].body.value)}"
         if write.precedes_cancel:
             return self._blame(Cause.OVERWRITTEN, proof, culprit)
         if puts[0] is not write and puts[0].maybe and not puts[0].retried:
             proof += ". Its earlier put had raised Maybe, but had been applied too"
+        elif culprit.name == "release" and not released:
+            proof += self._previous_call(culprit)
         return self._blame(causes.get(culprit.name, Cause.CANCELED), proof, culprit)
 
     def _unearned(self, acquire: Operation, other: Operation) -> Mistake:
@@ -176,17 +180,24 @@ class Audit:
             return self._blame(Cause.SAME_VALUE, proof, acquire)
         if puts and puts[-1].is_late:
             return self._blame(Cause.NO_PUT, str(puts[-1]), acquire)
-        if puts and calls[-1].body.type == "put":
-            cause = Cause.TRUSTED_MAYBE if puts[-1].maybe else Cause.NO_PUT
-            return self._blame(
-                cause, f"{puts[-1]}. It then returned without another request", acquire
-            )
-        proof = f"{_describe(acquire)} returned without an applied put"
-        if puts:
-            proof = f"{puts[-1]}. It returned without an applied put"
-        if calls and (reply := calls[-1].reply_during(acquire)) and reply.value in values:
+        if not calls:
+            proof = f"{describe(acquire)} returned without a request{self._previous_call(acquire)}"
+            return self._blame(Cause.NO_PUT, proof, acquire)
+        if puts and puts[-1].maybe and calls[-1].body.type == "put":
+            proof = f"{puts[-1]}. It then returned without another request"
+            return self._blame(Cause.TRUSTED_MAYBE, proof, acquire)
+        proof = f"{acquire.client}'s acquire returned "
+        proof += "although its put was not applied" if puts else "without sending a put"
+        if (reply := calls[-1].reply_during(acquire)) and reply.value in values:
             proof += f", after reading {brief(reply.value)}, which {other.client} had stored"
         return self._blame(Cause.NO_PUT, proof, acquire)
+
+    def _previous_call(self, operation: Operation) -> str:
+        earlier = takewhile(lambda each: each is not operation, self._wire.cluster.history)
+        own = [o for o in earlier if (o.client, o.args) == (operation.client, operation.args)]
+        if all(each.name == "release" for each in own):
+            return f". {operation.client} had not called acquire before"
+        return f". The object's previous call was {describe(own[-1])}"
 
     def long_wait(self) -> Mistake | None:
         """Explain why an acquire has missed its deadline."""
@@ -195,28 +206,44 @@ class Audit:
         if not (waiters := [*filter(self._is_running, pending)]):
             return None
         waiter = waiters[-1]
-        calls = [call for call in self._wire.calls if call.operation is waiter]
-        if not calls:
-            return self._blame(Cause.STILL_WAITING, f"{_describe(waiter)} has sent no request")
-        writes = [write for write in self._applied if write.body.key == calls[-1].body.key]
-        proof = f"{waiter.client} has waited for {(now - waiter.invoked) / 1e6:.3f} s"
-        puts, changed = _of(waiter, self._writes), writes[-1].now if writes else 0
-        if puts and not puts[-1].applied and puts[-1].now >= changed:
-            proof = f"{puts[-1]}. {proof}"
-        if not writes:
+        requests = [call.body for call in self._wire.calls if call.operation is waiter]
+        if not requests:
+            return self._blame(Cause.STILL_WAITING, f"{describe(waiter)} has sent no request")
+        key = ([each for each in requests if each.type == "get"] or requests)[-1].key
+        if not (writes := [write for write in self._applied if write.body.key == key]):
+            proof = f"No put has created the key {short(key)}"
             return self._blame(Cause.STILL_WAITING, proof, shown=waiter)
         if all(write.operation.args != waiter.args for write in writes):
-            proof = f"{writes[-1]}. {_describe(waiter)} reads the same key"
-            return self._blame(Cause.SHARED_KEY, proof, waiter)
+            both = f"{describe(writes[-1].operation)} and {describe(waiter)}"
+            return self._blame(Cause.SHARED_KEY, f"{both} use the same key {short(key)}", waiter)
         last = [write for write in writes if write.operation.args == waiter.args][-1]
         # Leases that their owners do not recognize expire and replace each other.
         ignored = [*takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes))]
         if ignored and now - ignored[-1].now > _SETTLED:
             return self._unclaimed(ignored[::-1])
-        if len(writes) > 1 and last is writes[-1] and last.body.value == writes[-2].body.value:
-            proof = f"That put left the value unchanged. {proof}"
-        proof = f"The last change: {last}. {proof}"
+        proof = (
+            f"The key last changed at {last.now / 1e6:.3f} s: {describe(last.operation)} stored "
+            f"{brief(last.body.value)} as version {last.found + 1}"
+        )
+        if last.operation in waiters:
+            waiter, proof = last.operation, f"{proof}, but has still not returned"
+        elif len(writes) > 1 and last is writes[-1] and last.body.value == writes[-2].body.value:
+            proof += ", which left the value unchanged"
         return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof, shown=waiter)
+
+    def slowest_turn(self) -> str:
+        """Describe the longest time from one holder's put to the next holder's put."""
+        writes = sorted(self._applied, key=lambda write: write.body.key)
+        turns = [
+            (took.now, took.operation.returned, freed.operation.invoked, freed.now, after.now)
+            for took, freed, after in zip(writes, writes[1:], writes[2:], strict=False)
+            if took.operation.returned and self._held(freed.operation) is took.operation
+            if took.body.key == after.body.key and after.operation.invoked <= freed.now
+        ]
+        times = max(turns, key=lambda t: t[1] - t[0] + t[4] - t[2], default=())
+        spans = zip(pairwise(times), _PHASES, strict=False)
+        lines = "".join(f"\n{(end - start) / 1e6:.3f} s {phase}" for (start, end), phase in spans)
+        return lines and f"In the slowest turn, these times passed after the winning put:{lines}"
 
     def _unclaimed(self, writes: list[Write]) -> Mistake:
         """Explain consecutive applied puts that raised Maybe, whose acquires are all still waiting."""
@@ -240,7 +267,7 @@ class Audit:
         for release in cluster.history:
             if release.returned is not None and self._held(release) is writer:
                 puts = _of(release, self._writes)
-                proof = f"{_describe(release)} returned, but the store has received no put from it"
+                proof = f"{describe(release)} returned, but the store has received no put from it"
                 return self._blame(Cause.NOT_FREED, str(puts[-1]) if puts else proof, release)
         return None
 
@@ -262,8 +289,9 @@ class Audit:
         # The wire does not show the outcomes that the student's clerk has reported to the lock.
         at_fault = culprit.client if culprit and not _is_own_store(self._wire) else ""
         shown = culprit or shown
-        requests = describe_requests(self._wire, shown, _describe(shown)) if shown else ""
-        return Mistake(self._requirements[cause], f"{proof}.\n{requests}".strip(), at_fault)
+        requests = describe_requests(self._wire, shown, describe(shown)) if shown else ""
+        moment = culprit.returned if culprit else None
+        return Mistake(self._requirements[cause], f"{proof}.\n{requests}".strip(), at_fault, moment)
 
 
 def find_mistake(
@@ -334,7 +362,8 @@ def _of(operation: Operation, writes: list[Write]) -> list[Write]:
     return [write for write in writes if write.operation is operation]
 
 
-def _describe(operation: Operation) -> str:
+def describe(operation: Operation) -> str:
+    """Name an operation in the student's terms, such as "c1's acquire of 'a'"."""
     names = dict.fromkeys(_CANCELED, "canceled acquire") | {"forget": "discarded Lock"}
     name = names.get(operation.name, operation.name)
     return f"{operation.client}'s {name} of {', '.join(map(short, operation.args))}"

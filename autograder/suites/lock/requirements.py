@@ -14,20 +14,19 @@ HOLDER_ID = Rule("lock", "The stored value identifies the holder", section=INVAR
 ONE_HOLDER = Requirement(
     MUTUAL_EXCLUSION,
     Kind.SAFETY,
-    "No client acquires a lock until its holder has called release, however long that takes.",
+    "No client acquires a lock until its holder has called release.",
     "mutual exclusion",
 )
 WINS_FIRST = Requirement(
     MUTUAL_EXCLUSION,
     Kind.SAFETY,
-    "An acquire returns only once the store names it as the holder, by an ID that no other Lock "
-    "object has.",
+    "An acquire returns only once the store names this Lock object, and no other, as the holder.",
     "mutual exclusion",
 )
 INDEPENDENT_NAMES = Requirement(
     MUTUAL_EXCLUSION,
     Kind.PROGRESS,
-    "Locks with different names never block each other, however similar the names are.",
+    "Locks with different names never block each other.",
 )
 ACQUIRES = Requirement(
     PROGRESS,
@@ -99,7 +98,7 @@ IDLE_RELEASE = Requirement(
 RELEASE_RETURNS = Requirement(
     RELEASE,
     Kind.PROGRESS,
-    "A release returns once this object no longer holds the lock, even if another client holds it.",
+    "A release returns within 5 s, plus the time that the store takes.",
 )
 REQUEST_RATE = Requirement(
     POLLING, Kind.COST, "A waiting client sends the store at most 200 requests in any second."

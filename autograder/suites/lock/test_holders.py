@@ -64,7 +64,7 @@ async def test_killed_holder(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(5)
+@enforces(2, 5)
 async def test_killed_after_the_release(cluster: Cluster) -> None:
     """A lock is free once `release` has returned, even if the client crashes a moment later."""
     sections = await start(cluster, FakeStore(cluster), clients=2)

@@ -65,7 +65,7 @@ async def test_many_clients(cluster: Cluster) -> None:
 
 
 @points(4)
-@enforces(1)
+@enforces(1, 2)
 async def test_nested(cluster: Cluster) -> None:
     """A client can hold two locks at once, and releasing one doesn't release the other."""
     sections = await start(cluster, FakeStore(cluster), clients=4)
@@ -111,7 +111,7 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
 
 
 @points(4)
-@enforces(1)
+@enforces(1, 2)
 async def test_names_are_independent(cluster: Cluster) -> None:
     """A held lock doesn't block locks with other names, however similar the names are."""
     store = FakeStore(cluster)

@@ -71,7 +71,7 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
 
 
 @points(6)
-@enforces(3)
+@enforces(2, 3)
 @enforces(section="What must always hold")
 async def test_acquire_was_done(cluster: Cluster) -> None:
     """A client whose put was applied but raised `Maybe` holds the lock and can release it."""
@@ -102,7 +102,7 @@ async def test_acquire_was_refused(cluster: Cluster) -> None:
 
 
 @points(6)
-@enforces(3, 5)
+@enforces(2, 3, 5)
 async def test_release_was_done(cluster: Cluster) -> None:
     """After a release whose put was applied but raised `Maybe`, any client can acquire the lock again."""
     store = FakeStore(cluster)
@@ -117,7 +117,7 @@ async def test_release_was_done(cluster: Cluster) -> None:
 
 
 @points(6)
-@enforces(3)
+@enforces(3, 5)
 @enforces(section="What must always hold")
 async def test_release_is_late(cluster: Cluster) -> None:
     """A `release` whose put raises `Maybe` doesn't free a lock that another client has since acquired."""

@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from itertools import groupby
+from collections import defaultdict
 
 from autograder.checkers import Operation
 from autograder.suites.support.wire import Call, Wire
 
 _MAX_LINES = 4
+_SILENCE = 300_000  # microseconds without a request that a message mentions
 
 
 def brief(value: str) -> str:
@@ -17,23 +18,32 @@ def brief(value: str) -> str:
 
 
 def describe_requests(wire: Wire, operation: Operation, name: str = "") -> str:
-    """List the last requests with their times since the call, or return "" if there are none."""
-    calls = [call for call in wire.calls if call.operation is operation]
+    """List the last different requests with their times since the call, or return "" for none."""
+    if not (calls := [call for call in wire.calls if call.operation is operation]):
+        return ""
     has_keys = len({call.body.key for call in calls}) > 1
-    lines = []
-    for text, group in groupby(calls, lambda call: _exchange(call, has_keys)):
-        times = [f"+{(call.sent - operation.invoked) / 1e6:.3f}" for call in group]
-        repeats = f", {len(times)} times until {times[-1]} s" if len(times) > 1 else ""
-        lines.append(f"{times[0]} s {text}{repeats}")
+    last, is_waiting = calls[-1], operation.returned is None
+    if is_waiting and not last.received and any(c.received and c.body == last.body for c in calls):
+        calls.pop()  # the end of the run has interrupted a loop
+    sent: dict[str, list[str]] = defaultdict(list)
+    for call in calls:
+        sent[_exchange(call, has_keys)].append(f"+{(call.sent - operation.invoked) / 1e6:.3f} s")
+    lines = [
+        f"{first} {text}" + (f", {len(later) + 1} times until {later[-1]}" if later else "")
+        for text, (first, *later) in [*sent.items()][-_MAX_LINES:]
+    ]
+    idle = wire.cluster.engine.now - (last.received[0][0] if last.received else last.sent)
+    if is_waiting and idle > _SILENCE:
+        event = "sent nothing more" if last.received else "had no reply to its last request"
+        lines.append(f"It then {event} for {idle / 1e6:.1f} s.")
     subject = name or f"{operation.client}'s {operation}"
-    verb = "last sent" if len(lines) > _MAX_LINES else "sent"
-    title = f"{subject} began at {operation.invoked / 1e6:.3f} s, and {verb}:"
-    return "\n".join([title, *lines[-_MAX_LINES:]]) if lines else ""
+    verb = "last sent" if len(sent) > _MAX_LINES else "sent"
+    return "\n".join([f"{subject} began at {operation.invoked / 1e6:.3f} s, and {verb}:", *lines])
 
 
 def _exchange(call: Call, with_key: bool) -> str:
     request = call.body
-    text = f"{request.type} of {brief(request.key)}" if with_key else request.type
+    text = f"key {brief(request.key)}, {request.type}" if with_key else request.type
     if request.number:
         text += f" number {request.number}"
     elif request.type == "put":

@@ -223,6 +223,17 @@ def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
     return next((r for r in requirements if record and record.expected == r.expected), None)
 
 
+def _is_indirect(error: Exception, mistake: Mistake) -> bool:
+    """Return whether a failed check has seen only a consequence of a mistake."""
+    evidence, record = evidence_of(error), record_of(error)
+    if not evidence:
+        return not cites(error, mistake.requirement)
+    if mistake.moment is None:
+        return False
+    is_general = record is not None and record.rule is None
+    return is_general or not any(is_pending(each, mistake.moment) for each in evidence)
+
+
 def explain_failures(
     cluster: Cluster, server: str, find: Callable[[Wire, Exception], Mistake | None]
 ) -> None:
@@ -235,8 +246,7 @@ def explain_failures(
             return None
         evidence = evidence_of(error)
         sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
-        is_indirect = not evidence and not cites(error, mistake.requirement)
-        if is_indirect and mistake.at_fault and mistake.proof not in str(error):
+        if mistake.proof not in str(error) and _is_indirect(error, mistake):
             sentence = mistake_then_symptom(mistake.proof, error)
         involved = [*(operation.client for operation in evidence), server]
         return mistake.requirement.broken(
