@@ -174,6 +174,8 @@ class Attempts:
                 return None
             case [str(), int(version)] if entries and version == entries[-1][1]:
                 return req.CURRENT_ENTRY if is_plain(entries[-1][0]) else req.SAME_STRINGS
+            case [str(value), int()] if entries and value == entries[-1][0]:
+                return req.CURRENT_ENTRY
             case [str(), int()]:
                 return req.MISSING_KEY if MISSING in self._codes else req.FRESH_READ
         return req.DOCUMENTED_OUTCOME

@@ -164,7 +164,12 @@ def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -
     )
     shown = "".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
     since = takewhile(lambda pair: pair[0].body.key != key, reversed(earlier))
-    if shown and key == call.body.key and (puts := sum(r.type == "put_ok" for _, r in since)):
+    if (
+        shown
+        and wrong.code
+        and key == call.body.key
+        and (puts := sum(r.type == "put_ok" for _, r in since))
+    ):
         shown += f"\nThen it accepted {counted(puts, 'put')} of other keys."
     return (
         shown and f"\nBefore that, for {'this' if key == call.body.key else 'another'} key:{shown}"
@@ -200,9 +205,9 @@ def _describe_past(reply: Body, past: _Past) -> str:
     if not past.puts:
         return "although it had accepted no put of that key"
     value, version = past.puts[-1].body.value, len(past.puts)
-    text = f"although its accepted puts give the key {short(value)} with version {version}"
+    text = f"although the key should have had the value {short(value)} and version {version}"
     if value != reply.value and short(value) == short(reply.value):
         text += f" ({len(value):,} characters; the reply has {len(reply.value):,})"
-    if past.others and reply.version != version:
+    if past.others and reply.version > version:
         text += f". Accepted puts: {version} of this key, {version + len(past.others)} of all keys"
     return text

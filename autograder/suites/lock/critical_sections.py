@@ -265,7 +265,7 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
     if not busy or overdue - busy:
         return mistake
-    turn = mistake.proof and (Audit(wire, _REQUIREMENTS).slowest_turn() or mistake.proof)
+    turn = Audit(wire, _REQUIREMENTS).slowest_turn() or mistake.proof
     return Mistake(req.FINISHES, f"The lock was still changing hands. {turn}".strip())
 
 

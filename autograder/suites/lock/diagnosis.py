@@ -122,23 +122,25 @@ class Audit:
         for holder in (first, second):
             if mistake := self._intrusion(holder, overlap):
                 return mistake
-        for acquire, other in ((second, first), (first, second)):
+        for acquire in (second, first):
             if all(write.is_late for write in _of(acquire, self._applied)):
-                return self._unearned(acquire, other)
+                return self._unearned(acquire)
         writes = (_of(acquire, self._applied)[-1] for acquire in (first, second))
-        earlier, later = sorted(writes, key=lambda write: write.now)
+        earlier, later = sorted(writes, key=lambda write: write.found)
         owner, taker = earlier.operation, later.operation
         if earlier.body.key != later.body.key:
             keys = " and ".join(short(write.body.key) for write in (earlier, later))
             return self._blame(Cause.OVERWRITTEN, f"Their last puts had different keys: {keys}")
         cause = Cause.OVERWRITTEN if self._is_running(owner) else Cause.HOLDER_GONE
-        if later.body.version != earlier.body.version + 1:
+        successor = earlier.body.key, earlier.body.version + 1
+        later = next(w for w in self._applied if (w.body.key, w.body.version) == successor)
+        if later.operation.name != "acquire":
             return self._blame(cause, str(earlier), shown=taker)
         proof = (
-            f"{taker.client} overwrote {brief(earlier.body.value)}, which {owner.client} had stored "
-            f"{(later.now - earlier.now) / 1e6:.3f} s earlier"
+            f"{later.operation.client} put {brief(later.body.value)} over the value that {owner.client} "
+            f"had stored as version {later.found}, {(later.now - earlier.now) / 1e6:.3f} s earlier"
         )
-        return self._blame(cause, proof, taker)._replace(moment=later.sent)
+        return self._blame(cause, proof, later.operation)._replace(moment=later.sent)
 
     def _intrusion(self, holder: Operation, until: int) -> Mistake | None:
         """Find a put by anything but an acquire that replaced the holder's value up to `until`."""
@@ -154,7 +156,7 @@ class Audit:
                 proof = f"{write}. Meanwhile, its next acquire returned without an applied put"
                 return self._blame(Cause.LATE_RELEASE, proof, culprit)
             if own and not _of(released, self._applied):
-                return self._unearned(released, holder)
+                return self._unearned(released)
             if not own or write.now < (holder.returned or 0):
                 return None  # the previous holder may free the lock or hand it over
         causes = {"release": Cause.FOREIGN_RELEASE, "forget": Cause.HOLDER_GONE}
@@ -170,14 +172,20 @@ class Audit:
             proof += self._previous_call(culprit)
         return self._blame(causes.get(culprit.name, Cause.CANCELED), proof, culprit)
 
-    def _unearned(self, acquire: Operation, other: Operation) -> Mistake:
+    def _unearned(self, acquire: Operation) -> Mistake:
         """Explain an acquire that returned although none of its puts was applied."""
         puts = _of(acquire, self._writes)
         calls = [call for call in self._wire.calls if call.operation is acquire]
-        values = {write.body.value for write in _of(other, self._applied)}
-        if puts and puts[-1].body.value in values:
-            proof = f"{other.client} and {acquire.client} both put {brief(puts[-1].body.value)}"
-            return self._blame(Cause.SAME_VALUE, proof, acquire)
+        claims = (w for w in self._applied if w.operation.name == "acquire" and w.body.value)
+        owners = {w.body.value: w.operation for w in claims if w.operation.client != acquire.client}
+        if puts and (owner := owners.get(puts[-1].body.value)):
+            both = (
+                f"{owner.client} (in process {owner.node}) and {acquire.client} (in {acquire.node})"
+            )
+            mistake = self._blame(
+                Cause.SAME_VALUE, f"{both} both put {brief(puts[-1].body.value)}", acquire
+            )
+            return mistake._replace(moment=calls[0].sent)
         if puts and puts[-1].is_late:
             return self._blame(Cause.NO_PUT, str(puts[-1]), acquire)
         if not calls:
@@ -188,8 +196,9 @@ class Audit:
             return self._blame(Cause.TRUSTED_MAYBE, proof, acquire)
         proof = f"{acquire.client}'s acquire returned "
         proof += "although its put was not applied" if puts else "without sending a put"
-        if (reply := calls[-1].reply_during(acquire)) and reply.value in values:
-            proof += f", after reading {brief(reply.value)}, which {other.client} had stored"
+        if (reply := calls[-1].reply_during(acquire)) and (owner := owners.get(reply.value)):
+            proof += f", after reading {brief(reply.value)}, which {owner.client} had stored"
+            proof += " (both run in one process)" * (owner.node == acquire.node)
         return self._blame(Cause.NO_PUT, proof, acquire)
 
     def _previous_call(self, operation: Operation) -> str:
@@ -206,10 +215,11 @@ class Audit:
         if not (waiters := [*filter(self._is_running, pending)]):
             return None
         waiter = waiters[-1]
-        requests = [call.body for call in self._wire.calls if call.operation is waiter]
-        if not requests:
+        calls = [call for call in self._wire.calls if call.operation is waiter]
+        if not calls:
             return self._blame(Cause.STILL_WAITING, f"{describe(waiter)} has sent no request")
-        key = ([each for each in requests if each.type == "get"] or requests)[-1].key
+        read = ([call for call in calls if call.body.type == "get"] or calls)[-1]
+        key = read.body.key
         if not (writes := [write for write in self._applied if write.body.key == key]):
             proof = f"No put has created the key {short(key)}"
             return self._blame(Cause.STILL_WAITING, proof, shown=waiter)
@@ -229,7 +239,9 @@ class Audit:
             waiter, proof = last.operation, f"{proof}, but has still not returned"
         elif len(writes) > 1 and last is writes[-1] and last.body.value == writes[-2].body.value:
             proof += ", which left the value unchanged"
-        return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof, shown=waiter)
+        has_stopped_reading = read.received and now - read.received[0][0] > _SETTLED
+        culprit = waiter if has_stopped_reading and read.sent < last.now else None
+        return self._stuck(last) or self._blame(Cause.STILL_WAITING, proof, culprit, waiter)
 
     def slowest_turn(self) -> str:
         """Describe the longest time from one holder's put to the next holder's put."""

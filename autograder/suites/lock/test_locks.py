@@ -103,9 +103,12 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
         other = stored.setdefault(store.contents(), client)
         if other is not client:
             raise req.UNIQUE_ID.broken(
-                f"the store held {short(dict(store.contents()))} both while {other.id} held the lock 'a' "
-                f"and while {client.id} did; expected the contents to identify the holder",
-                involved=[other.id, client.id],
+                f"the store held {short(dict(store.contents()))} both while {other.id} (in process "
+                f"{other.member.id}) held the lock 'a' and while {client.id} (in {client.member.id}) "
+                "did; expected the contents to identify the holder",
+                involved=[other.id],
+                at_fault=client.id,
+                moment=cluster.history[-1].invoked,
             )
         await sections.leave(client, "a")
 

@@ -153,7 +153,16 @@ class Wire:
         if not delays or delays[-1] <= _PROMPT:
             return Mistake(for_clerk, at_fault=clerk)
         is_slow = delays[-1] > _SILENT or delays[len(delays) * 3 // 4] > _SLOW
-        if not is_slow or any(e.kind in ("pause", "slow") for e in self.cluster.trace.events):
+        faults = [e for e in self.cluster.trace.events if e.kind in ("pause", "resume", "slow")]
+        if faults and faults[-1].kind == "resume":
+            waiting = (
+                max(c.arrived, faults[-1].now) for c in self.calls if c.arrived and not c.answered
+            )
+            is_slow, faults = (
+                any(self.cluster.engine.now - since > _SILENT for since in waiting),
+                [],
+            )
+        if not is_slow or faults:
             return Mistake(for_clerk)
         proof = f"{self.server} left a request without a reply for {delays[-1] / 1e6:.3f} s."
         return Mistake(for_server, proof, self.server)
@@ -240,7 +249,8 @@ def explain_failures(
     """If a `Violation` or a deadline ends the run, report the mistake that `find` sees behind it."""
 
     def explain(error: Exception) -> Exception | None:
-        if isinstance(error, NodeFault) or not (isinstance(error, Violation) or timed_out(error)):
+        is_check = isinstance(error, AssertionError if record_of(error) else Violation)
+        if isinstance(error, NodeFault) or not (is_check or timed_out(error)):
             return None
         if (mistake := find(Wire(cluster, server), error)) is None:
             return None
