@@ -153,7 +153,7 @@ def test_timeout_lists_waiters_and_holders(root: Path) -> None:
     expected = (
         "all clients acquire the lock and finish. Still waiting: c2 for 'never'; c1 holds 'a'"
     )
-    assert failure_of(root, test).startswith(f"timed out after 1 s; expected: {expected}\n")
+    assert f"timed out after 1 s; expected: {expected}\n" in failure_of(root, test)
 
 
 def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> None:
@@ -162,7 +162,7 @@ def test_free_lock_that_is_not_acquired_is_reported_as_a_timeout(root: Path) -> 
         await sections.must_enter(sections.clients[0], "never")
 
     expected = "timed out after 5 s; expected: c1 acquires the lock 'never', which no client holds"
-    assert failure_of(root, test).startswith(f"{expected}\n")
+    assert f"{expected}\n" in failure_of(root, test)
 
 
 def test_maybe_that_escapes_from_acquire_is_reported(root: Path) -> None:

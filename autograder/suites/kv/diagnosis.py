@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Iterable
 from functools import cache
 
@@ -64,7 +65,10 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
         _clerk_mistake(wire, history),
     )
     if mistake := most_serious(mistakes):
-        return mistake
+        is_earlier = any(
+            each.invoked >= (mistake.moment or math.inf) for each in evidence_of(error)
+        )
+        return mistake._replace(leads=symptom is None or is_earlier)
     if delay:
         return _delay(wire, delay, suspects) if clerks else Mistake(req.SERVER_REPLIES)
     if symptom is None:

@@ -208,6 +208,6 @@ def _describe_past(reply: Body, past: _Past) -> str:
     text = f"although the key should have had the value {short(value)} and version {version}"
     if value != reply.value and short(value) == short(reply.value):
         text += f" ({len(value):,} characters; the reply has {len(reply.value):,})"
-    if past.others and reply.version > version:
+    if past.others and (reply.code or reply.version > version):
         text += f". Accepted puts: {version} of this key, {version + len(past.others)} of all keys"
     return text

@@ -82,6 +82,7 @@ class Mistake(NamedTuple):
     proof: str = ""
     at_fault: str = ""
     moment: int | None = None
+    leads: bool = False  # whether the proof precedes even a check's message about an operation
 
 
 def most_serious(mistakes: Iterable[Mistake | None]) -> Mistake | None:
@@ -232,17 +233,6 @@ def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
     return next((r for r in requirements if record and record.expected == r.expected), None)
 
 
-def _is_indirect(error: Exception, mistake: Mistake) -> bool:
-    """Return whether a failed check has seen only a consequence of a mistake."""
-    evidence, record = evidence_of(error), record_of(error)
-    if not evidence:
-        return not cites(error, mistake.requirement)
-    if mistake.moment is None:
-        return False
-    is_general = record is not None and record.rule is None
-    return is_general or not any(is_pending(each, mistake.moment) for each in evidence)
-
-
 def explain_failures(
     cluster: Cluster, server: str, find: Callable[[Wire, Exception], Mistake | None]
 ) -> None:
@@ -256,7 +246,8 @@ def explain_failures(
             return None
         evidence = evidence_of(error)
         sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
-        if mistake.proof not in str(error) and _is_indirect(error, mistake):
+        is_indirect = mistake.leads or not (evidence or cites(error, mistake.requirement))
+        if is_indirect and mistake.proof not in str(error):
             sentence = mistake_then_symptom(mistake.proof, error)
         involved = [*(operation.client for operation in evidence), server]
         return mistake.requirement.broken(
