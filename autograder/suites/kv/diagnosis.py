@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable
 from functools import cache
 
@@ -66,7 +65,7 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
     )
     if mistake := most_serious(mistakes):
         is_earlier = any(
-            each.invoked >= (mistake.moment or math.inf) for each in evidence_of(error)
+            str(each) not in mistake.proof.split("\n")[0] for each in evidence_of(error)
         )
         return mistake._replace(leads=symptom is None or is_earlier)
     if delay:

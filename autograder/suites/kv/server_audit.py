@@ -145,7 +145,8 @@ def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
         elif request.type == "get" and (rival.answered or 0) > (call.answered or 0):
             broken, named = req.ATOMIC_WRITE, rival
             why = f"while it was still handling {rival.sender}'s {describe_request(rival.body)}"
-    what = f"{describe_reply(reply)} to {call.sender}'s {describe_request(request)}"
+    note = f" ({short(call.error_text)})" if reply.code == MISMATCH and call.error_text else ""
+    what = f"{describe_reply(reply)}{note} to {call.sender}'s {describe_request(request)}"
     proof = f"{wire.server} replied {what}, {why}.{_describe_earlier(wire, call, reply, named)}"
     return Mistake(broken, proof, wire.server, call.answered)
 
@@ -164,12 +165,8 @@ def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -
     )
     shown = "".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
     since = takewhile(lambda pair: pair[0].body.key != key, reversed(earlier))
-    if (
-        shown
-        and wrong.code
-        and key == call.body.key
-        and (puts := sum(r.type == "put_ok" for _, r in since))
-    ):
+    puts = sum(reply.type == "put_ok" for _, reply in since)
+    if shown and puts and wrong.code == MISSING and key == call.body.key:
         shown += f"\nThen it accepted {counted(puts, 'put')} of other keys."
     return (
         shown and f"\nBefore that, for {'this' if key == call.body.key else 'another'} key:{shown}"

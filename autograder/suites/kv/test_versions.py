@@ -14,7 +14,7 @@ LATE = 0.008  # seconds; less than the 10 ms that a clerk must wait for a reply
 
 
 @points(4)
-@enforces(1, 2)
+@enforces(1, 2, 5)
 async def test_put_and_get(cluster: Cluster) -> None:
     """A put with the current version sets the value and increments the version, and a get returns both."""
     store = await start_server(cluster)

@@ -25,7 +25,7 @@ _PROMPT = 1_000  # microseconds in which a server replies unless it waits
 _CANCELED = {"wait_in_vain": 100_000, "acquire_in_vain": 50_000}
 _PHASES = (
     "until that acquire returned",
-    "more until the test called release",
+    "in the test's critical section",
     "more until the release's put arrived",
     "more until the put of a waiting client arrived",
 )
@@ -178,7 +178,7 @@ class Audit:
         calls = [call for call in self._wire.calls if call.operation is acquire]
         claims = (w for w in self._applied if w.operation.name == "acquire" and w.body.value)
         owners = {w.body.value: w.operation for w in claims if w.operation.client != acquire.client}
-        if puts and (owner := owners.get(puts[-1].body.value)):
+        if puts and calls[-1].body.type == "get" and (owner := owners.get(puts[-1].body.value)):
             both = (
                 f"{owner.client} (in process {owner.node}) and {acquire.client} (in {acquire.node})"
             )

@@ -21,7 +21,8 @@ def describe_requests(wire: Wire, operation: Operation, name: str = "") -> str:
     """List the last different requests with their times since the call, or return "" for none."""
     if not (calls := [call for call in wire.calls if call.operation is operation]):
         return ""
-    has_keys = len({call.body.key for call in calls}) > 1
+    related = (c for c in wire.calls if c.operation and c.operation.args == operation.args)
+    has_keys = len({call.body.key for call in related}) > 1
     last, is_waiting = calls[-1], operation.returned is None
     if is_waiting and not last.received and any(c.received and c.body == last.body for c in calls):
         calls.pop()  # the end of the run has interrupted a loop

@@ -54,6 +54,7 @@ class Call:
         answered: The time of the recipient's first reply.
         received: The time and the body of each reply that reached the sender.
         lost: Whether the network dropped the request or a reply.
+        error_text: The text of the server's error reply.
     """
 
     message: Message
@@ -64,6 +65,7 @@ class Call:
     answered: int | None = None
     received: list[tuple[int, Body]] = field(default_factory=list)
     lost: bool = False
+    error_text: str = ""
 
     @property
     def sender(self) -> str:
@@ -134,7 +136,8 @@ class Wire:
             self._by_number[message.number] = call
             call.answered = call.answered or now
             if message.src == self.server:
-                self.replies.append((call, _decode(message)))
+                self.replies.append((call, reply := _decode(message)))
+                call.error_text = str(message.body.get("text", "")) if reply.code else ""
 
     def sent_during(self, operation: Operation) -> list[Call]:
         """Return the requests that an operation's process sent while the operation was pending."""
