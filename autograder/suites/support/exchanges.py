@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -150,21 +149,3 @@ def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str] | None
         shared = "" if other.client == write.client else "Two clerks used the same name: "
         return write.client, f"{shared}{other_name} and {name} were both sent with {id}."
     return None
-
-
-def describe_attempts(cluster: Cluster, operation: Operation) -> str:
-    """Describe the requests of an unfinished operation."""
-    number = [*cluster.history].index(operation)
-    sent = [
-        (event.now, event.message.dest)
-        for event in cluster.trace.events
-        if event.kind == "send" and event.node == operation.node and event.message
-        if event.now >= operation.invoked and event.message.operation in (None, number)
-    ]
-    if not sent:
-        return "The clerk has sent no request for it."
-    counts = Counter(dest for _, dest in sent).most_common(6)
-    return (
-        f"The clerk's requests for it: {', '.join(f'{n} to {dest}' for dest, n in counts)}; the last "
-        f"one {cluster.now - sent[-1][0] / 1e6:.1f} s ago."
-    )
