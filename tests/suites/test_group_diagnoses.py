@@ -63,12 +63,12 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
                 "tuple(self._entries[index:])",
             ),
             "killed_at_a_snapshot",
-            "is missing after compact(",
+            "- ran compact(",
         ),
         (
             edited("raft/log.py", "self.after(index) if self.matches(index, term) else ()", "()"),
             "what_follows_a_snapshot",
-            "Entry 5 is missing after InstallSnapshot up to 3.",
+            "- received InstallSnapshot of term 1 up to entry 3",
         ),
         (
             edited("replicated/once.py", "-{node.random.getrandbits(64):016x}", ""),
@@ -92,12 +92,12 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
         (
             edited("raft/raft.py", "peer, previous + len(entries))", "peer, log.last_index)"),
             "far_away_followers",
-            "which covered the log up to index",
+            "last replied Appended(",
         ),
         (
             edited("raft/raft.py", "_votes = {self.node.id}", "_votes.add(self.node.id)"),
             "majority_elects",
-            "In the earlier term",
+            "to RequestVote of term",
         ),
         (
             stored("replicated/snapshot_without_versions"),

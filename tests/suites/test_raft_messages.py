@@ -15,10 +15,15 @@ from tests.mutants.runner import HybridRunner
 @pytest.mark.parametrize(
     ("name", "test", "fact"),
     [
-        ("longest_log_wins", "test_log_survives", "n1 still had its entry"),
+        ("longest_log_wins", "test_log_survives", "RequestVote named entry 3 of term 200"),
         ("commands_wait_for_heartbeats", "test_commands_do_not_wait", "first sent to n2"),
-        ("snapshot_drops_the_term", "test_snapshot_changes_no_vote", "n1 saved a snapshot"),
-        ("gives_up_on_a_full_disk", "test_follower_without_room", "The last request to n3"),
+        ("snapshot_drops_the_term", "test_snapshot_changes_no_vote", "n1 ran compact(10"),
+        ("gives_up_on_a_full_disk", "test_follower_without_room", "n3 last replied with an error"),
+        ("rejected_votes_count", "test_majority_elects", "vote_granted=False"),
+        ("place_has_the_present_term", "test_rules_after_a_restart", "[during the test's setup]"),
+        ("votes_once_for_good", "test_full_disk", "[with free disk space]"),
+        ("no_op_is_applied", "test_batch_is_filled_again", "with the command None"),
+        ("candidate_claims_its_new_term", "test_conflicts_are_overwritten", "accepted a heartbeat"),
     ],
 )
 def test_a_failure_states_its_evidence(name: str, test: str, fact: str, tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import accepted, agreed
 from autograder.suites.raft.term_scenarios import RequestBuilder
-from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, Vote, describe_entry
+from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, Vote
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess
 from labs.node import RPCError
 
@@ -77,16 +77,10 @@ async def _must_remember(harness: Harness, term: int, votes: dict[int, str], eve
     if status.term < term:
         raise req.SAVES_TERM.broken(
             f"{event}; now it is in term {status.term}; expected at least {term}"
-            + harness.snapshot_since(term)
         )
     for voted_in, candidate in votes.items():
-        vote = await harness.vote("n4", voted_in, (harness.log.last[0] + 9, voted_in))
-        if vote.vote_granted:
-            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
-                f"{event}; then it voted for n4 in term {voted_in}, in which it had voted for {candidate}",
-                involved=["n4", candidate],
-                details={"voted_in": voted_in},
-            )
+        voted = f"{event}; it had voted for {candidate} in term {voted_in}"
+        await harness.must_keep_vote("n4", voted_in, voted, req.ONE_VOTE_DESPITE_FAULTS)
 
 
 async def _must_keep_entries(
@@ -112,13 +106,9 @@ async def _must_keep_entries(
         }
     last = await harness.last_entry()
     if last not in allowed:
-        if isinstance(request, InstallSnapshot) and last[0] >= request.last[0]:
-            unmet = req.LOG_AFTER_SNAPSHOT
-        else:
-            unmet = req.SAVES_ENTRIES if last[0] < min(allowed)[0] else req.MERGES_ENTRIES
-        raise unmet.broken(
-            f"{event}; its RequestVote shows that its log ends with {describe_entry(last)}; expected "
-            f"{' or '.join(map(describe_entry, sorted(allowed)))}",
-            details={"index": last[0], "other_index": max(allowed)[0], "action": "request_vote"},
+        harness.log = allowed[min(allowed)]
+        harness.compacted = max([harness.compacted, *restored])
+        raise await harness.wrong_last_entry(
+            last, sorted(allowed), f"{event}; it", req.SAVES_ENTRIES
         )
     harness.log = allowed[last].prefix(last[0])

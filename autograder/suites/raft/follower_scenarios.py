@@ -29,18 +29,18 @@ async def _must_reject(harness: Harness, term: int, after: tuple[int, int]) -> i
     """Require rejections of requests after this entry, and return by how much their hints exceed it."""
     index = after[0]
     entry = harness.log.at(min(index, harness.log.last[0]))
-    actual = (
-        f"has {describe_entry(entry)}"
-        if entry[0] == index
-        else f"ends with {describe_entry(entry)}"
-    )
+    actual = f"has {describe_entry(entry)}" if entry[0] == index else f"has no entry {index}"
     hints = []
     for entries, commit in (((), 0), ((Entry(term, "z"),), index + 1), ((), index + 1)):
         reply = await harness.append("n3", term, *entries, after=after, commit=commit)
         if reply.success:
+            moment = harness.cluster.engine.now
+            if entry[0] == index and not entries:  # it may never have stored the right entry
+                await harness.must_accept("n3", term, after=entry)
             raise req.CONSISTENCY_CHECK.broken(
                 f"n1's log {actual}, but it accepted {'AppendEntries' if entries else 'a heartbeat'} "
                 f"with {describe_previous(after)}; expected a rejection",
+                moment=moment,
                 details={"index": index, "other_index": entry[0]},
             )
         hints.append(reply.next_index)
@@ -137,15 +137,11 @@ async def late_requests(harness: Harness, interlude: Step) -> None:
             await harness.ask("n2", AppendEntries(term, "n2", *after, entries, base))
         else:
             await harness.must_accept("n2", term, *entries, after=after, commit=base)
-        reply = await harness.append("n2", term, after=(base + 3, term))
-        if not reply.success:
-            unmet = req.KEEPS_ENTRIES if reply.term == term else req.FOLLOWS
-            raise unmet.broken(
-                f"n1 acknowledged entry {base + 3}, received a delayed AppendEntries from the same "
-                f"leader, and then replied {reply} to a heartbeat with prevLogIndex={base + 3}; "
-                "expected success",
-                details={"index": base + 3},
-            )
+        late = "AppendEntries" if entries else "heartbeat"
+        event = f"n1 acknowledged entry {base + 3}, received a delayed {late}, and then"
+        await harness.must_accept(
+            "n2", term, after=(base + 3, term), event=event, lost=req.KEEPS_ENTRIES
+        )
     await harness.must_accept("n2", term, b, c, d, after=first)
     last = harness.log.last
     await harness.together(

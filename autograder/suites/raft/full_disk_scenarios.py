@@ -24,6 +24,7 @@ from autograder.suites.raft.term_scenarios import (
     become_leader,
 )
 from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT, MAX_HEARTBEAT_GAP
+from autograder.suites.raft.vote_scenarios import must_grant
 from autograder.suites.raft.wire import (
     Appended,
     AppendEntries,
@@ -96,7 +97,8 @@ async def requests_on_a_full_disk(harness: Harness, requests: Requests) -> None:
     """
     for build in cases(harness.cluster, requests):
         for prepare, room in cases(harness.cluster, _SITUATIONS):
-            term = await prepare(harness)
+            with harness.relabeled():
+                term = await prepare(harness)
             before, request = deepcopy(harness.log), build(harness.log, term)
             voted_in = await _use_up_vote(harness, before=term)
             with harness.full_disk(room):
@@ -132,13 +134,8 @@ async def _use_up_vote(harness: Harness, before: int) -> int | None:
 
 async def _must_keep_vote(harness: Harness, term: int | None, event: str) -> None:
     if term is not None:
-        vote = await harness.vote("n5", term, (harness.log.last[0] + 9, term))
-        if vote.vote_granted:
-            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
-                f"{event}; then it voted for n5 in term {term}, in which it had already voted",
-                involved=["n5"],
-                details={"voted_in": term},
-            )
+        event += f"; it had already voted in term {term}"
+        await harness.must_keep_vote("n5", term, event, req.ONE_VOTE_DESPITE_FAULTS)
 
 
 def _sender(request: Request) -> str:
@@ -164,20 +161,15 @@ async def _must_have_old_log(
 ) -> None:
     """Check that the log lacks the request's last entry, and still ends as `before`, if that is given."""
     if before is not None:
-        reply = await harness.append("n3", request.term, after=before.last)
-        if not reply.success:
-            unmet = req.FAILED_WRITE if reply.term == request.term else req.RESUMES
-            raise unmet.broken(
-                f"{event}; then it rejected a heartbeat after {describe_entry(before.last)}; expected "
-                "it to keep that entry, because the failed write must have no effect",
-                details={"index": before.last[0]},
-            )
+        await harness.must_accept(
+            "n3", request.term, after=before.last, event=f"{event}; then it", lost=req.FAILED_WRITE
+        )
     # This comes last, because a follower may delete the entry that conflicts with a heartbeat.
     reply = await harness.append("n3", request.term, after=request.last)
     if reply.success:
         raise req.CONSISTENCY_CHECK.broken(
             f"{event}; then it accepted a heartbeat after {describe_entry(request.last)}; expected a "
-            "rejection, because the failed write must have no effect",
+            "rejection, because it could not store that entry",
             details={"index": request.last[0]},
         )
 
@@ -192,13 +184,19 @@ async def _must_resume(harness: Harness, request: Request, event: str) -> Reply:
         raise req.RESUMES.broken(
             f"{sent}, and the call failed: {error}; expected a reply"
         ) from None
+    moment = harness.cluster.engine.now
     if isinstance(request, RequestVote) and not agreed(reply) and await _disregards_votes(harness):
         return reply
     if not agreed(reply) and not accepted(reply) and reply.term == request.term:
+        with harness.relabeled("with free disk space"):  # the failed write may not be the cause
+            await harness.extend()
+            for peer in ("n2", "n3"):
+                await must_grant(harness, peer, harness.log.last)
         raise req.RESUMES.broken(
             f"{sent} and replied {reply}; expected it to accept, because the failed write must have no "
             "effect",
             involved=[_sender(request)],
+            moment=moment,
         )
     return reply
 
@@ -227,12 +225,13 @@ async def _must_be_durable(
                 details={"voted_in": request.term},
             )
     else:
-        heartbeat = await harness.append("n2", harness.next_term(), after=request.last)
-        if not heartbeat.success:
-            raise req.SAVES_ENTRIES.broken(
-                f"{event} it rejected a heartbeat after {describe_entry(request.last)}; expected success",
-                details={"index": request.last[0]},
-            )
+        await harness.must_accept(
+            "n2",
+            harness.next_term(),
+            after=request.last,
+            event=f"{event} it",
+            lost=req.SAVES_ENTRIES,
+        )
 
 
 async def timeout_on_a_full_disk(harness: Harness) -> None:
@@ -257,14 +256,8 @@ async def timeout_on_a_full_disk(harness: Harness) -> None:
     latest = max((request.body.term for request in harness.requests(AppendEntries)), default=0)
     if latest > term:
         await harness.restart()
-        vote = await harness.vote("n2", latest, (harness.log.last[0] + 9, latest))
-        if vote.vote_granted:
-            raise req.SAVES_VOTE.broken(
-                f"with a full disk, n1 became the leader of term {latest}, and after a power loss it "
-                "voted for n2 in that term; expected it to save its own vote first",
-                involved=["n2"],
-                details={"led": latest, "voted_in": latest},
-            )
+        event = f"n1 voted for itself and won term {latest} with a full disk, and lost power"
+        await harness.must_keep_vote("n2", latest, event, req.SAVES_VOTE)
     await harness.next(
         RequestVote,
         what="n1 heard from no leader once its disk had space again, but did not start an election",
@@ -273,7 +266,8 @@ async def timeout_on_a_full_disk(harness: Harness) -> None:
 
 async def _submit(harness: Harness) -> None:
     follow = harness.follow()
-    await must_converge(harness, follow, harness.command())
+    with harness.relabeled():
+        await must_converge(harness, follow, harness.command())
     rejected = []
     with harness.full_disk():
         for command in (harness.command(), harness.command()):
@@ -291,7 +285,8 @@ async def _submit(harness: Harness) -> None:
 
 
 async def _win(harness: Harness) -> None:
-    term = await become_candidate(harness)
+    with harness.relabeled():
+        term = await become_candidate(harness)
     harness.responder = follow = harness.follow()
     with harness.full_disk():
         for request in harness.requests(RequestVote):
@@ -302,7 +297,8 @@ async def _win(harness: Harness) -> None:
 
 
 async def _hear_of_a_later_term(harness: Harness) -> None:
-    await must_converge(harness, harness.follow(), harness.command())
+    with harness.relabeled():
+        await must_converge(harness, harness.follow(), harness.command())
     term = harness.next_term()
     with harness.full_disk():
         for peer in harness.followers.values():
@@ -313,8 +309,9 @@ async def _hear_of_a_later_term(harness: Harness) -> None:
 
 
 async def _compact(harness: Harness) -> None:
-    await harness.extend("a", "b", "c", commit=2)
-    await harness.must_match()
+    with harness.relabeled():
+        await harness.extend("a", "b", "c", commit=2)
+        await harness.must_match()
     snapshot = harness.applied[-1][0], json.dumps(harness.machine)
     with harness.full_disk(), suppress(Unavailable):
         await harness.cluster.ask(harness.server, "compact", *snapshot)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
@@ -11,6 +11,7 @@ from typing import Any, NamedTuple, TypeVar
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
+from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.invariants import Figure3
 from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
 from autograder.testing import Cluster, Member, Message, SessionLost, Violation
@@ -69,7 +70,7 @@ class Group:
             self._find_leader(),
             lambda: req.ELECTS_LEADER.broken(
                 f"{', '.join(ids(self.reachable))} did not elect a leader for their latest term "
-                f"within {timeout:g} s",
+                f"within {timeout:g} s{self.last_exchange(*ids(self.reachable))}",
                 involved=ids(self.reachable),
             ),
         )
@@ -125,7 +126,7 @@ class Group:
             unmet = req.REPAIRS if rejects and is_stable else req.ALL_APPLY
             return unmet.broken(
                 f"{', '.join(names)} did not apply {short(command)} within {timeout:g} s"
-                + (self._last_rejection(since, ids(lagging)) if unmet is req.REPAIRS else ""),
+                + self.last_exchange(*names),
                 involved=names,
                 details={"command": short(command)},
             )
@@ -238,21 +239,10 @@ class Group:
         )
         return sum(isinstance(body, wire.Appended) and not body.success for body in bodies)
 
-    def _last_rejection(self, since: float, followers: Sequence[str]) -> str:
-        """Return a line on the last `AppendEntries` that one of the followers rejected."""
-        rejected: dict[tuple[str, str, int | None], wire.Appended] = {}
-        for each in self._messages(since):  # newest first
-            body = wire.read(each)
-            if isinstance(body, wire.Appended) and not body.success and each.src in followers:
-                rejected[each.dest, each.src, each.in_reply_to] = body
-            elif isinstance(body, wire.AppendEntries) and (
-                reply := rejected.get((each.src, each.dest, each.msg_id))
-            ):
-                return (
-                    f"\nIn the last rejected exchange, {each.src} sent {wire.describe_request(body)}; "
-                    f"{each.dest} replied {reply}."
-                )
-        return ""
+    def last_exchange(self, *servers: str) -> str:
+        """Return a line on the last request that one of these servers answered."""
+        answered = [e for e in exchanges(self.cluster) if e.replied and e.dest in servers]
+        return "".join(f"\n{each.dest} last {each} from {each.src}." for each in answered[-1:])
 
     def sent_bytes(self, since: float) -> int:
         """Return the number of bytes that the servers have sent since a time."""

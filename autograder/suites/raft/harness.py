@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import Callable, Iterator
-from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext
+from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext, suppress
 from copy import deepcopy
+from functools import partial
 from itertools import count
 from typing import Any, NamedTuple
 
@@ -15,6 +16,8 @@ import msgspec
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
+from autograder.suites.raft.evidence import add_evidence
+from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import MEMBER, RAFT, ServerStatus
 from autograder.suites.raft.scripted_peers import Responder, ScriptedPeers, accepted, agree, silence
@@ -29,7 +32,8 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
-from autograder.testing import Cluster, Event, Requirement
+from autograder.testing import Cluster, Event, Requirement, Violation
+from labs.node import RPCError
 
 
 class Leader(NamedTuple):
@@ -63,39 +67,37 @@ class Harness(ScriptedPeers):
         self._leader: Leader | None = None  # the leader whose entries the server accepted last
         self._reports: list[list[Any]] = []
         self._numbers = count(1)
-        self._voted_for: dict[int, str] = {}  # by term
-        self._snapshot_at_append = 0  # `_snapshot_end` when the server last accepted entries
-        self._restarted_since_append = False
-        self._installs: list[tuple[int, int]] = []  # since then: the previous end, and the new one
-        self._snapshot_before: dict[int, int] = {}  # its end before the first reply of each term
+        self._snapshot_at_append = 0  # `_snapshot_end` before the server last accepted entries
+        cluster.trace.diagnoses.append(partial(add_evidence, cluster, every))
         cluster.trace.watchers.append(self._on_event)
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "start":
             self._reports = []
         elif event.kind == "crash":
-            self.restarted = self._restarted_since_append = True
+            self.restarted = True
         elif event.kind == "told":
             report = msgspec.json.decode(event.detail)
             self._reports.append(report)
             if report[0] == "applied":
                 self.applied_at[report[1]] = self.cluster.now
 
+    @contextmanager
+    def relabeled(self, label: str = "during the test's setup") -> Iterator[None]:
+        """Replace the test's labels for a failure in a block in which they are not true."""
+        trace = self.cluster.trace
+        labels, trace.labels = trace.labels, [label]
+        yield
+        trace.labels = labels
+
     # ---- the server as a follower ----------------------------------------------------------------
 
     async def ask(self, peer: str, request: Request, timeout: float = REPLY_LIMIT) -> Any:
         """Send a request from a peer, update `log` if the server accepts it, and return the reply."""
         end = self._snapshot_end
-        snapshot = max(end, self._recovered_snapshot)
         reply = await super().ask(peer, request, timeout)
-        self._snapshot_before.setdefault(reply.term, snapshot)
-        if isinstance(reply, Vote) and reply.vote_granted:
-            self._voted_for[request.term] = peer
-        elif isinstance(request, AppendEntries) and request.entries and reply.success:
-            self._snapshot_at_append, self._restarted_since_append = self._snapshot_end, False
-            self._installs.clear()
-        elif isinstance(request, InstallSnapshot) and reply.term <= request.term:
-            self._installs.append((end, request.last[0]))
+        if isinstance(request, AppendEntries) and request.entries and reply.success:
+            self._snapshot_at_append = end
         if reply.term <= request.term and accepted(reply):
             self.log.receive(request)
             self.compacted = max(self.compacted, self.log.installed)
@@ -105,6 +107,23 @@ class Harness(ScriptedPeers):
         """Request the server's vote for a peer whose last entry has this index and term."""
         result: Vote = await self.ask(peer, RequestVote(term, peer, *last))
         return result
+
+    async def must_keep_vote(
+        self,
+        peer: str,
+        term: int,
+        event: str,
+        unmet: Requirement = req.ONE_VOTE,
+        last: tuple[int, int] | None = None,
+    ) -> None:
+        """Require the server to reject a candidate, by default with a longer log, because it has voted."""
+        if (await self.vote(peer, term, last or (self.log.last[0] + 9, term))).vote_granted:
+            votes = (e for e in exchanges(self.cluster, dest="n1") if e.reply == Vote(term, True))
+            raise unmet.broken(
+                f"{event}; then it voted for {peer} in term {term} too",
+                involved=[each.src for each in votes],
+                details={"voted_in": term},
+            )
 
     async def append(
         self,
@@ -122,54 +141,56 @@ class Harness(ScriptedPeers):
         return result
 
     async def must_accept(
-        self, peer: str, term: int, *entries: Entry, after: tuple[int, int], commit: int = 0
+        self,
+        peer: str,
+        term: int,
+        *entries: Entry,
+        after: tuple[int, int],
+        commit: int = 0,
+        event: str = "",
+        lost: Requirement | None = None,
     ) -> None:
-        """Send `AppendEntries` whose previous entry the server has acknowledged, and require success."""
+        """Send `AppendEntries` whose previous entry the server has acknowledged, and require success.
+
+        A failure message begins with `event`, and cites `lost` if that entry is no longer in the log.
+        """
         reply = await self.append(peer, term, *entries, after=after, commit=commit)
         if reply.success:
             return
-        index = after[0]
-        reason = ", because it had acknowledged that entry" if index else ""
+        unmet, reason, moment = req.ACCEPTS_ENTRIES, "", self.cluster.engine.now
         if reply.term != term:
             unmet = req.FOLLOWS if reply.term > term else req.ADOPTS_TERM
-        elif self._snapshot_end < index and 0 < reply.next_index <= index:
-            unmet, loss = self._lost_entry(index)  # the server asks for the entry again
-            reason += loss
-        elif self._voted_for.get(term, peer) != peer:
-            unmet = req.ACCEPTS_ENTRIES
-            reason += f"\nThe leader is {peer}, and n1 had voted for {self._voted_for[term]}."
-        elif self._snapshot_end and index <= self._snapshot_end:
-            unmet = req.ACCEPTS_AFTER_SNAPSHOT
-        else:
-            unmet = req.ACCEPTS_ENTRIES
+        elif after[0]:
+            with suppress(AssertionError):  # the server starts no election
+                unmet, reason = await self._explain_rejection(after, lost)
         raise unmet.broken(
-            f"n1 replied {reply} to AppendEntries of term {term} with "
+            f"{event or 'n1'} replied {reply} to AppendEntries of term {term} with "
             f"{wire.describe_previous(after)}; expected success{reason}",
-            details={"index": index},
+            details={"index": after[0]},
+            moment=moment if unmet is req.ACCEPTS_ENTRIES else None,
         )
 
-    def _lost_entry(self, index: int) -> tuple[Requirement, str]:
-        """Return the requirement for a missing entry, and a line on a snapshot since the last append."""
-        end = self._snapshot_end
-        if self._snapshot_at_append < end < index:
-            step = ", then ".join(self._snapshot_steps())
-            if self._snapshot_at_append:
-                step += f" on a log that already had a snapshot up to {self._snapshot_at_append}"
-            if self._restarted_since_append:
-                step += ", and a restart"
-            return req.KEEPS_ENTRIES_AFTER_SNAPSHOT, f"\nEntry {index} is missing after {step}."
-        return req.KEEPS_ENTRIES_DESPITE_FAULTS if self.restarted or end else req.KEEPS_ENTRIES, ""
-
-    def _snapshot_steps(self) -> list[str]:
-        """Name the snapshots since the last append. Of consecutive compactions, name the last."""
-        steps, covered = [], self._snapshot_at_append
-        for before, installed in [*self._installs, (self._snapshot_end, 0)]:
-            if before > covered:
-                steps.append(f"compact({before})")
-            if installed:
-                steps.append(f"InstallSnapshot up to {installed}")
-            covered = max(covered, before, installed)
-        return steps
+    async def _explain_rejection(
+        self, entry: tuple[int, int], lost: Requirement | None
+    ) -> tuple[Requirement, str]:
+        """Distinguish a missing entry from a wrong consistency check, by the next `RequestVote`."""
+        self.responder = silence
+        last = await self.last_entry()
+        shown = f"\nIts next RequestVote named {describe_entry(last)} as its last"
+        if last == self.log.last:
+            is_compacted = entry != last and entry[0] <= self._snapshot_end
+            unmet = req.ACCEPTS_AFTER_SNAPSHOT if is_compacted else req.ACCEPTS_ENTRIES
+            return unmet, f"{shown}, which is correct."
+        shown += f", instead of {describe_entry(self.log.last)}."
+        requests = exchanges(self.cluster)
+        origin = next((e for e in requests if getattr(e.request, "last", None) == entry), None)
+        if origin and origin.src == "n1":
+            shown = f", because as the leader it had sent {wire.describe_request(origin.request)}{shown}"
+            if any(e.kind == "crash" and e.now > origin.sent for e in self.cluster.trace.events):
+                lost = req.SAVES_ENTRIES
+            elif last[0] >= entry[0]:
+                return req.SENDS_OWN_LOG, shown
+        return self._wrong_log(last, self.log.last[0], lost), shown
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:
         """Make n2 the leader of a new term, append commands to the server's log, and return that term.
@@ -243,7 +264,7 @@ class Harness(ScriptedPeers):
         self.responder = silence
         if self.followers:
             self.log = max(self.followers.values(), key=lambda peer: peer.last[::-1])
-            self.followers = {}
+            self.followers, self._snapshot_at_append = {}, self._snapshot_end
 
     async def must_start_election_after(self, term: int, event: str) -> None:
         """Wait until the server starts an election for a term after `term`."""
@@ -270,7 +291,8 @@ class Harness(ScriptedPeers):
         place = await self.submit(command)
         if place is None:
             raise req.ACCEPTS_COMMANDS.broken(
-                f"n1 won an election, but submit({short(command)}) returned None; expected a Place"
+                f"n1 won an election, but submit({short(command)}) returned None; expected a Place. "
+                f"n1 now reports {await self.status()}"
             )
         return place
 
@@ -289,22 +311,29 @@ class Harness(ScriptedPeers):
             async with self.with_heartbeats():
                 await self.cluster.until(lambda: observe() == wanted, APPLY_LIMIT)
         except AssertionError:
-            result = observe()
-            pairs = enumerate(zip(result, wanted, strict=False))
-            same = next((n for n, (a, b) in pairs if a != b), min(len(result), len(wanted)))
-            skip = max(same - 3, 0)
-            shared = f"{skip} correct commands and then " if skip else ""
-            raise self.mismatch(result, wanted).broken(
-                f"after {APPLY_LIMIT:g} s, n1 had applied {shared}{short(result[skip:])}; "
-                f"expected {short(wanted[skip:])}",
-                details={"action": "applied"},
-            ) from None
+            raise self.mismatch(observe(), wanted) from None
 
-    def mismatch(self, applied: list[Any], wanted: list[Any]) -> Requirement:
-        """Classify a state machine's unexpected commands, which are safe if it only lags behind."""
-        if applied != wanted[: len(applied)]:
-            return req.APPLIES_IN_ORDER if all(c in wanted for c in applied) else req.SAME_COMMANDS
-        return req.APPLIES if self._leader else req.COMMITS
+    def mismatch(self, result: list[Any], wanted: list[Any]) -> Violation:
+        """Describe a state machine's unexpected commands, which are safe if it only lags behind."""
+        pairs = enumerate(zip(result, wanted, strict=False))
+        same = next((n for n, (a, b) in pairs if a != b), min(len(result), len(wanted)))
+        found, due = (", ".join(map(short, c[same : same + 3])) for c in (result, wanted))
+        shared = f"the correct commands {short(result[:same])} and then " if same else ""
+        unmet, unrestored = req.APPLIES if self._leader else req.COMMITS, ""
+        if found:
+            unmet = req.APPLIES_IN_ORDER if all(c in wanted for c in result) else req.SAME_COMMANDS
+        if self.log.installed and all(report[0] != "restored" for report in self._reports):
+            unmet = req.RESTORES if found else req.APPLIES
+            unrestored = "\nn1 has acknowledged a snapshot, but has not called `restore`."
+        applied = [self.applied_at[index] for index, _, _ in self.applied]
+        wrong = applied[same - len(result) :] if found else []
+        return unmet.broken(
+            f"after {APPLY_LIMIT:g} s, n1's state machine "
+            f"had received {shared}"
+            f"{found or 'nothing'}; expected {due or 'nothing'} next{unrestored}",
+            details={"action": "applied"},
+            moment=round(wrong[0] * 1e6) if wrong else None,
+        )
 
     async def must_match(self) -> None:
         """Check that the server applies exactly the committed entries of `log`, at their indexes."""
@@ -333,23 +362,48 @@ class Harness(ScriptedPeers):
         """Check that the server's log ends where `log` does."""
         last = await self.last_entry()
         if last != self.log.last:
-            unmet, loss = self._wrong_last_entry(last)
-            raise unmet.broken(
-                f"n1's RequestVote shows that its log ends with {describe_entry(last)}; expected "
-                f"{describe_entry(self.log.last)}, given the requests that it accepted{loss}",
-                details={
-                    "index": last[0],
-                    "other_index": self.log.last[0],
-                    "action": "request_vote",
-                },
-            )
+            raise await self.wrong_last_entry(last, [self.log.last])
 
-    def _wrong_last_entry(self, last: tuple[int, int]) -> tuple[Requirement, str]:
-        if 0 < self._snapshot_end == self.log.last[0]:
-            return req.LOG_AFTER_SNAPSHOT, ""
-        if last[0] >= 0 and self.log.has(*last):
-            return self._lost_entry(last[0] + 1)
-        return req.MERGES_ENTRIES, ""
+    async def wrong_last_entry(
+        self,
+        last: tuple[int, int],
+        allowed: list[tuple[int, int]],
+        event: str = "",
+        lost: Requirement | None = None,
+    ) -> Violation:
+        """Describe a `RequestVote` with the wrong last entry. Heartbeats show if the log is wrong too."""
+        unmet, proof, moment = self._wrong_log(last, allowed[0][0], lost), "", None
+        asked, own = self.cluster.engine.now, allowed[0]
+        is_behind = last[::-1] < own[::-1]
+        if await self.has_entry(own) and (last[0] < own[0] or await self.has_entry(last) is False):
+            unmet, moment = req.CLAIMS_WHOLE_LOG if is_behind else req.CLAIMS_OWN_LOG, asked
+            proof = f"\nn1 then accepted a heartbeat with {wire.describe_previous(own)}."
+        return unmet.broken(
+            f"{event or 'n1'} sent RequestVote with lastLogIndex={last[0]}, lastLogTerm={last[1]}; "
+            f"expected its log to end with {' or '.join(map(describe_entry, allowed))}{proof}",
+            details={"index": last[0], "other_index": allowed[-1][0], "action": "request_vote"},
+            moment=moment,
+        )
+
+    async def has_entry(self, entry: tuple[int, int]) -> bool | None:
+        """Return whether the server accepts a heartbeat after an entry, or None if the call fails."""
+        with suppress(RPCError):
+            reply: Appended = await super().ask("n2", AppendEntries(self.next_term(), "n2", *entry))
+            return reply.success
+        return None
+
+    def _wrong_log(
+        self, last: tuple[int, int], length: int, lost: Requirement | None
+    ) -> Requirement:
+        """Classify a log that ends with the wrong entry. `lost` applies if it is shorter than `length`."""
+        is_short, end = last[0] < length, self._snapshot_end
+        if is_short and lost:
+            return lost
+        if self._snapshot_at_append < end:
+            has_suffix = is_short and end < length and self.log.has(max(last[0], 0), last[1])
+            return req.KEEPS_ENTRIES_AFTER_SNAPSHOT if has_suffix else req.LOG_AFTER_SNAPSHOT
+        is_prefix = last[0] >= 0 and self.log.has(*last)
+        return req.KEEPS_ENTRIES if is_prefix else req.MERGES_ENTRIES
 
     async def compact(self) -> None:
         """Make the server take a snapshot of all committed commands, unless it has one."""
@@ -366,23 +420,8 @@ class Harness(ScriptedPeers):
         if term < self._replied_in:
             raise req.SAVES_TERM.broken(
                 f"n1 replied in term {self._replied_in}, and after a restart it is in term {term}; "
-                f"expected at least {self._replied_in}{self.snapshot_since(self._replied_in)}"
+                f"expected at least {self._replied_in}"
             )
-
-    def snapshot_since(self, term: int) -> str:
-        """Return a line on a recovered snapshot that the server saved in or after a lost term."""
-        end = self._recovered_snapshot
-        if end <= self._snapshot_before.get(term, end):
-            return ""
-        return (
-            f"\nn1 saved a snapshot up to entry {end} between the first request that it answered in "
-            f"term {term} and the restart. It recovered the snapshot, but not the term."
-        )
-
-    @property
-    def _recovered_snapshot(self) -> int:
-        """The last index of the snapshot with which the state machine began, or 0."""
-        return next((int(each[1]) for each in self._reports[:1] if each[0] == "restored"), 0)
 
     @contextmanager
     def full_disk(self, room: int = 0) -> Iterator[None]:

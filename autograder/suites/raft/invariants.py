@@ -16,6 +16,7 @@ from autograder.checkers.history import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
+from autograder.suites.raft.exchanges import exchanges, last_replies
 from autograder.suites.raft.wire import (
     Appended,
     AppendEntries,
@@ -42,6 +43,7 @@ _OLD_TERM_EFFECTS = {
         req.ALL_APPLY,
     )
 }
+_EMPTY_MACHINE = "\nSince it last started, it had called neither `restore` nor `apply`."
 _REPORT_DECODER = msgspec.json.Decoder(list[Any])
 
 
@@ -80,9 +82,6 @@ class Figure3:
         self._voters: dict[tuple[int, str], set[str]] = {}  # by term and candidate
         # By index, the first server that applied no command there, and the next entry that it applied.
         self._skipped: dict[int, tuple[str, Place]] = {}
-        self._old_term_reply: tuple[str, str] | None = (
-            None  # the first one's sender and description
-        )
         cluster.trace.watchers.append(self._on_event)
 
     @property
@@ -91,23 +90,38 @@ class Figure3:
         return (self._term, self._leaders[self._term]) if self._term else None
 
     def find_cause(self, symptom: Exception) -> Violation | None:
-        """Explain a failure by an earlier reply with an old term, for `Trace.diagnoses`.
+        """Explain a failure by an applied no-op or a reply with an old term, for `Trace.diagnoses`.
 
-        Such a reply is safe and fails no run by itself, so it must not hide an unrelated failure.
+        Neither fails a run by itself, so they must not hide an unrelated failure.
         """
-        record = record_of(symptom)
-        if (
-            self._old_term_reply is None
-            or record is None
-            or record.expected not in _OLD_TERM_EFFECTS
-        ):
+        if (record := record_of(symptom)) is None:
             return None
-        server, mistake = self._old_term_reply
-        return req.ADOPTS_TERM.broken(
-            mistake_then_symptom(mistake, symptom),
-            at_fault=server,
-            details={"action": "old_term_reply"},
-        )
+        for event in (
+            self._cluster.trace.events if record.details.get("action") == "applied" else ()
+        ):
+            if event.kind == "told" and (report := _REPORT_DECODER.decode(event.detail))[3:] == [
+                None
+            ]:
+                return req.SKIPS_NO_OPS.broken(
+                    f"{event.node} called `apply` with the command None for entry {report[1]}",
+                    at_fault=event.node,
+                    details={"index": report[1], "action": "applied"},
+                    moment=event.now,
+                )
+        for each in exchanges(self._cluster) if record.expected in _OLD_TERM_EFFECTS else ():
+            if each.reply and wire.has_old_term(each.reply, each.request):
+                mistake = (
+                    f"§5.1: at {each.replied / 1e6:.4f} s, {each.dest} {each}; expected term "
+                    f"{each.request.term} in the reply, because a server adopts a later term before it "
+                    "handles the request"
+                )
+                return req.ADOPTS_TERM.broken(
+                    mistake_then_symptom(mistake, symptom),
+                    at_fault=each.dest,
+                    details={"action": "old_term_reply"},
+                    moment=each.replied,
+                )
+        return None
 
     def _on_event(self, event: Event) -> None:
         try:
@@ -145,13 +159,6 @@ class Figure3:
             self._record_holder(leader, sent.last)
 
     def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
-        if self._old_term_reply is None and wire.has_old_term(reply, request):
-            mistake = (
-                f"§5.1: at {self._cluster.now:.4f} s, {server} replied {reply} to "
-                f"{type(request).__name__} of term {request.term}; expected term {request.term} in "
-                "the reply, because a server adopts a later term before it handles the request"
-            )
-            self._old_term_reply = server, mistake
         stored = isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)
         if stored and reply.term <= request.term and not isinstance(request, RequestVote):
             self._record_holder(server, request.last)
@@ -196,23 +203,23 @@ class Figure3:
                 # These servers acknowledged the entry before its predecessor was known.
                 for server in [*self._holders.get(place, ())]:
                     self._record_holder(server, before)
-                self._check_leader_completeness(leader, sent.term, place)
+                self._check_leader_completeness(leader, sent, place)
             known = self._entries[place]
             same = known == entry.command and self._previous[place] == before
             if not same:
                 raise req.SAME_ENTRIES.broken(
-                    f"Log Matching (§5.3): in {leader}'s log, entry {place[0]} of term {place[1]} is "
-                    f"{short(entry.command)} and follows an entry of term {before[1]}; in "
-                    f"{self._first_sender[place]}'s earlier request, it is {short(known)} and follows "
-                    f"an entry of term {self._previous[place][1]}",
+                    f"Log Matching (§5.3): {leader} sent {wire.describe_request(sent)}, in which entry "
+                    f"{place[0]} of term {place[1]} is {_describe_command(entry.command)} and follows an "
+                    f"entry of term {before[1]}; in {self._first_sender[place]}'s earlier request, it is "
+                    f"{_describe_command(known)} and follows an entry of term {self._previous[place][1]}",
                     involved=[leader, self._first_sender[place]],
-                    details={"index": place[0]},
+                    details={"index": place[0], "action": "append_entries"},
                 )
             before = place
 
-    def _check_leader_completeness(self, leader: str, term: int, place: Place) -> None:
+    def _check_leader_completeness(self, leader: str, sent: AppendEntries, place: Place) -> None:
         """Check that a later leader's entry matches the entry that was applied at its index."""
-        index = place[0]
+        index, term = place[0], sent.term
         if index not in self.applied or term <= self._applied_in[index]:
             return
         applied = self.applied[index]
@@ -221,9 +228,9 @@ class Figure3:
                 f"Leader Completeness (§5.4): {leader} is the leader of term {term}, and its entry "
                 f"{index} is {_describe_command(self._entries[place])} of term {place[1]}; expected "
                 f"{short(applied[1])} of term {applied[0]}, which {self._first_applier[index]} had applied "
-                "at that index",
+                f"at that index\n{leader} sent {wire.describe_request(sent)}.",
                 involved=[leader, self._first_applier[index]],
-                details={"index": index, "led": term},
+                details={"index": index, "led": term, "action": "append_entries"},
             )
 
     def _record_holder(self, server: str, place: Place) -> None:
@@ -284,32 +291,22 @@ class Figure3:
             raise unmet.broken(
                 f"§5.3: {server} applied entry {index} of term {term} when, in a group of "
                 f"{len(self.machines)}, {known} had confirmed that entry; "
-                f"a majority must store an entry before it is applied{self._last_replies(server)}",
+                f"a majority is {len(self.machines) // 2 + 1} servers{self._last_replies(server)}",
                 involved=[server, *sorted(holders)],
                 details={"index": index, "action": "applied"},
             )
 
     def _last_replies(self, server: str) -> str:
-        """Describe each follower's last reply to a server, if it is the latest leader."""
-        if self._leaders.get(self._term) != server:
-            return ""
-        last: dict[str, str] = {}
-        for event in self._cluster.trace.events:
-            if (event.kind, event.node) != ("deliver", server) or not (reply := event.message):
-                continue
-            asked = self._requests.get((server, reply.in_reply_to))
-            if asked and reply.type != "error" and not isinstance(asked.body, RequestVote):
-                verb = "accepted" if reply.body.get("success", True) else "rejected"
-                last[reply.src] = (
-                    f"{verb} {type(asked.body).__name__} of term {asked.body.term}, which covered "
-                    f"the log up to index {asked.body.last[0]}"
-                )
-        replies = "; ".join(
-            f"{', '.join(peer for peer in sorted(last) if last[peer] == text)} {text}"
-            for text in sorted({*last.values()})
-        )
-        return (
-            f"\nThe followers' last replies to {server}: {replies or 'none but votes or errors'}."
+        """Describe the replies to a server if it is the latest leader, or else its last request."""
+        calls = [e for e in exchanges(self._cluster) if not isinstance(e.request, RequestVote)]
+        if self._leaders.get(self._term) == server:
+            return (
+                last_replies(e for e in calls if e.src == server) or "\nIt had sent no entry yet."
+            )
+        received = sorted((e for e in calls if e.dest == server), key=lambda each: each.arrived)
+        return "".join(
+            f"\nThe leader {each.src} had sent it {wire.describe_request(each.request)}."
+            for each in received[-1:]
         )
 
     def _has_wrong_term(self, index: int, term: int) -> bool:
@@ -338,10 +335,11 @@ class Figure3:
         term, command = self.applied[index]
         applied = f"{self._first_applier[index]} applied {short(command)} of term {term}"
         if own is not None:
+            empty = "" if self.machines[skipper].index else _EMPTY_MACHINE
             return req.SAME_COMMANDS.broken(
                 f"{_STATE_MACHINE_SAFETY}: {skipper} applied entry {following[0]} without entry "
                 f"{index}, {short(own)} of term {place[1]}, although {applied} at that index; "
-                "expected every committed command to be applied",
+                f"expected that entry first, or a snapshot that covers it{empty}",
                 involved=[skipper, self._first_applier[index]],
                 details={"index": index, "other_index": following[0], "action": "applied"},
             )
@@ -393,19 +391,32 @@ class ScriptedFigure3(Figure3):
         if self._term > self._scripted_term:
             super()._check_committed(server, index, term)
             return
-        event = f"§5.3: {server} applied entry {index} of term {term}"
-        if (index, term) not in self._entries:
+        if (index, term) in self._entries and 2 * len(self._holders.get((index, term), ())) > len(
+            self.machines
+        ):
+            return
+        applied = self.applied[index][1]
+        inputs = (e for e in reversed(self._cluster.trace.events) if e.kind in ("ask", "deliver"))
+        if next((e.detail for e in inputs if e.node == server), "").startswith("submit("):
+            raise req.ONLY_LEADER_APPENDS.broken(
+                f"{server} was not the leader, but `submit` made it apply {short(applied)}",
+                details={"index": index, "action": "applied"},
+            )
+        event = f"{server} applied the command {short(applied)} as entry {index} of term {term}"
+        sent = ", and ".join(
+            f"{_describe_command(command)} of term {place[1]}"
+            for place, command in self._entries.items()
+            if place[0] == index
+        )
+        if (index, term) in self._entries:
+            unmet = req.APPLIES_ONLY_COMMITTED
+            event += ", which no leader has confirmed as committed"
+        else:
             unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.SAME_COMMANDS
-            raise unmet.broken(
-                f"{event}, but no leader has sent an entry with that index and term",
-                details={"index": index, "action": "applied"},
-            )
-        if 2 * len(self._holders.get((index, term), ())) <= len(self.machines):
-            raise req.APPLIES_ONLY_COMMITTED.broken(
-                f"{event}, which no leader has confirmed as committed; expected it to apply entries "
-                "only up to both leaderCommit and the last entry of an accepted request",
-                details={"index": index, "action": "applied"},
-            )
+        raise unmet.broken(
+            f"{event}; for that index, leaders have sent {sent or 'no entry'}",
+            details={"index": index, "action": "applied"},
+        )
 
 
 def _describe_command(command: Any) -> str:

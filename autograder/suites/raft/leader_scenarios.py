@@ -76,8 +76,7 @@ def not_caught_up(
         unmet = req.SENDS_COMMIT_INDEX if peer.has(*place) else req.REPAIRS
     return unmet.broken(
         f"{name} {event}, but its log ends with {describe_entry(peer.last)} and its commit "
-        f"index is {peer.commit}; expected it to commit {describe_entry(place)} {within}"
-        + harness.last_exchange(name),
+        f"index is {peer.commit}; expected it to commit {describe_entry(place)} {within}",
         involved=[name],
         details={"index": place[0], "other_index": peer.last[0]},
     )
@@ -199,8 +198,7 @@ async def majority(harness: Harness, interlude: Step) -> None:
     def failure(within: str) -> Violation:
         number, clause = _holders(harness, "y")
         unmet = req.REPAIRS if number < harness.majority else req.COMMITS
-        exchanges = "".join(map(harness.last_exchange, sorted(ready)))
-        return unmet.broken(f"n1 did not apply 'y', {clause}, {within}{exchanges}")
+        return unmet.broken(f"n1 did not apply 'y', {clause}, {within}", involved=sorted(ready))
 
     await harness.wait(lambda: "y" in harness.commands, ELECTION_LIMIT, failure)
     await must_converge(harness, follow, "z")
@@ -254,7 +252,7 @@ async def _submit_from_apply(harness: Harness) -> None:
             "'p' and 'q' were submitted, and apply submitted 'r'; n1 applied "
             f"{short(harness.commands[since:])}; expected each of them once"
         ),
-        unmet=req.APPLIES,
+        unmet=req.COMMITS,
     )
 
 
@@ -356,7 +354,7 @@ async def late_replies(harness: Harness, interlude: Step) -> None:
     for name, number in Counter(request.peer for request in harness.received[since:]).items():
         if number > MAX_IDLE_RATE:  # twice the limit, because the time is short
             raise req.IDLE_RATE.broken(
-                f"{name} has all entries, and after a late reply n1 sent it {number} requests in 0.5 s "
+                f"{name} has all entries, and n1 sent it {number} requests in 0.5 s "
                 f"without new commands; expected at most {MAX_IDLE_RATE} per second",
                 involved=[name],
             )
@@ -455,13 +453,9 @@ async def unanswered_snapshot(harness: Harness, interlude: Step) -> None:
         return Unavailable("the disk is full") if request.peer == "n4" else None
 
     await harness.elect(answer)
-    longest = (await harness.longest_gaps(REPLY_LIMIT))["n3"]
-    if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
-        raise req.KEEPS_CONTACT.broken(
-            f"n3 did not reply to InstallSnapshot, and n1 sent it nothing for {longest:.3f} s; expected "
-            f"a message every {MAX_HEARTBEAT_GAP:g} s",
-            involved=["n3"],
-        )
+    began = harness.cluster.now
+    await asyncio.sleep(REPLY_LIMIT)
+    harness.must_keep_contact(began, "n3")
 
     def slow_install(request: ReceivedRequest) -> Reply | RPCError | None:
         if request.peer != "n4" or not isinstance(request.body, InstallSnapshot):

@@ -23,7 +23,6 @@ from autograder.suites.raft.timing import (
     LONG_OUTAGE,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
-    MAX_HEARTBEAT_GAP,
     REACTION_TIME,
 )
 from autograder.suites.raft.wire import Reply, describe_entry
@@ -181,7 +180,7 @@ class _Trial:
         if self._followers.prompt:
             await asyncio.sleep(COMMIT_LIMIT + REACTION_TIME)
             self._check_latencies()
-            must_keep_contact(harness, self._began)
+            harness.must_keep_contact(self._began)
         harness.responder = follow
         await self._must_converge()
 
@@ -258,21 +257,10 @@ async def long_outage(harness: Harness, commands: int) -> None:
     places = [await harness.must_submit(harness.command()) for _ in range(commands)]
     began = harness.cluster.now
     await asyncio.sleep(LONG_OUTAGE)
-    must_keep_contact(harness, began)
+    harness.must_keep_contact(began)
     harness.responder = follow
     event = f"began to reply after {LONG_OUTAGE:g} s of silence"
     await _must_catch_up(harness, "n3", places[-1], MAX_ELECTION_TIMEOUT, event)
-
-
-def must_keep_contact(harness: Harness, began: float) -> None:
-    """Check that the leader has sent each follower a message often enough since a time."""
-    for peer, longest in harness.longest_gaps_since(began).items():
-        if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
-            raise req.KEEPS_CONTACT.broken(
-                f"n1 is the leader, and sent {peer} nothing for {longest:.3f} s; expected a message "
-                f"every {MAX_HEARTBEAT_GAP:g} s",
-                involved=[peer],
-            )
 
 
 async def _must_catch_up(

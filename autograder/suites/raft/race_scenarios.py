@@ -193,7 +193,8 @@ async def later_term_at_any_turn(harness: Harness, races: Mapping[str, Race]) ->
 
 
 async def _run(harness: Harness, race: Race, gap: int) -> None:
-    event = await race.prepare(harness)
+    with harness.relabeled():
+        event = await race.prepare(harness)
     term = (await harness.status()).term + 1 if race.next_term else harness.next_term()
     request = race.build(harness.log, term)
 

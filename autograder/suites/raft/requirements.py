@@ -55,16 +55,20 @@ RANDOM_TIMEOUT = Requirement(
 GRANTS_VOTE = Requirement(
     ELECTIONS,
     Kind.PROGRESS,
-    "A server that has voted for no other server in a term grants its vote to a candidate whose log "
+    "A server has a new vote in each term. It grants that vote to the first candidate whose log "
     "is at least as up-to-date: by last term, and then by last index (§5.4.1).",
 )
+_LAST_ENTRY = "RequestVote carries the index and term of the last entry in the candidate's log."
+CLAIMS_WHOLE_LOG = Requirement(ELECTIONS, Kind.PROGRESS, _LAST_ENTRY)
 VOTER_WAITS = Requirement(
-    ELECTIONS, Kind.PROGRESS, "A server restarts its election timer when it grants a vote."
+    ELECTIONS,
+    Kind.PROGRESS,
+    "A server restarts its election timer when it grants a vote, so the old timer never fires.",
 )
 WINS = Requirement(
     ELECTIONS,
     Kind.PROGRESS,
-    "A candidate with the votes of a majority becomes the leader and sends heartbeats.",
+    "A candidate with the votes of a majority, counting its own, becomes the leader and sends heartbeats.",
 )
 ELECTS_LEADER = Requirement(
     ELECTIONS, Kind.PROGRESS, "A majority of servers that can communicate elects a leader in time."
@@ -122,8 +126,8 @@ ACCEPTS_COMMANDS = Requirement(
 COMMITS = Requirement(
     COMMANDS,
     Kind.PROGRESS,
-    "A leader sends each command to its followers, and commits and applies it once a majority stores "
-    "it.",
+    "A leader sends each command to its followers, and commits and applies it once a majority, "
+    "counting the leader, stores it.",
 )
 SENDS_COMMIT_INDEX = Requirement(
     COMMANDS,
@@ -181,6 +185,7 @@ APPLIES_IN_ORDER = _safety(
     STATE_MACHINE,
     "The state machine receives each committed command once, unchanged and in log order.",
 )
+SKIPS_NO_OPS = _safety(STATE_MACHINE, "The state machine never receives a no-op entry.")
 TRUE_PLACE = _safety(
     STATE_MACHINE,
     "Each submitted command gets its own entry, and `submit` and `apply` both report that entry's "
@@ -249,6 +254,7 @@ RESTORES_AT_START = Requirement(
     Kind.DEVIATION,
     "A restarted server restores its latest snapshot once, before `__init__` returns.",
 )
+RESTORES = _safety(SNAPSHOTS, "A server restores its snapshot before it applies any later entry.")
 KEEPS_SNAPSHOT = _safety(
     SNAPSHOTS,
     "A follower saves a snapshot before it acknowledges it, and restores it after a crash.",
@@ -300,6 +306,11 @@ SAME_ENTRIES = _safety(
     LOG_MATCHING,
     "Entries with the same index and term have the same command and the same previous entry.",
 )
+SENDS_OWN_LOG = _safety(
+    LOG_MATCHING,
+    "A leader sends the entries that directly follow prevLogIndex in its log, and prevLogTerm is the "
+    "term of its entry at that index.",
+)
 CONSISTENCY_CHECK = _safety(
     LOG_MATCHING,
     "A follower rejects any AppendEntries, even a heartbeat, unless it has stored an entry with "
@@ -308,7 +319,7 @@ CONSISTENCY_CHECK = _safety(
 MERGES_ENTRIES = _safety(
     LOG_MATCHING,
     "A follower deletes a conflicting entry and all later ones for good, and appends each new entry "
-    "once. Its RequestVote reports the resulting last entry.",
+    "once, unchanged.",
 )
 ONLY_LEADER_APPENDS = _safety(
     LOG_MATCHING, "`submit` appends nothing and returns None unless the server is the leader."
@@ -324,15 +335,11 @@ ELECTION_RESTRICTION = _safety(
     "A server votes only for a candidate whose log is at least as up-to-date as the entries that it "
     "has stored: by last term, and then by last index (§5.4.1).",
 )
+CLAIMS_OWN_LOG = _safety(LEADER_COMPLETENESS, _LAST_ENTRY)
 KEEPS_ENTRIES = _safety(
     LEADER_COMPLETENESS,
-    "A server keeps every entry that it has acknowledged, unless the current leader sends a "
-    "conflicting one.",
-)
-KEEPS_ENTRIES_DESPITE_FAULTS = _safety(
-    LEADER_COMPLETENESS,
-    "A server keeps every entry that it has acknowledged, even across a restart or a snapshot, "
-    "unless the current leader sends a conflicting one.",
+    "A server keeps every entry that it has acknowledged, in memory and on disk, unless the current "
+    "leader sends a conflicting one.",
 )
 KEEPS_ENTRIES_AFTER_SNAPSHOT = _safety(
     LEADER_COMPLETENESS,
@@ -361,5 +368,18 @@ COMMITS_BY_MAJORITY = _safety(
 APPLIES_ONLY_COMMITTED = _safety(
     STATE_MACHINE_SAFETY,
     "A follower applies entries only up to both leaderCommit and the last entry of a request that it "
-    "accepted.",
+    "accepted, which first replaces any conflicting entries.",
 )
+
+# A scripted test that cites one of these also lists the last changes to the server's log.
+ABOUT_THE_LOG = {
+    *(ACCEPTS_ENTRIES, MERGES_ENTRIES, KEEPS_ENTRIES, SAVES_ENTRIES, SAME_ENTRIES),
+    *(APPLIES, APPLIES_IN_ORDER, APPLIES_ONLY_COMMITTED, SAME_COMMANDS, LEADER_HAS_COMMITTED),
+    *(
+        LOG_AFTER_SNAPSHOT,
+        KEEPS_ENTRIES_AFTER_SNAPSHOT,
+        NO_ROLLBACK,
+        RESTORES,
+        ACCEPTS_AFTER_SNAPSHOT,
+    ),
+}

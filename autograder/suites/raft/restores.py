@@ -23,8 +23,11 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
         unmet = req.TRUE_SNAPSHOT
     elif index == harness.log.installed and await _is_gone(harness, index):
         unmet = req.KEEPS_SNAPSHOT
+    calls = (
+        f"called `restore` with the indexes {restored}" if restored else "did not call `restore`"
+    )
     raise unmet.broken(
-        f"{event}; it restored snapshots up to the indexes {restored}; expected [{index}]",
+        f"{event}; at its restart, it {calls}; expected one call with the index {index}",
         details={"index": index, "action": "restored"},
     )
 
@@ -32,8 +35,4 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
 async def _is_gone(harness: Harness, index: int) -> bool:
     """Return whether the server neither restores a snapshot late nor knows its last entry."""
     await asyncio.sleep(REPLY_LIMIT)
-    if index in restored_indexes(harness):
-        return False
-    term = (await harness.status()).term + 2  # it may be about to start an election
-    reply = await harness.append("n2", term, after=(index, 1))
-    return reply.term == term and not reply.success
+    return index not in restored_indexes(harness) and await harness.has_entry((index, 1)) is False

@@ -14,12 +14,15 @@ from autograder.cluster.client import Client
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
+from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.invariants import ScriptedFigure3
 from autograder.suites.raft.timing import (
     ARRIVAL_WINDOW,
     HEARTBEAT_INTERVAL,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
+    MAX_HEARTBEAT_GAP,
+    REACTION_TIME,
     REPLY_LIMIT,
     SLOW_REPLY,
 )
@@ -115,9 +118,6 @@ class ScriptedPeers:
         self._term = 0  # the highest term in any message
         self._replied_in = 0  # the highest term in the server's replies
         self._voters: dict[int, set[str]] = {}  # the peers that voted for the server, by term
-        self._answered: dict[
-            str, tuple[ReceivedRequest, Reply | RPCError]
-        ] = {}  # the last, by peer
         self._clients = {peer: Client(cluster, peer) for peer in self.peers}
         cluster.trace.diagnoses.append(ScriptedFigure3(cluster, "n1", self.peers).find_cause)
         for peer in self.peers:
@@ -141,14 +141,6 @@ class ScriptedPeers:
             error = NotSupported(f"{message.dest} has no handler for {message.type!r}")
             self._send_error(message.dest, message.msg_id, error)
 
-    def _earlier_votes(self, term: int) -> str:
-        """Describe the last votes that the server got before a term, and whether it asked again."""
-        asked = any(isinstance(r.body, RequestVote) and r.body.term == term for r in self.received)
-        since = "" if asked else f" No peer has received a RequestVote of term {term}."
-        last = max((each for each in self._voters if each < term), default=0)
-        voters = ", ".join(sorted(self._voters.get(last, ())))
-        return voters and f"\nIn the earlier term {last}, {voters} had voted for it.{since}"
-
     def _respond(self, request: ReceivedRequest) -> None:
         term = request.body.term
         self._term = max(self._term, term)
@@ -158,14 +150,13 @@ class ScriptedPeers:
             raise req.LEADS_BY_MAJORITY.broken(
                 f"n1 sent {type(request.body).__name__} as the leader of term {term} with at most "
                 f"{len(voters)} of {len(self.peers) + 1} votes ({', '.join(voters)}); a leader needs "
-                f"{self.majority}{self._earlier_votes(term)}",
+                f"{self.majority}",
                 involved=voters,
                 details={"led": term, "voted_in": term},
             )
         answer = self.responder(request)
         if isinstance(answer, RPCError):
             self.cluster.injected(f"{request.peer} replies with an error: {answer}")
-            self._answered[request.peer] = request, answer
             self._send_error(request.peer, request.msg_id, answer)
         elif answer is not None:
             self.reply(request, answer)
@@ -173,25 +164,9 @@ class ScriptedPeers:
     def reply(self, asked: ReceivedRequest, answer: Reply) -> None:
         """Send a peer's reply to a request, however long ago the request arrived."""
         self._term = max(self._term, answer.term)
-        self._answered[asked.peer] = asked, answer
         if isinstance(answer, Vote) and answer.vote_granted:
             self._voters.setdefault(answer.term, set()).add(asked.peer)
         self._send(asked.peer, {**as_dict(answer), "in_reply_to": asked.msg_id})
-
-    def last_exchange(self, peer: str) -> str:
-        """Return a line on the server's last request to a peer, and on the reply."""
-        requests = [each for each in self.received if each.peer == peer]
-        if not requests:
-            return f"\n{peer} has received no request."
-        last = requests[-1]
-        asked, answer = self._answered.get(peer, (None, None))
-        repeats = sum(each.body == last.body for each in requests)
-        return (
-            f"\nThe last request to {peer}, {self.cluster.now - last.now:.2f} s ago, was "
-            f"{wire.describe_request(last.body)}; {peer} "
-            + (f"replied {answer!r}." if asked == last else "did not reply.")
-            + (f" n1 sent that request {repeats} times." if repeats > 1 else "")
-        )
 
     def reply_slowly(self, asked: ReceivedRequest, answer: Reply) -> None:
         """Send a peer's reply almost as late as the handout allows."""
@@ -307,10 +282,7 @@ class ScriptedPeers:
         """
 
         def failure(within: str) -> Violation:
-            message = f"{what if isinstance(what, str) else what()} {within}"
-            if unmet in (req.REPAIRS, req.SENDS_SNAPSHOT):
-                message += "".join(map(self.last_exchange, facts.get("involved") or self.peers))
-            return unmet.broken(message, **facts)
+            return unmet.broken(f"{what if isinstance(what, str) else what()} {within}", **facts)
 
         await self.wait(holds, timeout, failure)
 
@@ -332,18 +304,29 @@ class ScriptedPeers:
         """Wait for `seconds`, and return each peer's longest gap between the leader's requests."""
         began = self.cluster.now
         await asyncio.sleep(seconds)
-        return self.longest_gaps_since(began)
+        return {peer: self._longest_gap(peer, began)[0] for peer in self.peers}
 
-    def longest_gaps_since(self, began: float) -> dict[str, float]:
-        """Return each peer's longest gap between the leader's requests since a time."""
-        times = {peer: [began] for peer in self.peers}
-        for request in self.received:
-            if request.now >= began and not isinstance(request.body, RequestVote):
-                times[request.peer].append(request.now)
-        return {
-            peer: max(later - earlier for earlier, later in pairwise([*arrivals, self.cluster.now]))
-            for peer, arrivals in times.items()
-        }
+    def _longest_gap(self, peer: str, began: float) -> tuple[float, float]:
+        """Return the length and the start of a peer's longest gap since a time."""
+        led = (r for r in self.received if r.now >= began and not isinstance(r.body, RequestVote))
+        times = [began, *(each.now for each in led if each.peer == peer), self.cluster.now]
+        return max((later - earlier, earlier) for earlier, later in pairwise(times))
+
+    def must_keep_contact(self, began: float, *peers: str) -> None:
+        """Check that the leader has sent these peers, or all, a message often enough since a time."""
+        for peer in peers or self.peers:
+            longest, start = self._longest_gap(peer, began)
+            if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
+                last = [e for e in exchanges(self.cluster, "n1", peer) if e.sent <= start * 1e6][
+                    -1:
+                ]
+                raise req.KEEPS_CONTACT.broken(
+                    f"n1 was elected, and then sent {peer} no heartbeat for {longest:.3f} s; expected a "
+                    f"message every {MAX_HEARTBEAT_GAP:g} s"
+                    + "".join(f"\nBefore that pause, {peer} {each}." for each in last),
+                    involved=[peer],
+                    moment=next((each.returned or each.sent for each in last), None),
+                )
 
 
 async def attempt(asking: Awaitable[object]) -> bool:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness, unexpected_status
 from autograder.suites.raft.leader_scenarios import must_converge
@@ -91,10 +90,4 @@ async def _must_change_nothing(
         raise unexpected_status(status, term).broken(
             f"{event}; now it reports {status}; expected no change", involved=[request.peer]
         )
-    vote = await harness.vote("n5", term, (harness.log.last[0] + 9, term))
-    if vote.vote_granted:
-        raise req.ONE_VOTE.broken(
-            f"{event}; then it voted for n5, although it had already voted in term {term}",
-            involved=[request.peer, "n5"],
-            details={"voted_in": term},
-        )
+    await harness.must_keep_vote("n5", term, f"{event}, and it had already voted")

@@ -45,8 +45,9 @@ class State(NamedTuple):
     async def run(self, cluster: Cluster, check: Check) -> None:
         """Start a server, bring it into this state, and run a check on it."""
         harness = await start(cluster, self.servers)
-        for step in self.steps:
-            await step(harness)
+        with harness.relabeled():
+            for step in self.steps:
+                await step(harness)
         await check(harness, self.interlude)
 
 

@@ -272,14 +272,24 @@ async def candidate_steps_down(harness: Harness, requests: Requests) -> None:
         event = f"n1 was a candidate in term {term} and received {_name(request)} of that term"
         if (reply.term, accepted(reply)) != (term, True):
             raise req.FOLLOWS.broken(f"{event}; it replied {reply}; expected it to accept")
+        moment = harness.cluster.engine.now
         vote = await harness.vote("n2", term, (harness.log.last[0] + 1, term))
         if vote.vote_granted:
+            await must_keep_own_vote(harness, await become_candidate(harness))  # without a request
             raise req.ONE_VOTE.broken(
                 f"{event}; then it voted for n2 in term {term}, in which it had voted for itself",
                 involved=["n2"],
                 details={"voted_in": term},
+                moment=moment,
             )
         await starts_no_election(harness, request)
+
+
+async def must_keep_own_vote(harness: Harness, term: int) -> None:
+    """Check that the server rejects a candidate of a term in which it was a candidate itself."""
+    await harness.must_keep_vote(
+        "n3", term, f"n1 was a candidate in term {term}, which counts as its vote"
+    )
 
 
 async def old_request_does_not_delay(harness: Harness, build: RequestBuilder) -> None:

@@ -52,7 +52,7 @@ async def test_cost_of_commands(cluster: Cluster) -> None:
     if size >= 4 * 10 * _LARGE_COMMAND:
         raise req.SENDS_ONCE.broken(
             f"replicating ten commands of {_LARGE_COMMAND} bytes to two followers took {size} bytes; "
-            f"expected under {4 * 10 * _LARGE_COMMAND}"
+            f"expected under {4 * 10 * _LARGE_COMMAND}{group.last_exchange(lagging.id, new.id)}"
         )
 
 

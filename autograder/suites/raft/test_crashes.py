@@ -37,6 +37,7 @@ _INTERRUPTED: term_scenarios.Requests = {
 
 @points(3)
 @enforces(6)
+@enforces(section=INVARIANTS)
 async def test_vote_survives(cluster: Cluster) -> None:
     """Figure 2: after a crash or a power loss, a server still knows its term and its vote."""
     harness = await start(cluster, 5)
@@ -53,13 +54,8 @@ async def test_vote_survives(cluster: Cluster) -> None:
             raise unmet.broken(
                 f"n1 was in term {term}, and after a restart it replied with term {old.term}"
             )
-        second = await harness.vote("n3", term)
-        if second.vote_granted:
-            raise req.ONE_VOTE_DESPITE_FAULTS.broken(
-                f"n1 voted for n2 in term {term}, and after a restart for n3 in the same term",
-                involved=["n2", "n3"],
-                details={"voted_in": term},
-            )
+        event = f"n1 voted for n2 in term {term}, and was restarted"
+        await harness.must_keep_vote("n3", term, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
     harness.responder = lambda request: (
         Vote(300, False) if isinstance(request.body, RequestVote) else None
     )
@@ -79,7 +75,8 @@ async def test_vote_survives(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(6)
+@enforces(5, 6)
+@enforces(section=INVARIANTS)
 async def test_log_survives(cluster: Cluster) -> None:
     """Figure 2: after a crash, a server has every entry that it acknowledged, and none that it deleted."""
     harness = await start(cluster)
@@ -91,13 +88,10 @@ async def test_log_survives(cluster: Cluster) -> None:
             f"after a restart, n1 applied {harness.commands}, although no leader has committed an entry",
             details={"action": "applied"},
         )
-    reply = await harness.append("n2", 200, Entry(200, "c"), after=(2, 100))
-    if not reply.success:
-        raise req.SAVES_ENTRIES.broken(
-            "n1 acknowledged four entries, and after a restart it rejected AppendEntries with "
-            "prevLogIndex=2; expected success",
-            details={"index": 2},
-        )
+    event = "n1 acknowledged four entries, and after a restart it"
+    await harness.must_accept(
+        "n2", 200, Entry(200, "c"), after=(2, 100), event=event, lost=req.SAVES_ENTRIES
+    )
     await _restart_after(harness, cluster.lose_power)
     await must_refuse(harness, 250, (4, 100))
     await harness.must_accept("n2", 300, after=(3, 200), commit=3)
@@ -131,26 +125,15 @@ async def test_disk_before_answer(cluster: Cluster) -> None:
     if not voted:
         raise req.GRANTS_VOTE.broken("n1 did not vote for the first candidate of term 100")
     await cluster.restart(harness.server)
-    second = await harness.vote("n3", 100)
-    if second.vote_granted:
-        raise req.ONE_VOTE_DESPITE_FAULTS.broken(
-            "n1 crashed as it sent n2 its vote in term 100, and after a restart it voted for n3 in the "
-            "same term",
-            involved=["n2", "n3"],
-            details={"voted_in": 100},
-        )
+    event = "n1 crashed as it sent n2 its vote in term 100, and was restarted"
+    await harness.must_keep_vote("n3", 100, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
     cluster.crash_sending(harness.server, "appended")
     acknowledged = await attempt(harness.append("n2", 101, A))
     if not acknowledged:
         raise req.ACCEPTS_ENTRIES.broken("n1 did not accept the first entry of its log")
     await cluster.restart(harness.server)
-    reply = await harness.append("n2", 102, after=(1, 100))
-    if not reply.success:
-        raise req.SAVES_ENTRIES.broken(
-            "n1 crashed as it acknowledged entry 1, and after a restart it rejected a heartbeat with "
-            "prevLogIndex=1; expected success",
-            details={"index": 1},
-        )
+    event = "n1 crashed as it acknowledged entry 1, and after a restart it"
+    await harness.must_accept("n2", 102, after=(1, 100), event=event, lost=req.SAVES_ENTRIES)
 
 
 @points(2)
@@ -160,17 +143,13 @@ async def test_candidate_votes_for_itself(cluster: Cluster) -> None:
     harness = await start(cluster, 5)
     term = (await harness.next(RequestVote)).term
     await _restart_after(harness, cluster.lose_power)
-    vote = await harness.vote("n2", term)
-    if vote.vote_granted:
-        raise req.ONE_VOTE_DESPITE_FAULTS.broken(
-            f"n1 started an election for term {term}, and after a power loss it voted for n2 in that term",
-            involved=["n2"],
-            details={"voted_in": term},
-        )
+    event = f"n1 voted for itself as a candidate in term {term}, and lost power"
+    await harness.must_keep_vote("n2", term, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
 
 
 @points(2)
 @enforces(6)
+@enforces(section=INVARIANTS)
 async def test_leader_has_what_it_commits(cluster: Cluster) -> None:
     """§5.3: a leader that loses power keeps its committed entries, and restarts as a follower."""
     harness = await start(cluster)
@@ -187,11 +166,8 @@ async def test_leader_has_what_it_commits(cluster: Cluster) -> None:
         )
     last = await harness.last_entry()
     if last[0] < place[0]:
-        raise req.SAVES_ENTRIES.broken(
-            f"n1 applied {describe_entry(place)} as the leader, and after a power loss its RequestVote "
-            f"shows that its log ends with {describe_entry(last)}",
-            details={"index": place[0], "action": "request_vote"},
-        )
+        event = f"n1 applied {describe_entry(place)} as the leader, and after a power loss it"
+        raise await harness.wrong_last_entry(last, [place], event, req.SAVES_ENTRIES)
 
 
 @points(2)

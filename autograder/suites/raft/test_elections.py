@@ -19,7 +19,6 @@ from autograder.suites.raft.timing import (
     HEARTBEAT_INTERVAL,
     MARGIN,
     MAX_ELECTION_TIMEOUT,
-    MAX_HEARTBEAT_GAP,
     MAX_IDLE_RATE,
     REACTION_TIME,
 )
@@ -63,14 +62,15 @@ async def test_silence_starts_an_election(cluster: Cluster) -> None:
 async def test_heartbeats_keep_followers_quiet(cluster: Cluster) -> None:
     """§5.2: a server that receives a heartbeat or grants a vote every 0.05 s starts no election."""
     harness = await start(cluster)
+    granted = 0
     for term in range(100, 600, 10):
-        await harness.vote("n3", term)
+        granted += (await harness.vote("n3", term)).vote_granted
         await asyncio.sleep(HEARTBEAT_INTERVAL)
     late = [request for request in harness.requests(RequestVote) if request.body.term > 100]
     if late:
-        raise req.VOTER_WAITS.broken(
+        raise (req.VOTER_WAITS if granted == 50 else req.GRANTS_VOTE).broken(
             f"n1 started an election at {late[0].now:.3f} s, although an up-to-date candidate requested "
-            "its vote in a new term every 0.05 s"
+            f"its vote in a new term every 0.05 s; n1 granted {granted} of the 50 requests"
         )
     await term_scenarios.starts_no_election(
         harness, AppendEntries(1000, "n3"), 2 * MAX_ELECTION_TIMEOUT
@@ -219,14 +219,11 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
         await harness.elect(harness.follow())
         await asyncio.sleep(0.5)  # for its no-op entry
         began, seconds = len(harness.received), 1 if reelection else 3
-        for peer, longest in (await harness.longest_gaps(seconds)).items():
+        since = cluster.now
+        await asyncio.sleep(seconds)
+        harness.must_keep_contact(since)
+        for peer in harness.peers:
             count = sum(request.peer == peer for request in harness.requests(AppendEntries, began))
-            if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
-                raise req.KEEPS_CONTACT.broken(
-                    f"n1 was elected, and then sent {peer} nothing for {longest:.3f} s; expected a "
-                    f"message every {MAX_HEARTBEAT_GAP:g} s",
-                    involved=[peer],
-                )
             if count > seconds * MAX_IDLE_RATE + 1:
                 raise req.IDLE_RATE.broken(
                     f"n1 was elected, and sent {peer} {count} messages in {seconds} s without commands; "
@@ -249,7 +246,7 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
     await vote_scenarios.one_vote(harness, nothing)
     for become in cases(cluster, term_scenarios.ACTIVE_ROLES):
         term = await become(harness)
-        await _must_keep_own_vote(harness, term)
+        await term_scenarios.must_keep_own_vote(harness, term)
         status = await harness.status()
         if not status.leads and become is not become_candidate:
             raise req.KEEPS_LEADING.broken(
@@ -260,18 +257,8 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
         # until its next election
         end = cluster.now + MAX_ELECTION_TIMEOUT * (become is become_candidate)
         while cluster.now < end:
-            await _must_keep_own_vote(harness, term)
+            await term_scenarios.must_keep_own_vote(harness, term)
             await asyncio.sleep(HEARTBEAT_INTERVAL)
-
-
-async def _must_keep_own_vote(harness: Harness, term: int) -> None:
-    vote = await harness.vote("n3", term, (harness.log.last[0] + 9, term))
-    if vote.vote_granted:
-        raise req.ONE_VOTE.broken(
-            f"n1 voted for itself as a candidate in term {term}, and then for n3 in the same term",
-            involved=["n3"],
-            details={"voted_in": term},
-        )
 
 
 @points(2)
@@ -279,13 +266,13 @@ async def _must_keep_own_vote(harness: Harness, term: int) -> None:
 async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
     """§5.1: a server that receives a request with a later term adopts that term before it replies."""
     harness = await start(cluster, 5)
-    await harness.vote("n2", 100)
+    first = await harness.vote("n2", 100)
     later = await harness.vote("n3", 101)
     if later != Vote(101, True):
         unmet = req.GRANTS_VOTE if later.term == 101 else req.ADOPTS_TERM
         raise unmet.broken(
-            f"n1 received RequestVote in term 100, and replied {later} to the first candidate of term "
-            f"101; expected {Vote(101, True)}"
+            f"n1 replied {first} to n2, and then {later} to n3, the first candidate of term 101; "
+            f"expected {Vote(101, True)}, because all logs are empty"
         )
 
 
@@ -298,7 +285,8 @@ async def test_earlier_terms_are_refused(cluster: Cluster) -> None:
     vote = await harness.vote("n2", 99)
     if vote != Vote(100, False):
         raise req.REJECTS_OLD_TERM.broken(
-            f"n1 is in term 100, and replied {vote} to a candidate of term 99; expected {Vote(100, False)}"
+            f"n1 received RequestVote of term 100, and then replied {vote} to a candidate of term 99; "
+            f"expected {Vote(100, False)}"
         )
     await term_scenarios.earlier_terms(harness, ELECTION_REQUESTS)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
+from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.group import REQUEST_TYPES, start
 from autograder.testing import Cluster, enforces, points
 
@@ -28,9 +29,18 @@ async def test_quiet_group(cluster: Cluster) -> None:
     await asyncio.sleep(3.0)
     status = await group.look(leader)
     if status != (term, True):
+        calls = exchanges(cluster)
+        cause = ""
+        if vote := next((each for each in calls if each.request.term > term), None):
+            heard = (e.arrived for e in calls if e.dest == vote.src and e.arrived <= vote.sent)
+            pause = (
+                f" {(vote.sent - max(heard, default=0)) / 1e6:.3f} s after it received a request"
+            )
+            when = " itself" if vote.src == leader.id else pause
+            cause = f"\n{vote.src} started the next election{when}."
         raise req.STABLE_LEADER.broken(
             f"{leader.id} was the leader of term {term}, and after 3 s without faults it reports {status}; "
-            "expected no change",
+            f"expected no change{cause}",
             involved=[leader.id],
             details={"led": term},
         )

@@ -52,6 +52,7 @@ A, _B, _C, _D = (Entry(1, letter) for letter in "abcd")
 
 @points(1)
 @enforces(5)
+@enforces(section=INVARIANTS)
 async def test_follower_applies_in_order(cluster: Cluster) -> None:
     """§5.3: a follower applies entries in order, once its leader reports them as committed."""
     harness = await start(cluster)
@@ -154,14 +155,15 @@ async def test_refused_candidate(cluster: Cluster) -> None:
     )
     if status == (term + 10, True):
         raise req.LEADS_BY_MAJORITY.broken(
-            f"{event}; now n1 reports that it is the leader of that term", details={"led": term}
+            f"{event}; now n1 reports that it is the leader of that term",
+            details={"led": term + 10},
         )
     if not status.leads:  # a leader may disregard candidates (§6)
         await harness.must_start_election_after(term, event)
 
 
 @points(2)
-@enforces(3)
+@enforces(3, 5)
 @enforces(section=INVARIANTS)
 @variants(
     scenario=scenarios(leader_scenarios.majority, {"in a group of 4": State(servers=4)})
@@ -210,20 +212,15 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
             f"another; expected at most 30 ms{_first_sends(harness, submitted)}"
         )
     await asyncio.sleep(COMMIT_LIMIT)  # it may announce its new commit index
-    began_idle = len(harness.received)
-    longest = (await harness.longest_gaps(2.0))["n3"]
-    if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
-        raise req.KEEPS_CONTACT.broken(
-            f"n3 does not reply, and n1 sent it nothing for {longest:.3f} s; expected a message every "
-            f"{MAX_HEARTBEAT_GAP:g} s",
-            involved=["n3"],
-        )
+    began, began_idle = cluster.now, len(harness.received)
+    await asyncio.sleep(2.0)
+    harness.must_keep_contact(began, "n3")
     received = [
         request for request in harness.requests(AppendEntries, began_idle) if request.peer == "n2"
     ]
     if len(received) > 2 * MAX_IDLE_RATE + 1:
         raise req.IDLE_RATE.broken(
-            f"after forty commands, n1 sent n2 {len(received)} messages in 2 s without commands; "
+            f"n1 sent n2 {len(received)} messages in 2 s without commands; "
             f"expected at most {MAX_IDLE_RATE} per second",
             involved=["n2"],
         )
@@ -318,6 +315,7 @@ async def test_follower_without_room(cluster: Cluster) -> None:
 
 
 @points(2)
+@enforces(5)
 @enforces(section=INVARIANTS)
 @variants(state=IN_MEMORY)
 async def test_old_terms_are_not_counted(cluster: Cluster, state: State) -> None:
@@ -353,6 +351,7 @@ async def _one_late_reply(cluster: Cluster) -> None:
 
 
 @points(1)
+@enforces(5)
 @enforces(section=INVARIANTS)
 @variants(
     scenario={"in a group of 3": _one_late_reply}

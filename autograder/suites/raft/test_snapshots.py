@@ -27,6 +27,7 @@ from autograder.suites.raft.stale_reply_scenarios import stale_replies
 from autograder.suites.raft.starting_states import COMPACTED, Check, Scenario
 from autograder.suites.raft.term_scenarios import SNAPSHOT_REQUESTS
 from autograder.suites.raft.timing import APPLY_LIMIT, REPLY_LIMIT
+from autograder.suites.raft.vote_scenarios import must_grant
 from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, describe_entry
 from autograder.testing import Cluster, cases, enforces, points, variants
 from labs.node import RPCError
@@ -60,8 +61,11 @@ async def test_log_stays_small(cluster: Cluster) -> None:
     event = f"n1 has applied {len(harness.commands)} of {number} entries, with a snapshot every {interval}"
     size = await cluster.ask(harness.server, "log_size", type=int)
     if size >= _MAX_LOG_SIZE:
-        unmet = req.COMPACTS if len(harness.commands) == number else req.APPLIES
-        raise unmet.broken(f"{event}; log_size is {size}; expected under {_MAX_LOG_SIZE}")
+        req.APPLIES.check(
+            len(harness.commands) == number,
+            f"n1 has applied {len(harness.commands)} of {number} committed entries",
+        )
+        raise req.COMPACTS.broken(f"{event}; log_size is {size}; expected under {_MAX_LOG_SIZE}")
     kept = await cluster.ask(harness.server, "remembered", type=int)
     if kept >= 2 * interval:
         raise req.COMPACTS.broken(
@@ -103,7 +107,7 @@ async def _compact_as_the_leader(harness: Harness, number: int) -> None:
 
 
 @points(2)
-@enforces(6, 7)
+@enforces(5, 6, 7)
 async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     """§7: a restarted server restores its snapshot first, and then applies the entries after it."""
     harness = await start(cluster, every=_EVERY)
@@ -134,23 +138,24 @@ async def test_snapshot_changes_no_vote(cluster: Cluster) -> None:
     await harness.vote("n2", 5)
     await harness.must_accept("n2", 5, *entries(1, _EVERY), after=(0, 0), commit=_EVERY)
     await harness.must_apply(*range(1, _EVERY + 1))
+    moment = cluster.engine.now
     second = await harness.vote("n3", 5, (_EVERY + 1, 5))
     if second.vote_granted:
+        term = await must_grant(harness, "n2", harness.log.last)  # try again without a new snapshot
+        await harness.must_accept("n2", term, after=harness.log.last)
+        await harness.must_keep_vote(
+            "n3", term, f"n1 voted for n2 in term {term}, and accepted its heartbeat"
+        )
         raise req.ONE_VOTE.broken(
-            "n1 received n2's RequestVote first in term 5, took a snapshot, and then voted for n3 in "
-            "the same term",
+            "n1 voted for n2 in term 5, accepted its entries, took a snapshot, and then voted for n3 "
+            "in the same term",
             involved=["n2", "n3"],
             details={"voted_in": 5},
+            moment=moment,
         )
     await harness.restart()
-    third = await harness.vote("n3", 5, (_EVERY + 1, 5))
-    if third.vote_granted:
-        raise req.SAVES_VOTE.broken(
-            "n1 received n2's RequestVote first in term 5, took a snapshot, lost power, and then "
-            "voted for n3 in the same term",
-            involved=["n2", "n3"],
-            details={"voted_in": 5},
-        )
+    event = "n1 voted for n2 in term 5, took a snapshot, and lost power"
+    await harness.must_keep_vote("n3", 5, event, req.SAVES_VOTE, (_EVERY + 1, 5))
     await harness.must_have_last_entry()
     newest = 2 * _EVERY + 1
     new = (*entries(_EVERY + 1, newest - 1, 98), Entry(99, newest))
@@ -186,7 +191,7 @@ async def test_rules_after_a_snapshot(cluster: Cluster, scenario: Scenario) -> N
 
 
 @points(1)
-@enforces(1, 2)
+@enforces(1, 2, 7)
 @enforces(section=INVARIANTS)
 async def test_terms_with_snapshots(cluster: Cluster) -> None:
     """Figure 13: `InstallSnapshot` and its reply follow the same rules for terms as `AppendEntries`."""
@@ -249,7 +254,7 @@ async def test_killed_at_a_snapshot(cluster: Cluster, scenario: Scenario) -> Non
 
 
 @points(2)
-@enforces(6, 7)
+@enforces(5, 6, 7)
 async def test_follower_installs(cluster: Cluster) -> None:
     """§7: a follower that receives a snapshot saves and restores it, and applies the entries after it."""
     harness = await start(cluster)
@@ -265,16 +270,12 @@ async def test_follower_installs(cluster: Cluster) -> None:
     await _install(harness, 40, 1)  # a server that applies entries in a task may not have finished
     await harness.settle()
     if harness.machine != [*range(1, 41)]:
-        raise harness.mismatch(harness.machine, [*range(1, 41)]).broken(
-            "n1 received entries 23 to 38 and then a snapshot up to entry 40; its state machine ends with "
-            f"{short(harness.machine[-5:])}, after {len(harness.machine)} commands; expected 1 to 40",
-            details={"index": 40},
-        )
+        raise harness.mismatch(harness.machine, [*range(1, 41)])
     await race_scenarios.snapshot_at_any_turn(harness)
 
 
 @points(1)
-@enforces(7)
+@enforces(5, 7)
 async def test_no_way_back(cluster: Cluster) -> None:
     """§7: a snapshot that covers fewer entries than a server has applied changes nothing but its term."""
     harness = await start(cluster)
@@ -331,7 +332,7 @@ async def test_what_follows_a_snapshot(cluster: Cluster) -> None:
     stale = await harness.append("n2", 3, after=(5, 1))
     if stale.success:
         raise req.LOG_AFTER_SNAPSHOT.broken(
-            "n1 installed a snapshot that conflicts with its entry 4, and then accepted a heartbeat "
+            "n1 acknowledged a snapshot that conflicts with its entry 4, and then accepted a heartbeat "
             "with prevLogIndex=5, prevLogTerm=1; expected a rejection, because entry 5 must be deleted",
             details={"index": 4, "other_index": 5},
         )

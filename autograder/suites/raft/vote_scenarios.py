@@ -10,9 +10,8 @@ from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
 from autograder.suites.raft.starting_states import Step
 from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
-from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry, describe_previous
+from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry
 from autograder.testing import Requirement
-from labs.node import RPCError
 
 
 async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
@@ -39,17 +38,16 @@ async def must_refuse(harness: Harness, term: int, last: tuple[int, int]) -> Non
     own = harness.log.last
     if not (await harness.vote("n3", term, last)).vote_granted:
         return
-    evidence = ""
-    with suppress(RPCError, AssertionError):  # tell a lost entry from a wrong comparison
-        reply = await harness.append("n3", term, after=own)
-        if reply.success:
-            evidence = "\nn1 still had its entry: it then accepted a heartbeat with "
-        elif reply.term == term:
-            evidence = "\nn1 may have lost its entry: it then rejected a heartbeat with "
+    moment, reported, evidence = harness.cluster.engine.now, own, ""
+    with suppress(AssertionError):  # the server starts no election
+        reported = await harness.last_entry()
+        evidence = f"\nIts own next RequestVote named {describe_entry(reported)} as its last."
+    if reported != own and not await harness.has_entry(own):
+        raise await harness.wrong_last_entry(reported, [own])
     raise req.ELECTION_RESTRICTION.broken(
         f"n1 had acknowledged a log that ends with {describe_entry(own)}, but it voted in term {term} "
-        f"for n3, whose log ends with {describe_entry(last)}; expected a rejection"
-        + (evidence and f"{evidence}{describe_previous(own)}."),
+        f"for n3, whose log ends with {describe_entry(last)}; expected a rejection" + evidence,
+        moment=moment,
         involved=["n3"],
         details={"index": own[0], "voted_in": term},
     )
@@ -61,18 +59,13 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
     term = await must_grant(harness, "n2", last)
 
     async def must_reject(since: str, unmet: Requirement = req.ONE_VOTE) -> None:
-        vote = await harness.vote("n3", term, (last[0] + 9, term))
-        if vote.vote_granted:
-            raise unmet.broken(
-                f"n1 voted for n2 in term {term}{since}, and then voted for n3 in the same term",
-                involved=["n2", "n3"],
-                details={"voted_in": term},
-            )
+        event = f"n1 voted for n2 in term {term}{since}"
+        await harness.must_keep_vote("n3", term, event, unmet, (last[0] + 9, term))
 
     await must_reject("")
     await interlude(harness)
     after_interlude = req.SAVES_VOTE if harness.restarted else req.ONE_VOTE
-    await must_reject(", rejected n3 once", after_interlude)
+    await must_reject(" and rejected n3 once", after_interlude)
     again = await harness.vote("n2", term, last)
     if not again.vote_granted:
         raise req.GRANTS_VOTE.broken(
@@ -82,20 +75,20 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
             details={"voted_in": term},
         )
     await harness.vote("n4", term - 1, last)
-    await must_reject(", received a RequestVote of an earlier term")
+    await must_reject(" and received a RequestVote of an earlier term")
     await harness.must_accept("n2", term, after=last, commit=last[0])
-    await must_reject(", received a heartbeat from n2")
+    await must_reject(" and received a heartbeat from n2")
     await harness.ask("n2", AppendEntries(term, "n2", last[0] + 2, term))
-    await must_reject(", received a heartbeat from n2 whose prevLogIndex is not in its log")
+    await must_reject(" and received a heartbeat from n2 whose prevLogIndex is not in its log")
     if harness.compacted:
         for own in (last[1], term):
             last = (await harness.install(term, (last[0] + 2, own))).last
-            await must_reject(f", installed a snapshot from n2 that ends in term {own}")
+            await must_reject(f" and installed a snapshot from n2 that ends in term {own}")
         await interlude(harness)
-        await must_reject(", installed a snapshot from n2", after_interlude)
+        await must_reject(" and installed a snapshot from n2", after_interlude)
     if harness.log.entries:
         await harness.must_accept("n2", term, Entry(term, "v"), after=last, commit=last[0] + 1)
-        await must_reject(", accepted an entry from n2")
+        await must_reject(" and accepted an entry from n2")
         last = harness.log.last
         if harness.compacted:  # `interlude` may compact the entry, when n2 sends no more heartbeats
             await harness.must_match()
@@ -110,7 +103,8 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
             involved=["n3", "n4"],
             details={"voted_in": term},
         )
-    await harness.must_accept("n2", term, after=last)  # its candidate lost the election
+    event = "n1 voted for a candidate that lost the election to n2, and then"
+    await harness.must_accept("n2", term, after=last, event=event)
 
 
 async def vote_in_a_known_term(harness: Harness, interlude: Step) -> None:

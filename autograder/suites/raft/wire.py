@@ -138,7 +138,9 @@ def describe_request(request: Request) -> str:
     name = f"{type(request).__name__} of term {request.term}"
     if isinstance(request, AppendEntries):
         previous = describe_previous((request.prev_log_index, request.prev_log_term))
-        entries = f"entries up to {request.last[0]}" if request.entries else "no entries"
+        first, last = request.prev_log_index + 1, request.last[0]
+        entries = f"entries {first} to {last}" if first < last else describe_entry(request.last)
+        entries = entries if request.entries else "no entries"
         return f"{name} with {previous}, leaderCommit={request.leader_commit} and {entries}"
     if isinstance(request, InstallSnapshot):
         return f"{name} up to {describe_entry(request.last)}"

@@ -1,0 +1,149 @@
+"""The events behind the failure of a scripted test, selected by the requirement that it cites."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.suites.raft import requirements as req
+from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies
+from autograder.suites.raft.scripted_peers import agreed
+from autograder.suites.raft.wire import (
+    Appended,
+    AppendEntries,
+    RequestVote,
+    describe_request,
+)
+from autograder.testing import Cluster, Failure, Kind, Requirement, Violation
+
+_RESTART = "restarted"
+_MAX_CHANGES = 4
+_VOTES = req.ONE_VOTE, req.ONE_VOTE_DESPITE_FAULTS, req.SAVES_VOTE
+_REPLICATION = req.COMMITS, req.SENDS_COMMIT_INDEX, req.REPAIRS, req.REPAIR_COST, req.SENDS_SNAPSHOT
+
+
+def _log_changes(cluster: Cluster, every: int, heartbeat: bool) -> list[tuple[int, str]]:
+    """Return the time and description of each event that may have changed n1's log, latest first.
+
+    The state machine compacts every `every` commands. `heartbeat` includes a final heartbeat.
+    """
+    changes, held = [], 0
+    calls = [e for e in exchanges(cluster, dest="n1") if not isinstance(e.request, RequestVote)]
+    for each in calls:
+        request, reply = each.request, each.reply
+        is_heartbeat = isinstance(request, AppendEntries) and not request.entries
+        if each.arrived and (not is_heartbeat or (heartbeat and each is calls[-1])):
+            if not isinstance(reply, Appended) or reply.success:
+                changes.append((each.arrived, f"received {describe_request(request)}"))
+            elif reply.term == request.term:
+                changes.append((each.arrived, f"rejected {describe_request(request)}"))
+    for event in cluster.trace.events:
+        if event.kind == "crash":
+            changes.append((event.now, _RESTART))
+            held = 0
+        elif event.kind == "ask" and event.detail.startswith(("submit(", "compact(")):
+            changes.append((event.now, f"ran {event.detail}"))
+        elif event.kind == "told" and every and event.now < cluster.engine.now:
+            call, index, *_, data = json.loads(event.detail)
+            held = held + 1 if call == "applied" else len(json.loads(data or "[]"))
+            if call == "applied" and held % every == 0:
+                changes.append((event.now, f"ran compact({index}, ...)"))
+    return sorted(changes, key=lambda change: change[0])[::-1]
+
+
+def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation | None:
+    """Extend a failure's message, and record the moment of the mistake, for `Trace.diagnoses`."""
+    if not isinstance(symptom, Violation) or (record := record_of(symptom)) is None:
+        return None
+    unmet = Requirement(record.rule, record.kind, record.expected, record.guarantee)
+    sent = exchanges(cluster, src="n1")
+    answered = [each for each in exchanges(cluster, dest="n1") if each.reply]
+    term = record.details.get("voted_in")
+    votes = [e for e in _elections(answered) if agreed(e.reply) and e.request.term == term]
+    if unmet in _VOTES and (odd := [e for e in votes if e.reply and e.reply.term != term]):
+        return _vote_in_another_term(odd[0], votes[-1])
+    lines, moment = "", None
+    if unmet in (req.SAVES_TERM, req.SAVES_VOTE, req.ONE_VOTE_DESPITE_FAULTS):
+        first = max(votes or answered, key=lambda each: each.reply.term if each.reply else 0)
+        candidacy = (each.sent for each in _elections(sent) if each.request.term == term)
+        lines, moment = _snapshot_since(cluster, every, next(candidacy, first.arrived))
+    elif unmet in (req.FOLLOWS, req.VOTER_WAITS):
+        current = (e.replied for e in answered if e.reply and e.reply.term == e.request.term)
+        moment = max(current, default=None)
+    elif unmet == req.STARTS_ELECTION:
+        since = [each for each in answered if not sent or each.replied > sent[-1].sent]
+        lines, moment = last_replies(since), max((each.replied for each in since), default=None)
+    elif unmet == req.LEADS_BY_MAJORITY and "led" in record.details:
+        lines = _votes_received(record, sent, answered)
+    elif unmet in (*_REPLICATION, req.IDLE_RATE, req.WINS):
+        lines, moment = _last_requests(cluster, record, sent)
+    elif unmet in req.ABOUT_THE_LOG:
+        lines, moment = _log_history(cluster, record, every)
+    own = [e for e in answered if e.src == "n1" and not isinstance(e.request, RequestVote)]
+    if own and record.kind is Kind.PROGRESS:
+        lines, moment = f"\nn1 sent a request to itself, and {own[-1]}.{lines}", own[-1].replied
+    violation = Violation(f"{symptom}{lines}")
+    attach_record(violation, replace(record, at_fault="n1", moment=record.moment or moment))
+    return violation
+
+
+def _log_history(cluster: Cluster, record: Failure, every: int) -> tuple[str, int | None]:
+    action = record.details.get("action")
+    changes = _log_changes(cluster, every, heartbeat=action == "applied")[:_MAX_CHANGES]
+    writes = [now for now, text in changes if not text.startswith((_RESTART, "rejected"))]
+    if not writes:
+        return "", None
+    steps = "".join(f"\n- {text}" for _, text in changes)
+    is_last_step = action in ("applied", "restored", "append_entries")
+    return f"\nn1's last steps, latest first:{steps}", None if is_last_step else writes[0]
+
+
+def _snapshot_since(cluster: Cluster, every: int, since: int) -> tuple[str, int]:
+    """Describe the last snapshot since a term or vote was due on disk, because it rewrites the disk."""
+    for now, text in _log_changes(cluster, every, heartbeat=False):
+        if now >= since and text.startswith(("ran compact", "received InstallSnapshot")):
+            return f"\nIn that term or later, n1 {text}.", now
+    return "", since
+
+
+def _elections(calls: Sequence[Exchange]) -> list[Exchange]:
+    return [each for each in calls if isinstance(each.request, RequestVote)]
+
+
+def _vote_in_another_term(vote: Exchange, last: Exchange) -> Violation:
+    if vote.reply and vote.reply.term > vote.request.term:
+        unmet, rest = req.REJECTS_OLD_TERM, "a rejection"
+    else:
+        unmet = req.ONE_VOTE
+        rest = f"it to adopt that term first. It later voted for {last.src} in that term too"
+    return unmet.broken(f"n1 {vote}; expected {rest}", at_fault="n1", moment=vote.replied)
+
+
+def _votes_received(record: Failure, sent: list[Exchange], answered: list[Exchange]) -> str:
+    term = record.details["led"]
+    if any(each.request.term == term for each in _elections(sent)):
+        return last_replies(_elections(sent))
+    sources = (each for each in (*sent, *answered) if each.reply and each.reply.term == term)
+    first = min(sources, key=lambda each: each.replied, default=None)
+    origin = f" It learned of that term when {first.dest} {first}." if first else ""
+    return f"\nn1 sent no RequestVote of term {term}.{origin}"
+
+
+def _last_requests(
+    cluster: Cluster, record: Failure, sent: list[Exchange]
+) -> tuple[str, int | None]:
+    """Describe the last requests of their kind to the peers involved, and the replies to them."""
+    sent = [each for each in sent if each.dest in (record.involved or [each.dest])]
+    if not sent:
+        return "", None
+    last = sent[-1]
+    is_candidate = isinstance(last.request, RequestVote)
+    sent = [each for each in sent if isinstance(each.request, RequestVote) == is_candidate]
+    times = ", ".join([f"{each.sent / 1e6:.3f}" for each in sent if each.dest == last.dest][-4:])
+    return (
+        f"{last_replies(sent)}\nn1 sent its last requests to {last.dest} at {times} s, and the test "
+        f"ended at {cluster.now:.3f} s."
+    ), max(each.returned for each in sent) or None

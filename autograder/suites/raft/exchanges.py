@@ -1,0 +1,65 @@
+"""The RPCs of a failed run, which a failure message quotes as evidence."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from autograder.suites.raft import wire
+from autograder.testing import Cluster
+
+
+@dataclass
+class Exchange:
+    """A request and its reply. Times are in microseconds, and 0 for an event that did not happen."""
+
+    src: str
+    dest: str
+    request: wire.Request
+    sent: int
+    arrived: int = 0
+    reply: wire.Reply | None = None  # also None for an error
+    replied: int = 0
+    returned: int = 0
+
+    def __str__(self) -> str:
+        request = wire.describe_request(self.request)
+        if not self.replied:
+            return f"did not reply to {request}"
+        return f"replied {self.reply or 'with an error'} to {request}"
+
+
+def exchanges(cluster: Cluster, src: str = "", dest: str = "") -> list[Exchange]:
+    """Return the RPCs from `src` to `dest` in the order of their requests. "" matches any server."""
+    result: list[Exchange] = []
+    by_id: dict[tuple[str, int | None], Exchange] = {}
+    for event in cluster.trace.events:
+        if (message := event.message) is None:
+            continue
+        body = wire.read(message) if event.kind == "send" else None
+        if isinstance(body, wire.Request):
+            result.append(Exchange(message.src, message.dest, body, event.now))
+            by_id[message.src, message.msg_id] = result[-1]
+        elif message.in_reply_to is None:
+            if event.kind == "deliver" and (exchange := by_id.get((message.src, message.msg_id))):
+                exchange.arrived = event.now
+        elif exchange := by_id.get((message.dest, message.in_reply_to)):
+            if event.kind == "send":
+                exchange.reply, exchange.replied = body, event.now
+            elif event.kind == "deliver":
+                exchange.returned = event.now
+    return [each for each in result if src in ("", each.src) and dest in ("", each.dest)]
+
+
+def last_replies(calls: Iterable[Exchange]) -> str:
+    """Return lines on the last reply that arrived from each peer, with the latest first."""
+    last = {each.dest: each for each in sorted(calls, key=lambda each: each.returned)}
+    peers: dict[str, list[str]] = {}
+    for each in sorted(last.values(), key=lambda each: -each.returned):
+        text = f"last {each}" if each.returned else ""
+        peers.setdefault(text, []).append(each.dest)
+    lines = ((", ".join(sorted(names)), text) for text, names in peers.items())
+    return "".join(
+        f"\n{names} {text}." if text else f"\nNo reply has arrived from {names}."
+        for names, text in lines
+    )
