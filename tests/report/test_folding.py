@@ -22,19 +22,17 @@ def test_repeated_events_are_folded_and_counted() -> None:
     assert any("append_entries" in fold for fold in drawing.folds)
 
 
-def test_the_record_selects_rows_whatever_the_wording() -> None:
+def test_a_spare_row_shows_the_moment_of_the_mistake() -> None:
     story = started("n1", "n2")
-    for at in range(1, 120):
-        story.sends(at, "n1", "n2", {"type": "ping", "msg_id": at, "round": at}, at + 0.5)
+    for at in range(1, 60):
+        story.sends(at, "n1", "n2", {"type": "ping", "msg_id": at}, at + 0.5)
 
-    def shown(failure: Failure) -> str:
+    def shown(moment: int | None) -> set[int]:
+        failure = Failure(Kind.SAFETY, at_fault="n1", moment=moment)
         drawing = draw(story.scene("test", seen="it is wrong", failure=failure)).drawing
-        return " ".join(drawing.rows[row].text for row in drawing.open)
+        return {drawing.rows[row].at for row in drawing.open}
 
-    moment = [event.now for event in story.events if event.kind == "send"][39]
-    assert "round=40" in shown(Failure(Kind.SAFETY, at_fault="n1", moment=moment))
-    assert "round=40" not in shown(Failure(Kind.SAFETY, at_fault="n1"))
-    assert "one of 119" in shown(Failure(Kind.COST))
+    assert shown(20_000) ^ shown(None) == {20_500}
 
 
 def test_fold_label_uses_plurals(snapshot: SnapshotAssertion) -> None:

@@ -45,22 +45,28 @@ def quoted_keys(failure: str, events: Events) -> set[str]:
 
 
 def direct_causes(scene: Scene, events: Events) -> set[int]:
-    """Return the indexes of the events that show a failure or that provoked it.
+    """Return the indexes of the events that a failure message describes or that provoked them.
 
-    These are the most relevant node's step at the recorded moment, and the latest event of each kind
-    that the message mentions, such as a snapshot. Unless a checker has supplied evidence, they include
-    the requests that the message describes or, failing that, the node's last step.
+    These are the latest event of each kind that the message mentions, such as a snapshot. Unless a
+    checker has supplied evidence, they include the requests that the message describes or, failing
+    that, the last step of the most relevant node.
     """
     if not events or not events[-1].has("found"):
         return set()
-    node, moment = events[-1].src, scene.failure.moment if scene.failure else None
     causes = {*_mentioned_events(scene, events)}
-    if moment is not None:
-        causes |= {*_last_step(scene, events, node, moment)}
     if not scene.evidence:
-        requests = {*_described_requests(scene, events)}
-        causes |= requests or {*_last_step(scene, events, node, events[-1].at)}
+        causes |= {*_described_requests(scene, events)} or {*_last_step(scene, events)}
     return causes
+
+
+def mistaken_step(scene: Scene, events: Events) -> list[int]:
+    """Return the last output and input of the node at fault at the recorded moment of its mistake."""
+    if not scene.failure or not scene.at_fault or (moment := scene.failure.moment) is None:
+        return []
+    node = events[-1].src
+    outputs = [i for i, e in enumerate(events) if (e.src, e.sent) == (node, moment)]
+    inputs = [i for i, e in enumerate(events) if (e.dest, e.at) == (node, moment)]
+    return outputs[-1:] + inputs[-1:]
 
 
 def trigger_of(scene: Scene, events: Events, action: int) -> int | None:
@@ -129,16 +135,16 @@ def _content(event: DiagramEvent) -> tuple[str, str]:
     return event.src, event.text
 
 
-def _last_step(scene: Scene, events: Events, node: str, until: int) -> Iterator[int]:
-    """Yield a node's last input up to a time, and its last output with the cause of that."""
+def _last_step(scene: Scene, events: Events) -> Iterator[int]:
+    """Yield the last input of the most relevant node, and its last output with the cause of that."""
+    node = events[-1].src
     inputs = [i for i, e in enumerate(events) if node and e.dest == node and not is_undelivered(e)]
-    yield from [i for i in inputs if events[i].at <= until][-1:]
+    yield from inputs[-1:]
     steps = [
         i
         for i, event in enumerate(events)
         if (event.has("message") and event.src == node)
         or (event.has("end") and event.operation and event.operation.client == node)
-        if (event.at if event.sent is None else event.sent) <= until
     ]
     for step in steps[-1:]:
         trigger = trigger_of(scene, events, step)

@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Iterable, Sequence
 
 from autograder.report.diagram_input import Scene
+from autograder.report.events.causes import mistaken_step
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.relevance import Scorer
 
@@ -72,6 +73,7 @@ def select_events(
     selected = [i for i in best if scores[i] >= min_score]
     if len(selected) < _MIN_OPEN and not scorer.floods:
         selected = [i for i in best if scores[i] > 0]
+    selected = [*dict.fromkeys([*selected, *mistaken_step(scene, moments)])][:MAX_OPEN]
     return sorted({*selected, *single_gaps(selected, len(indexes))[: MAX_OPEN - len(selected)]})
 
 

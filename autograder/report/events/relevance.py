@@ -63,6 +63,7 @@ _BEFORE_EVIDENCE_FACTOR = 0.5
 _MUCH_EVIDENCE = 4  # with more operations than this, their returns matter more than their calls
 _MANY_RETRIES = 3  # more equal retries than this share one row
 _FLOOD = 100  # with more messages of one type than this, their number is itself of interest
+_TRAFFIC = re.compile(r"\b(?:messages|requests|times)\b")  # in a failure about their number
 _DIGIT = re.compile(r"\d")  # a word with a digit identifies something, such as `n1` or `book-0`
 _NODE_FAULTS = ("crash", "pause", "timeout", "again")  # "again" is a restart
 _WRITES = {"put", "append", "write", "add", "cas", "acquire", "release"}
@@ -308,16 +309,10 @@ def decay(points: float, count: int) -> float:
 
 
 def _may_concern_traffic(scene: Scene) -> bool:
-    """Return whether the number of messages may be the point of a run.
-
-    It does not explain a wrong result, or a failure under a load that only the test generates.
-    """
-    if scene.failure is None:
-        return True
-    nodes = {event.node for event in scene.events if event.kind == "start"}
-    sent = (event.message for event in scene.events if event.kind == "send" and event.message)
-    requests = sum(message.src in nodes and message.in_reply_to is None for message in sent)
-    return scene.failure.kind is not Kind.SAFETY and requests > _FLOOD
+    """Return whether the number of messages may be the point of a run."""
+    if scene.failure and scene.failure.kind is Kind.SAFETY:
+        return False
+    return not scene.seen or _TRAFFIC.search(scene.seen) is not None
 
 
 def _is_write(event: DiagramEvent) -> bool:
