@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
@@ -12,6 +13,8 @@ from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import TestVerdict
 
 _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
+# The first exception of a chain has no heading if none of its frames is in the program.
+_TRACEBACK = re.compile(r"\nTraceback |\n.*\n\n(?:The|During handling of the) above exception")
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
 
 
@@ -54,7 +57,7 @@ def split_evidence(evidence: str) -> tuple[str, str]:
     """
     start = without_tasks(evidence).partition(f"\n{OUTPUT_HEADING}")[0]
     if _rows(start) > _OBSERVED_ROWS:
-        start = start.partition("\nTraceback ")[0]
+        start = _TRACEBACK.split(start, maxsplit=1)[0]
     start = "\n".join(start.split("\n")[:_OBSERVED_ROWS])
     while _rows(start) > _OBSERVED_ROWS and "\n" in start:
         start = start.rpartition("\n")[0]

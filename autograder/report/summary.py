@@ -92,16 +92,19 @@ def _rank(test: TestVerdict) -> tuple[bool, bool, int]:
 
 def gravity(test: TestVerdict) -> tuple[int, ...]:
     """Return the sort key of a group's first test. A problem that needs no fault is more basic."""
-    return *_rank(test), bool(test.failure and test.failure.faults)
+    return *_rank(test), not _names_program(test), bool(test.failure and test.failure.faults)
+
+
+def _names_program(test: TestVerdict) -> bool:
+    return bool(test.failure and (test.failure.at_fault or test.failure.files))
 
 
 def preference(test: TestVerdict) -> tuple[int, ...]:
     """Return the sort key that selects the test of a group to show in full."""
     if test.failure is None or test.failure.stub:
         return _rank(test)
-    names_program = test.failure.at_fault or test.failure.files
     is_hidden = not test.command  # students cannot repeat it
-    return *_rank(test), is_hidden, not names_program, len(test.failure.faults), test.events
+    return *_rank(test), is_hidden, not _names_program(test), len(test.failure.faults), test.events
 
 
 def is_stub(test: TestVerdict) -> bool:
@@ -141,12 +144,12 @@ def list_problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[Te
 
 
 def later_exception(tests: list[TestVerdict]) -> str:
-    """Quote an exception that ranks below the first problem, because its line often explains both."""
+    """Quote an error that ranks below the first problem, because its line often explains both."""
     for number, (first, *_) in enumerate(group_failures(tests), 1):
-        if (failure := first.failure) and failure.kind is Kind.ERROR and failure.exception:
+        if (failure := first.failure) and failure.kind is Kind.ERROR:
             message = line(first.evidence.partition("\n")[0], _MAX_NAME)
             is_later = number > 1 and first.counts and not failure.stub
-            return f"Exception (problem {number}): {message}" if is_later else ""
+            return f"Error (problem {number}): {message}" if is_later else ""
     return ""
 
 

@@ -13,10 +13,27 @@ SAFE = Requirement(RULE, Kind.SAFETY, "Reads are fresh.", "fresh reads")
 LIVE = Requirement(RULE, Kind.PROGRESS, "Reads return.")
 SERVER, CLERK, LOCK = "kv/server.py:Program", "kv/clerk.py:Program", "lock/lock.py:Program"
 PROGRAM = """
-import asyncio, time
-from labs.node import Node
+import asyncio, dataclasses, time
+from labs.node import Message, Node, Request, handler
+
+@dataclasses.dataclass(frozen=True)
+class Done(Message):
+    pass
+
+@dataclasses.dataclass(frozen=True)
+class Work(Request[Done]):
+    code: str
 
 class Program(Node):
+    @handler
+    async def work(self, request: Work) -> Done:
+        future = asyncio.Future()
+        exec(request.code)
+        await future
+
+    async def request(self, code):
+        self.spawn(self.call(self.id, Work(code)))
+
     async def run(self, code):
         exec(code)
 
@@ -152,6 +169,23 @@ def test_the_first_warning_is_recorded(failure_of):
         raise LIVE.broken("no reply")
 
     assert "time.sleep() blocks the whole node" in failure_of(test, SERVER).warning
+
+
+@pytest.mark.parametrize("canceled", ["future", "asyncio.current_task()"])
+def test_a_handler_that_dies_of_a_canceled_future_leaves_a_warning(failure_of, canceled):
+    async def test(cluster, node):
+        await cluster.ask(node, "request", f"{canceled}.cancel()")
+        await asyncio.sleep(0.1)
+        raise LIVE.broken("no reply")
+
+    assert ("sent no reply" in failure_of(test, SERVER).warning) == (canceled == "future")
+
+
+def test_a_capitalized_id_is_not_taken_for_the_exception(failure_of):
+    async def test(cluster):
+        await cluster.ask(await cluster.start(SERVER, id="TC1"), "run", "{}[1]")
+
+    assert failure_of(test).exception == "KeyError"
 
 
 def test_only_recent_faults_are_listed(failure_of):

@@ -37,7 +37,22 @@ class Account:
         file.write(b"1")
 
 class Server(Account, Node):
-    pass
+    async def outer(self):
+        await self.inner()
+        self.balance = 9
+
+    async def inner(self):
+        future = asyncio.Future()
+        asyncio.get_running_loop().call_later(1, future.set_exception, KeyError())
+        try:
+            await future
+        except KeyError:
+            return
+
+    async def wrap(self):
+        self.pair = [
+            self.balance,
+        ]
 """
 
 
@@ -59,13 +74,16 @@ def adding(*amounts, **facts):
     return test
 
 
-def test_the_newest_branch_comes_first_although_other_calls_followed(excerpt):
-    assert excerpt(adding(5, -2, 1, 1)).splitlines()[:5] == [
+def test_the_last_step_is_followed_by_the_newest_branch(excerpt):
+    assert excerpt(adding(5, -2, 1, 1)).splitlines()[:8] == [
+        "at 4.000 s, n1 ran add in app/bank.py:",
+        "   9| if amount < 0:",
+        "  12|     self.balance += amount",
+        "      -> balance = 0 (was -1)",
         "at 2.000 s, n1 ran add in app/bank.py:",
         "   9| if amount < 0:",
         "  10|     self.balance = amount",
         "      -> balance = -2 (was 5)",
-        "at 1.000 s, n1 ran add in app/bank.py:",
     ]
 
 
@@ -106,6 +124,22 @@ def test_the_clients_of_one_process_are_told_apart(excerpt, at_fault, shown):
         raise WRONG.broken("wrong", at_fault=at_fault)
 
     assert [row.split()[3] for row in excerpt(test).splitlines() if " ran " in row] == shown
+
+
+def test_a_caller_continues_after_its_callee_has_caught_an_exception(excerpt):
+    async def test(cluster):
+        await cluster.ask(await cluster.start("app/bank.py:Server"), "outer")
+        raise WRONG.broken("wrong")
+
+    assert "await self.inner()\n  28| self.balance = 9" in excerpt(test)
+
+
+def test_a_statement_of_several_lines_stays_in_order(excerpt):
+    async def test(cluster):
+        await cluster.ask(await cluster.start("app/bank.py:Server"), "wrap")
+        raise WRONG.broken("wrong")
+
+    assert excerpt(test).splitlines()[1].endswith("| self.pair = [")
 
 
 def test_a_traceback_needs_no_excerpt(excerpt):

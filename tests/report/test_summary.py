@@ -64,10 +64,10 @@ def test_status_of_a_rule_with_one_passing_test(other: TestVerdict, status: Stat
 
 
 def test_an_exception_is_quoted_above_a_graver_problem() -> None:
-    crash = verdict("a", Failure(Kind.ERROR, exception="IndexError"))
+    crash = verdict("a", Failure(Kind.ERROR))
     text = printed(sum_up("lock", [crash, verdict("b", UNSAFE)], []))
-    assert text.index("Exception (problem 2): saw a") < text.index("Problem 1")
-    assert "Exception (" not in printed(sum_up("lock", [crash], []))
+    assert text.index("Error (problem 2): saw a") < text.index("Problem 1")
+    assert "Error (" not in printed(sum_up("lock", [crash], []))
 
 
 def test_a_failure_without_faults_comes_first() -> None:
@@ -75,6 +75,17 @@ def test_a_failure_without_faults_comes_first() -> None:
     tests = [verdict("a", UNSAFE), verdict("b", replace(UNSAFE, rule=TWO))]
     groups = group_failures([*tests, verdict("c", plain, events=99)])
     assert [[test.name for test in group] for group in groups] == [["c", "b"], ["a"]]
+
+
+def test_a_problem_that_names_a_program_comes_first() -> None:
+    named = replace(STALLED, rule=THREE, files=("lock/lock.py",), faults=("n1 crashes",))
+    assert group_failures([verdict("a", STALLED), verdict("b", named)])[0][0].name == "b"
+
+
+def test_a_long_chain_of_exceptions_stays_together() -> None:
+    chain = "CancelledError\n\nThe above exception was the cause:\n\nTraceback " + "line\n" * 9
+    fields = failure_fields(verdict("a", STALLED, evidence=f"TimeoutError\n{chain}"))
+    assert (fields["observed"], fields["details"]) == ("TimeoutError", chain)
 
 
 def test_older_verdicts_list_no_rules() -> None:

@@ -90,7 +90,7 @@ def _with_exception(cluster: Cluster, error: Exception, failure: Failure) -> Fai
 def _exceptions(cluster: Cluster, error: Exception) -> Iterator[tuple[str, str]]:
     """Yield the node and the summary of a node's fault, and of each task that died of a bug."""
     if isinstance(error, NodeFault):
-        yield error.node, str(error).partition("\n")[0]
+        yield error.node, str(error).partition("\n")[0].removeprefix(f"{error.node}: ")
     for member in cluster.members.values():
         for tasks in member.failed_tasks.values():
             yield from ((member.id, task.summary) for task in tasks if not task.routine)

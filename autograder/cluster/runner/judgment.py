@@ -105,6 +105,8 @@ def _early_exit(cluster: Cluster, error: Exception, failure: Failure, message: s
     """Return a line about `main` if the failure is that a server has ended without an error."""
     if cluster.host.name == "command" or not (isinstance(error, NodeFault) or is_timeout(error)):
         return []
+    if cluster.shares_folder:  # the nodes of a job are meant to exit
+        return []
     for word in [*failure.involved, *re.findall(r"\w+", message.partition("\n")[0])]:
         member = cluster.members.get(word)
         status = member.exit_status if member and member.program.sessions is None else None

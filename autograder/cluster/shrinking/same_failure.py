@@ -21,8 +21,13 @@ def same_failure(one: Outcome, other: Outcome) -> bool:
         one.verdict is other.verdict is Verdict.FAIL
         and _requirement(one) == _requirement(other)
         and one.place == other.place
-        and normalize_message(one.seen) == normalize_message(other.seen)
+        and _claim(one) == _claim(other)
     )
+
+
+def _claim(outcome: Outcome) -> str:
+    """Return a message's first line. Later ones list evidence, which a shorter run has less of."""
+    return normalize_message(outcome.seen).partition("\n")[0]
 
 
 def _requirement(outcome: Outcome) -> object:

@@ -1,9 +1,9 @@
 """An excerpt of the student's code for a failure report.
 
-A run stops at its first failure, and code that has worked many times by then is rarely the cause. So the
-excerpt has the calls that most recently reached a new line. A slow or stalled run is often explained by
-repetition instead, so its excerpt also has the calls whose timers expired most. The excerpt is evidence,
-and blames no line.
+It begins with the step of the mistake, or the last step if the check does not know that moment. Code that
+has worked many times is rarely the cause, so it continues with the calls that most recently reached a new
+line. A slow run is explained by repetition instead, so there the calls that waited most come second. The
+excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from labs.node.hosts.control import TASKS, CodePath, SourceLine
 MAX_ROWS = 16  # no further call is quoted after this many, for all programs together
 MAX_LINES = 12  # the last ones of a call
 _MAX_PROGRAMS = 2  # with more suspects, each excerpt would be too short
+_MAX_LAST_CALLS = 2
 _MAX_VALUE_CHARS = 110
 
 
@@ -46,7 +47,8 @@ def code_excerpt(
     Return "" if a traceback explains the failure, or if the code is not recorded.
     """
     programs = [(failure.at_fault,)] if failure.at_fault else failure.suspects
-    if failure.kind is Kind.ERROR or not states.has_all_paths or len(programs) > _MAX_PROGRAMS:
+    has_traceback = failure.kind is Kind.ERROR and failure.exception
+    if has_traceback or not states.has_all_paths or len(programs) > _MAX_PROGRAMS:
         return ""
     end = len(states.steps) if failure.moment is None else states.step_at(failure.moment) + 1
     rows: list[str] = []
@@ -54,7 +56,7 @@ def code_excerpt(
         calls = _Calls(states, functools.cache(is_students))
         for index, owner, path in _paths(states, end, history, ids):
             calls.add(index, owner, path)
-        rows += calls.quote(failure.kind, MAX_ROWS // len(programs))
+        rows += calls.quote(failure, MAX_ROWS // len(programs))
     return "\n".join(rows)
 
 
@@ -71,6 +73,24 @@ def _paths(
                 yield index, owner, path
 
 
+def _in_reading_order(lines: list[SourceLine]) -> list[SourceLine]:
+    """Move the first line of a long statement before its other lines, which Python may run first."""
+    ordered: list[SourceLine] = []
+    for each in lines:
+        position = len(ordered)
+        while position and each.text.endswith(("(", "[", "{")):
+            previous = ordered[position - 1]
+            if previous.number < each.number or _indent(previous) <= _indent(each):
+                break
+            position -= 1
+        ordered.insert(position, each)
+    return ordered
+
+
+def _indent(source: SourceLine) -> int:
+    return len(source.text) - len(source.text.lstrip())
+
+
 class _Calls:
     """The calls of one program that are worth quoting."""
 
@@ -79,6 +99,7 @@ class _Calls:
         self._wakeups = {(step.node, step.begin) for step in states.steps}
         self._seen: set[SourceLine] = set()
         self._newest: list[_Call] = []  # the calls that reached a new line, oldest first
+        self._latest: dict[tuple[str, str], _Call] = {}  # in the last step, by function
         self._delays: dict[tuple[str, SourceLine], list[int]] = defaultdict(list)  # by owner
         self._waits: dict[tuple[str, SourceLine], _Call] = {}  # the last call that set each timer
 
@@ -92,19 +113,18 @@ class _Calls:
             if not self._seen.issuperset(call.lines):
                 self._seen.update(call.lines)
                 self._newest.append(call)
+        if calls:
+            self._latest = {key: e for key, e in self._latest.items() if e.step == step} | calls
         for each, start, due in path.timers:
             has_expired = 0 <= start < due and (self._states.steps[step].node, due) in self._wakeups
             if has_expired and (each.file, each.function) in calls:
                 self._delays[owner, each].append(due - start)
                 self._waits[owner, each] = calls[each.file, each.function]
 
-    def quote(self, kind: Kind, room: int) -> list[str]:
-        is_timing = kind in (Kind.COST, Kind.PROGRESS)
-        calls = self._newest[::-1]
-        if is_timing and self._waits:
-            most = max(self._waits, key=lambda timer: len(self._delays[timer]))
-            longest = max(self._waits, key=lambda timer: max(self._delays[timer]))
-            calls[:0] = [self._waits[each] for each in (most, longest) if self._delays[each][1:]]
+    def quote(self, failure: Failure, room: int) -> list[str]:
+        is_timing = failure.kind in (Kind.COST, Kind.PROGRESS)
+        is_slow = failure.kind is Kind.COST or (is_timing and failure.moment is None)
+        calls = [*self._last_step(), *self._slowest() * is_slow, *reversed(self._newest)]
         rows: list[str] = []
         shown: set[SourceLine] = set()
         for call in calls:
@@ -113,12 +133,24 @@ class _Calls:
                 rows += self._rows(call, is_timing)
         return rows
 
+    def _last_step(self) -> list[_Call]:
+        """Return a few calls of the last step, preferably new ones, and no getters."""
+        calls = [call for call in self._latest.values() if call.lines[1:] or call in self._newest]
+        return sorted(calls, key=lambda call: call not in self._newest)[:_MAX_LAST_CALLS]
+
+    def _slowest(self) -> list[_Call]:
+        """Return the calls with the most frequent and the longest of the timers that kept expiring."""
+        delays = {timer: each for timer, each in self._delays.items() if each[1:]}
+        most = sorted(delays, key=lambda timer: len(delays[timer]))[-1:]
+        longest = sorted(delays, key=lambda timer: max(delays[timer]))[-1:]
+        return [self._waits[timer] for timer in (*most, *longest)]
+
     def _rows(self, call: _Call, is_timing: bool) -> Iterator[str]:
-        lines = call.lines[-MAX_LINES:]
+        lines = _in_reading_order(call.lines)[-MAX_LINES:]
         now, first = self._states.steps[call.step].begin / 1e6, lines[0]
         part = "the end of " * (len(lines) < len(call.lines))
         yield f"at {now:.3f} s, {call.owner} ran {part}{first.function} in {first.file}:"
-        margin = min(len(each.text) - len(each.text.lstrip()) for each in lines)
+        margin = min(map(_indent, lines))
         for each in lines:
             yield f"{each.number:>4}| {each.text[margin:]}"
             wait = is_timing and (self._timers(call, each) or self._waiting(call, each))

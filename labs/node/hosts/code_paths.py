@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import inspect
 import linecache
 from types import CodeType, FrameType
 
@@ -20,6 +21,11 @@ _NEVER = 1 << 60  # microseconds; a later time would not fit a report
 _Key = tuple[int, int]  # the ID of a function's code, and a line's number
 
 
+def is_function(code: CodeType) -> bool:
+    """Return whether code is a `def`. A comprehension or a lambda is part of the line around it."""
+    return bool(code.co_flags & inspect.CO_NEWLOCALS) and not code.co_name.startswith("<")
+
+
 class Visits:
     """The lines that a task has run, and the timers that they have set."""
 
@@ -27,6 +33,7 @@ class Visits:
         self.lines: dict[_Key, CodeType] = {}
         self.timers: dict[_Key, tuple[int, int]] = {}
         self.reported = 0  # the number of lines in the last report
+        self.is_over = False  # whether its step has ended
 
 
 class CodePaths:
@@ -37,14 +44,20 @@ class CodePaths:
         self._tasks: dict[tuple[int, int | None], Visits] = {}
         self._lines: dict[_Key, SourceLine] = {}  # the recorder keeps the code alive
 
-    def current(self) -> Visits:
-        """Return the record of the running task, for the caller to extend."""
+    def enter(self, code: CodeType, line: int) -> Visits:
+        """Return the record to extend for code that begins or resumes at a line."""
+        task = self._current() if is_function(code) else Visits()
+        if line and line != code.co_firstlineno:  # a coroutine resumes without a line event
+            task.lines[real_id(code), line] = code
+        return task
+
+    def _current(self) -> Visits:
         key = real_id(asyncio.current_task(self._loop)), current_invocation.get()
         return self._tasks.get(key) or self._tasks.setdefault(key, Visits())
 
     def add_timer(self, frame: FrameType, due: int) -> None:
         """Record that the current line of a frame has set a timer."""
-        self.current().timers[real_id(frame.f_code), frame.f_lineno] = (
+        self._current().timers[real_id(frame.f_code), frame.f_lineno] = (
             self._loop.now,
             max(0, min(due, _NEVER)),
         )
@@ -60,7 +73,8 @@ class CodePaths:
                 paths.append(CodePath(invocation, [*lines.values()], timers))
                 task.reported, task.timers = len(task.lines), {}
         if is_idle:  # otherwise a task has blocked, and will extend the same record
-            self._tasks.clear()
+            while self._tasks:
+                self._tasks.popitem()[1].is_over = True
         return paths
 
     def _line(self, key: _Key, code: CodeType) -> SourceLine:

@@ -19,7 +19,7 @@ from contextlib import suppress
 from types import CodeType, FrameType
 from typing import Any, cast
 
-from labs.node.hosts.code_paths import MAX_SOURCE_CHARS, CodePaths, Visits
+from labs.node.hosts.code_paths import MAX_SOURCE_CHARS, CodePaths, is_function
 from labs.node.hosts.control import TASKS, TIMERS, Change, FieldKind, StepState
 from labs.node.hosts.error_reports import LIBRARY_DIR, STDLIB_DIR, Roots
 from labs.node.hosts.state_tree import StateTree
@@ -134,10 +134,9 @@ class StateRecorder:
             writes = {}
         else:
             self._note_entry(frame)
-        # The line around a comprehension or a lambda is in the path already.
-        if code.co_flags & inspect.CO_NEWLOCALS and not code.co_name.startswith("<"):
-            return self._line_tracer(code, writes, frame.f_lineno, self._paths.current())
-        return self._line_tracer(code, writes, frame.f_lineno, Visits()) if writes else None
+        if not (writes or is_function(code)):
+            return None
+        return self._line_tracer(code, writes, frame.f_lineno)
 
     def _classify(self, file: str) -> bool | None:
         is_journal = any(file.replace(os.sep, ".").endswith(f".{name}.py") for name in JOURNALS)
@@ -186,19 +185,19 @@ class StateRecorder:
         source = linecache.getline(file, line).strip()[:MAX_SOURCE_CHARS]
         return f"{self._roots.place(file, line)}  {source}"
 
-    def _line_tracer(
-        self, code: CodeType, writes: dict[int, str], current: int, task: Visits
-    ) -> Tracer:
+    def _line_tracer(self, code: CodeType, writes: dict[int, str], current: int) -> Tracer:
         """Return the trace function for one call, which begins or resumes at the line `current`."""
-        key = real_id(code)
-        if current and current != code.co_firstlineno:  # a coroutine resumes without a line event
-            task.lines[key, current] = code
+        key, task = real_id(code), self._paths.enter(code, current)
 
         def is_watched() -> bool:
             return current in writes and self._lines_left > 0 and self._is_running
 
         def on_line(frame: FrameType, event: str, arg: object) -> Tracer:
-            nonlocal current
+            nonlocal current, task
+            if (
+                task.is_over
+            ):  # after a callee has caught an exception, there may be no new call event
+                task = self._paths.enter(code, current)
             if has_looked := event != "exception" and is_watched():
                 self._look(writes[current])
             current = frame.f_lineno
