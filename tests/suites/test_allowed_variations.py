@@ -15,6 +15,7 @@ from autograder.suites.gossip import test_log, test_unique_ids
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit
 from autograder.suites.kv import test_losses as kv_losses
 from autograder.suites.lease import test_leases
+from autograder.suites.lock import test_holders
 from autograder.suites.replicated import test_once, test_snapshots, test_submit
 from autograder.suites.shards import test_mover, test_movers
 from autograder.suites.twopc import test_clerk as twopc_clerk
@@ -317,3 +318,9 @@ def test_a_twopc_clerk_may_insist_on_reading_its_own_writes(tmp_path: Path) -> N
         ("if outcome.committed:", f"if outcome.committed:\n                {remember}"),
     )
     assert_passes(twopc_clerk.test_get_and_commit, tmp_path, {"twopc/clerk.py": clerk})
+
+
+def test_a_release_may_end_while_a_waiters_get_is_delayed(tmp_path: Path) -> None:
+    pause = "await asyncio.sleep(0.05); version = self._held"
+    lock = replaced(solution("lock/lock.py"), ("version = self._held", pause))
+    assert_passes(test_holders.test_far_away_from_the_store, tmp_path, {"lock/lock.py": lock})

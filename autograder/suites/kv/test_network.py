@@ -152,7 +152,7 @@ async def test_server_hears_and_is_not_heard(cluster: Cluster) -> None:
 @points(2)
 @enforces(3, 4)
 async def test_server_is_heard_and_does_not_hear(cluster: Cluster) -> None:
-    """A put whose requests are lost for three seconds then succeeds, if no other put was applied first."""
+    """A put whose requests are lost for three seconds is then applied, if no other put came first."""
     store = await start(cluster, clerks=2)
     one, two = store.clerks
     cut = cluster.network.cut({one.member.id}, {store.server.id})

@@ -92,9 +92,11 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
         visits.append(asyncio.create_task(sections.visit(two, "b", 10 * FAR_DELAY)))
         await within(3 * sections.timeout, asyncio.gather(*visits), sections.describe_waiters)
     entering = await sections.must_wait(two, "a", 0.5)
+    held = store.contents()
     with cluster.network.rule(far, among={store.id, one.member.id}):
         await sections.leave(one, "a")
-    sections.timeout = PROGRESS_LIMIT
+    # If the release has taken effect, a delayed message may still keep the waiter from seeing that.
+    sections.timeout = PROGRESS_LIMIT + FAR_DELAY * (store.contents() != held)
     await sections.must_get(two, "a", entering)
     sections.check()
 

@@ -106,4 +106,5 @@ def test_failures_are_the_same_up_to_names_and_numbers() -> None:
 def test_an_apostrophe_does_not_start_a_quoted_value() -> None:
     one, other = (run(Plan(), f"c1's put of {value!r} was lost") for value in "ab")
     assert same_failure(one, other)
+    assert same_failure(run(Plan(), "x is stale\nIt was retried."), run(Plan(), "x is stale"))
     assert not same_failure(one, run(Plan(), "c1's get of 'a' was lost"))
