@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import cast
 
 import pytest
+from msgspec import structs
 
 from autograder.catalog import GIVEN, own_files
 from autograder.cluster.replay_plan import Plan
@@ -18,6 +19,7 @@ from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
 from autograder.cluster.shrinking.search import cost_of
 from autograder.cluster.states import States
+from autograder.failure import Kind
 from autograder.grading.optional_tests import reports_with
 from autograder.grading.options import lab_options
 from autograder.report.states import text
@@ -141,9 +143,14 @@ def quote_code(outcome: Outcome) -> str:
     if outcome.states is None or (failure := outcome.failure) is None:
         return ""
 
-    def is_students(file: str) -> bool:
-        return file in (failure.files or own_files()) or not os.path.exists(GIVEN / file)
+    files = failure.files or own_files()
 
+    def is_students(file: str) -> bool:
+        return file in files or not os.path.exists(GIVEN / file)
+
+    ends = [each.returned for each in outcome.evidence if each.returned is not None]
+    if failure.moment is None and failure.kind is Kind.SAFETY and ends:
+        failure = structs.replace(failure, moment=max(ends))  # a history is checked much later
     return code_excerpt(outcome.states, failure, [*outcome.history], is_students)
 
 

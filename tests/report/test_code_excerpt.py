@@ -53,6 +53,17 @@ class Server(Account, Node):
         self.pair = [
             self.balance,
         ]
+
+    async def catch(self):
+        try:
+            raise KeyError("  # kept")  # dropped
+        except OSError:
+            pass
+        except KeyError:
+            pass
+
+    async def read(self):
+        return self.balance
 """
 
 
@@ -140,6 +151,28 @@ def test_a_statement_of_several_lines_stays_in_order(excerpt):
         raise WRONG.broken("wrong")
 
     assert excerpt(test).splitlines()[1].endswith("| self.pair = [")
+
+
+def test_comments_skipped_clauses_and_the_tests_probes_take_no_room(excerpt):
+    async def test(cluster):
+        node = await cluster.start("app/bank.py:Server")
+        await cluster.ask(node, "catch")
+        await cluster.ask(node, "read")
+        raise WRONG.broken("wrong")
+
+    rows = [row[5:].strip() for row in excerpt(test).splitlines()[1:4]]
+    assert rows == ['raise KeyError("  # kept")', "except KeyError:", "pass"]
+
+
+def test_code_that_ran_after_the_contradicting_operations_is_omitted(excerpt):
+    async def test(cluster):
+        [client] = await cluster.clients(1, "app/bank.py:Account")
+        await client.invoke("add", 1)
+        await asyncio.sleep(1)
+        await client.invoke("add", -1)
+        raise WRONG.broken("wrong", [cluster.history[0]])
+
+    assert excerpt(test).startswith("at 0.000 s")
 
 
 def test_a_traceback_needs_no_excerpt(excerpt):

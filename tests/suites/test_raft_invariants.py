@@ -43,7 +43,7 @@ def test_an_omitted_command_blames_the_server_that_omitted_it(order: int) -> Non
     for arguments in applies[::order]:
         story.applies(4, *arguments)
     assert first_violation(story).startswith(
-        "State Machine Safety (§5.4.3): n2 applied entry 2 without entry 1, 'a' of term 1, although n1"
+        "State Machine Safety (§5.4.3): n2 applied entry 2 without entry 1 (the command 'a' of term 1)"
     )
 
 

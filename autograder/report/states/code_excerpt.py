@@ -9,8 +9,10 @@ excerpt is evidence, and blames no line.
 from __future__ import annotations
 
 import functools
+import re
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
 from autograder.checkers.history import Operation
@@ -26,6 +28,8 @@ MAX_LINES = 12  # the last ones of a call
 _MAX_PROGRAMS = 2  # with more suspects, each excerpt would be too short
 _MAX_LAST_CALLS = 2
 _MAX_VALUE_CHARS = 110
+_COMMENT = re.compile(r"""  # [^"']*$""")  # with a quote, it could be part of a string
+_CLAUSE = re.compile(r" *(except|case) .*:(  # .*)?")
 
 
 class _Call(NamedTuple):
@@ -69,8 +73,14 @@ def _paths(
             number, owner = path.invocation, step.node
             if number is not None and 0 <= number < len(history) and owner not in ids:
                 owner = history[number].client
-            if owner in ids:
+            if owner in ids and not _is_probe(path):
                 yield index, owner, path
+
+
+def _is_probe(path: CodePath) -> bool:
+    """Return whether a test merely read some properties through `Cluster.ask`."""
+    is_asked = path.invocation is not None and path.invocation < 0
+    return is_asked and all(each.text.lstrip().startswith("return ") for each in path.lines)
 
 
 def _in_reading_order(lines: list[SourceLine]) -> list[SourceLine]:
@@ -85,6 +95,18 @@ def _in_reading_order(lines: list[SourceLine]) -> list[SourceLine]:
             position -= 1
         ordered.insert(position, each)
     return ordered
+
+
+def _without_noise(lines: list[SourceLine]) -> list[SourceLine]:
+    """Omit `try`, and each `except` or `case` that was passed over for the next one."""
+
+    def is_noise(each: SourceLine, following: SourceLine) -> bool:
+        are_clauses = all(_CLAUSE.fullmatch(e.text) for e in (each, following))
+        return each.text.strip() == "try:" or (are_clauses and _indent(each) == _indent(following))
+
+    return [each for each, following in pairwise(lines) if not is_noise(each, following)] + lines[
+        -1:
+    ]
 
 
 def _indent(source: SourceLine) -> int:
@@ -146,13 +168,14 @@ class _Calls:
         return [self._waits[timer] for timer in (*most, *longest)]
 
     def _rows(self, call: _Call, is_timing: bool) -> Iterator[str]:
-        lines = _in_reading_order(call.lines)[-MAX_LINES:]
+        whole = _without_noise(_in_reading_order(call.lines))
+        lines = whole[-MAX_LINES:]
         now, first = self._states.steps[call.step].begin / 1e6, lines[0]
-        part = "the end of " * (len(lines) < len(call.lines))
+        part = "the end of " * (len(lines) < len(whole))
         yield f"at {now:.3f} s, {call.owner} ran {part}{first.function} in {first.file}:"
         margin = min(map(_indent, lines))
         for each in lines:
-            yield f"{each.number:>4}| {each.text[margin:]}"
+            yield f"{each.number:>4}| {_COMMENT.sub('', each.text[margin:])}"
             wait = is_timing and (self._timers(call, each) or self._waiting(call, each))
             if note := wait or self._value(call, each):
                 yield f"      -> {note}"

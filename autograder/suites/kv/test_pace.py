@@ -78,7 +78,7 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
     )
     req.LOSSY_PACE.check(
         min(gets, puts) >= SECONDS * MIN_LOSSY_RATE,
-        f"one clerk completed {gets} gets in {SECONDS:g} s, and another {puts} puts; "
+        f"one clerk completed {gets} gets in {SECONDS:g} s, and the other clerk {puts} puts; "
         f"expected at least {SECONDS * MIN_LOSSY_RATE:g} each",
     )
     store.check()

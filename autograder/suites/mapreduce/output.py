@@ -33,7 +33,7 @@ class WrongOutput(AssertionError):
     def __init__(self, sentence: str, broken: Requirement = req.OUTPUT_FORMAT) -> None:
         super().__init__(sentence)
         # A wrong assignment can cause the other errors.
-        by_worker = req.OUTPUT_FORMAT, req.SORTED_OUTPUT, req.ONE_PARTITION
+        by_worker = req.OUTPUT_FORMAT, req.SORTED_OUTPUT, req.ONE_OUTPUT_FILE
         files = req.WORKER_FILES if broken in by_worker else ()
         attach_record(
             self, Failure(broken.kind, broken.rule, broken.expected, broken.guarantee, files=files)
@@ -59,7 +59,7 @@ def check_contents(folder: Path, n_reduce: int, expected: Mapping[str, str]) -> 
             where = " and ".join(each.place.partition(",")[0] for each in (other, line))
             raise WrongOutput(
                 f"the key {_quote(line.key)} appears in {where}; expected it in only one output file",
-                req.ONE_PARTITION,
+                req.ONE_OUTPUT_FILE,
             )
     check_values(found, expected)
 

@@ -62,6 +62,13 @@ OWN_PARTITION = Requirement(
     "Map task X writes each pair to one file mr-X-Y, and mr-out-Y has only the keys in the files mr-*-Y.",
     _CORRECTNESS,
 )
+ONE_OUTPUT_FILE = Requirement(
+    TASKS,
+    Kind.SAFETY,
+    "Each key is in one output file: every worker assigns it to the same reduce task, and no other "
+    "reduce task outputs it.",
+    _CORRECTNESS,
+)
 SORTED_OUTPUT = Requirement(FILES, Kind.DEVIATION, "The lines of an output file are sorted by key.")
 FILE_NAMES = Requirement(
     FILES,

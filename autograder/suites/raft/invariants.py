@@ -338,7 +338,7 @@ class Figure3:
             empty = "" if self.machines[skipper].index else _EMPTY_MACHINE
             return req.SAME_COMMANDS.broken(
                 f"{_STATE_MACHINE_SAFETY}: {skipper} applied entry {following[0]} without entry "
-                f"{index}, {short(own)} of term {place[1]}, although {applied} at that index; "
+                f"{index} (the command {short(own)} of term {place[1]}); "
                 f"expected that entry first, or a snapshot that covers it{empty}",
                 involved=[skipper, self._first_applier[index]],
                 details={"index": index, "other_index": following[0], "action": "applied"},

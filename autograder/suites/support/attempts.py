@@ -44,7 +44,7 @@ def describe_attempts(
             replies.setdefault(message.in_reply_to, (time, name(message.body)))
     groups: dict[tuple[str, str, int], list[tuple[int, str, int]]] = defaultdict(list)
     for position, (time, request) in enumerate(sent):
-        replied, reply = replies.get(request.msg_id, (time, "no reply yet"))
+        replied, reply = replies.get(request.msg_id, (time, "no reply"))
         is_late = any(
             time + _SLOW_REPLY < later < replied for later, _ in sent[position + 1 : position + 2]
         )

@@ -30,7 +30,7 @@ def describe_requests(wire: Wire, operation: Operation, name: str = "") -> str:
     for call in calls:
         sent[_exchange(call, has_keys)].append(f"+{(call.sent - operation.invoked) / 1e6:.3f} s")
     lines = [
-        f"{first} {text}" + (f", {len(later) + 1} times until {later[-1]}" if later else "")
+        f"{first} {text}" + (f" ({len(later) + 1} times until {later[-1]})" if later else "")
         for text, (first, *later) in [*sent.items()][-_MAX_LINES:]
     ]
     idle = wire.cluster.engine.now - (last.received[0][0] if last.received else last.sent)

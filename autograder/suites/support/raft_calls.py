@@ -78,7 +78,7 @@ def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limi
                         index > last + 1 and not exchange.reply
                     )
                     if "number" in exchange.request.body and first.setdefault(text, index) < index:
-                        note += f", same as {first[text]}"
+                        note += f", a duplicate of index {first[text]}"
                     lines.append(f"index {index}, term {term}{note}: {excerpt(text, exchange.key)}")
                 last = index
     title = f"The last entries that {server}'s `apply` received for that key:"

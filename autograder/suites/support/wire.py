@@ -182,7 +182,7 @@ class Wire:
         times = {name: [_duration(o) for o in ended if o.name == name] for name in names}
         means = ", ".join(f"{name} {_ms(sum(ts) / len(ts))}" for name, ts in times.items())
         proof = (
-            f"Mean times: {means}. For example, {typical.client}'s {typical} took "
+            f"Mean times in the whole run: {means}. For example, {typical.client}'s {typical} took "
             f"{_ms(_duration(typical))}{self._phases(typical)}."
         )
         return self.blame_delay(for_clerk, for_server, typical.client)._replace(proof=proof)

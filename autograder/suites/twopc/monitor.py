@@ -81,6 +81,7 @@ class Monitor:
         self.deviations: dict[Stage, Violation] = {}
         self.slack = SLACK
         self._cluster = cluster
+        self._refused: dict[Transaction, int] = {}  # the time at which a no vote arrived
         self._clerks_only = clerks_only
         self._requested: set[Transaction] = set()
         self._interrupted: set[Transaction] = set()  # begun before a crash or change of leader
@@ -188,6 +189,8 @@ class Monitor:
                 if event.detail.startswith('["leading"'):
                     self._leader, self._resumed = event.node, set()
             return
+        if (event.kind, event.message.type) == ("deliver", "prepare_ok") and not sighting.body.yes:
+            self._refused[sighting.transaction] = event.now
         if event.kind == "send" and (problem := self._problem(event.message, sighting)):
             self._cluster.engine.fail(self._violation(event.message, sighting, *problem))
         self._cluster.notify()
@@ -195,12 +198,15 @@ class Monitor:
     def _violation(
         self, message: Message, sighting: Sighting, broken: Requirement, sentence: str
     ) -> Violation:
+        moment = self._cluster.engine.now
         return broken.broken(
             sentence,
             at_fault=suspect(self._cluster, message.src),
             involved=[message.src, message.dest],
             details=focus(sighting.transaction),
-            moment=self._cluster.engine.now,
+            moment=self._refused.get(sighting.transaction, moment)
+            if broken is req.UNANIMOUS
+            else moment,
         )
 
     def _note_deviation(self, message: Message, sighting: Sighting, problem: _Problem) -> None:

@@ -60,7 +60,7 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
     req.MAPS_EVERY_INPUT: _LOST_DATA,
     req.ORDERED_VALUES: (scheduling.invalid_task, data.wrong_order),
     req.SORTED_OUTPUT: (),
-    req.ONE_PARTITION: (scheduling.invalid_task, files.shared_temporary, *_PARTITIONS),
+    req.ONE_OUTPUT_FILE: (scheduling.invalid_task, files.shared_temporary, *_PARTITIONS),
     req.OUTPUT_FORMAT: (files.torn_file, files.shared_temporary, files.rewritten_in_place),
     req.ATOMIC_FILES: (*_BAD_DATA, files.written_in_place),
 }

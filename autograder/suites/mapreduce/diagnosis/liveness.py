@@ -120,13 +120,13 @@ def silent_worker(run: Evidence) -> Iterator[Mistake]:
 
 
 def slow_polling(run: Evidence) -> Iterator[Mistake]:
-    """Find a worker that waited so long after a reply that it could miss a task."""
+    """Find a worker's longest wait after a reply, if it could miss a task in that time."""
     disturbed = {event.node for event in run.events if event.kind in ("pause", "crash")}
     for worker in run.job.workers:
         own = [step for step in run.steps if step.worker == worker.id]
         times = [*(step.now for step in own[1:]), min(run.job.cluster.now, exit_time(worker))]
         calls = [call for call in run.calls if call.node == worker.id]
-        for step, end in zip(own, times, strict=False):
+        for step, end in sorted(zip(own, times, strict=False), key=lambda p: p[0].now - p[1]):
             is_long = step.delivers("wait", "noted") and end - step.now > _LONG_PAUSE
             is_free = is_long and not any(c.begin < end and step.now < c.end for c in calls)
             if is_free and worker.id not in disturbed:
