@@ -26,9 +26,11 @@ from pathlib import Path
 import msgspec
 
 from autograder.catalog import SUITES, Lab
-from autograder.cluster.runner.violation import Requirement
+from autograder.cluster.runner.violation import Requirement, mistake_then_symptom
 from autograder.course.errors import CourseError
 from autograder.failure import Failure
+
+_BEFORE_SYMPTOM = mistake_then_symptom("", "")
 
 
 class Target(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -38,7 +40,7 @@ class Target(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         name: The name of the test.
         why: The consequence of breaking its guarantee. It must hold for every requirement in `cites`.
         shows: For files from earlier releases, a regular expression that must occur in the first
-            line of the failure message. Use `cites` instead.
+            line of the failure message or of its symptom. Use `cites` instead.
         guarantee: The guarantee that this failure breaks, to replace the failed check's own wording.
         cites: Names in the suite's `requirements.py`, of which the failure must cite one. A test can
             also fail while it sets up its scenario, and `why` would not explain such a failure.
@@ -56,7 +58,8 @@ class Target(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         sentences = tuple(_requirement(lab, name).expected for name in self.cites)
         if sentences and not (failure and failure.expected.startswith(sentences)):
             return False
-        return re.search(self.shows, message.partition("\n")[0][:1_000]) is not None
+        parts = message.split(_BEFORE_SYMPTOM, 1)
+        return any(re.search(self.shows, part.partition("\n")[0][:1_000]) for part in parts)
 
 
 class Topic(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -9,6 +9,7 @@ from autograder.checkers.calls import succeeded
 from autograder.checkers.explanations import at
 from autograder.checkers.history import short
 from autograder.maelstrom.latency import between_servers
+from autograder.report.diagram_input import decode_body
 from autograder.testing import Cluster, Run
 
 _MAX_ROWS = 5
@@ -24,7 +25,7 @@ def describe_spread(cluster: Cluster, number: int, since: int) -> str:
             event.now >= since
             and message
             and between_servers(message)
-            and _contains(message.body, number)
+            and _contains(decode_body(message), number)
         ):
             link = f"{message.src} to {message.dest}"
             counts[link, event.kind] += 1
@@ -39,14 +40,19 @@ def describe_spread(cluster: Cluster, number: int, since: int) -> str:
     return f"\nMessages between nodes that contain the number {number}:{''.join(rows) or ' none'}"
 
 
-def _contains(value: Any, number: int) -> bool:
-    if isinstance(value, dict):
-        value = [each for name, each in value.items() if name not in ("msg_id", "in_reply_to")]
-    return (
-        any(_contains(each, number) for each in value)
-        if isinstance(value, list)
-        else bool(value == number)
-    )
+def _contains(body: Any, number: int) -> bool:
+    values = [body]
+    while values:  # a message may be nested too deeply for recursion
+        value = values.pop()
+        if isinstance(value, dict):
+            values += (
+                each for name, each in value.items() if name not in ("msg_id", "in_reply_to")
+            )
+        elif isinstance(value, list):
+            values += value
+        elif value == number:
+            return True
+    return False
 
 
 def describe_counts(run: Run) -> str:

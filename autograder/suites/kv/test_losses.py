@@ -79,7 +79,14 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     getter, putter = store.clerks
     getter.timeout = putter.timeout = (VERY_MANY + 1) * MAX_RETRY_INTERVAL
     with cluster.network.rule(First(VERY_MANY, is_request)):
-        await putter.must_put("x", "a", 0, *RETRIED)
+        result = await putter.must_put("x", "a", 0, *RETRIED)
+    if result is Result.MAYBE:  # which costs points here only if `test_lost_request` would miss it
+        with cluster.network.rule(First(1, is_request)):
+            req.NO_MAYBE_AFTER_SUCCESS.check(
+                await putter.must_put("y", "a", 0, *RETRIED) is Result.MAYBE,
+                f"{putter.id}'s put raised Maybe after {VERY_MANY} lost requests, but not after one",
+                at_fault=putter.id,
+            )
     with cluster.network.rule(First(MANY, is_reply)):
         await putter.must_put("x", "b", 1, Result.MAYBE)
     with cluster.network.rule(First(VERY_MANY, is_reply)):

@@ -44,10 +44,10 @@ class Progress:
     key: str
     value: str | None
     floor: Timestamp
-    began: int = 0
     replies: dict[str, Entry] = field(default_factory=dict)
     acknowledged: dict[Entry, Counter[str]] = field(default_factory=dict)
     violation: Violation | None = None
+    began: int = 0
 
     def __str__(self) -> str:
         call = ("get", self.key) if self.value is None else ("put", self.key, self.value)
@@ -123,7 +123,9 @@ class Monitor:
     def begin(self, session: Session, key: str, value: str | None = None) -> Progress:
         """Start to follow a get, or a put of `value`."""
         self._read_trace()
-        operation = Progress(session, key, value, self._finished.get(key, ZERO), self._engine.now)
+        operation = Progress(
+            session, key, value, self._finished.get(key, ZERO), began=self._engine.now
+        )
         self._running[session.member.id, key].append(operation)
         return operation
 

@@ -190,6 +190,15 @@ class Harness(ScriptedPeers):
                 lost = req.SAVES_ENTRIES
             elif last[0] >= entry[0]:
                 return req.SENDS_OWN_LOG, shown
+        led = {
+            e.request.term
+            for e in requests
+            if e.src == "n1" and isinstance(e.request, AppendEntries)
+        }
+        if (
+            last[::-1] > self.log.last[::-1] and last[1] in led
+        ):  # `log` lacks its entries as a leader
+            return req.ACCEPTS_ENTRIES, ""
         return self._wrong_log(last, self.log.last[0], lost), shown
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:

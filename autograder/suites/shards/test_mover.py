@@ -348,7 +348,7 @@ async def test_configuration_in_doubt(
     for _ in cluster.rounds(2):
         for name, group in (("join", "B"), ("join", "C"), ("leave", "B"), ("leave", "C")):
             await harness.change(controller, name, group)
-            harness.check(groups := groups_after(groups, name, group))
+            _check_balance(harness.check(groups := groups_after(groups, name, group)), None)
 
 
 @points(1)

@@ -30,6 +30,7 @@ from autograder.suites.twopc.ledger import (
 )
 from autograder.testing import Cluster, Event, Message, Requirement, Violation
 
+_ROUND = 0.001  # seconds within which messages count as sent together
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log
 # seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
@@ -81,6 +82,7 @@ class Monitor:
         self.deviations: dict[Stage, Violation] = {}
         self.slack = SLACK
         self._cluster = cluster
+        self._first_sent: dict[tuple[Transaction, str], float] = {}  # by the type of message
         self._refused: dict[Transaction, int] = {}  # the time at which a no vote arrived
         self._clerks_only = clerks_only
         self._requested: set[Transaction] = set()
@@ -217,7 +219,7 @@ class Monitor:
 
     def _problem(self, message: Message, sighting: Sighting) -> _Problem | None:
         """Return the requirement that a message breaks and the failure message, if it breaks one."""
-        transaction, group, body = sighting
+        transaction, _, body = sighting
         if message.type == "transact":
             if body.number <= 0:
                 sentence = f"a clerk sent {transaction} with the number {body.number}"
@@ -226,14 +228,19 @@ class Monitor:
         is_awaited = transaction.number == self._latest.get(transaction.client)
         if message.type == "transact_ok" and is_awaited and not self._clerks_only:
             return self._decision_problem(transaction, Decision(body.committed, ""))
-        if message.type not in ("prepare", *DECISIONS):
-            return None
+        is_to_group = message.type in ("prepare", *DECISIONS)
+        return self._request_problem(message, sighting) if is_to_group else None
+
+    def _request_problem(self, message: Message, sighting: Sighting) -> _Problem | None:
+        transaction, group, body = sighting
         sent = f"{message.src} sent {message.type.title()}"
         if transaction not in self._requested:
             return req.ADDRESSES, (
                 f"{sent} with the client {short(body.client)} and the number {body.number}; "
                 "expected the ID of a Transact that it has received"
             )
+        now = self._cluster.now
+        is_repeat = now - self._first_sent.setdefault((transaction, message.type), now) > _ROUND
         if problem := _share_problem(sent, sighting, message.type):
             # A needless vote or check can abort the transaction, so neither is harmless.
             only_adds_writes = problem[0] is req.ONLY_SHARE and all(
@@ -241,6 +248,8 @@ class Monitor:
             )
             if message.type == "prepare" and not only_adds_writes:
                 return problem
+            if is_repeat and not (self.deviations or transaction in self._interrupted):
+                return problem  # it needs a retry, so the test of its stage would miss it
             self._note_deviation(message, sighting, problem)
         if problem or message.type == "prepare":
             return None

@@ -39,7 +39,7 @@ def test_topics_fill_a_sheet_and_name_existing_tests(lab):
             assert 0 < len(text) <= MAX_SENTENCE
         for target in topic.tests:
             assert fallback_of(suite[target.name]) is None
-            assert target.cites
+            assert not target.explains(lab, None, "")
             assert not target.shows
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from autograder.catalog import LABS
+from autograder.cluster.runner.violation import mistake_then_symptom
 from autograder.course.checkoff import topics
 from autograder.course.errors import CourseError
 from autograder.failure import Failure, Kind
@@ -19,13 +20,14 @@ LAB = LABS["mapreduce"]
         (ATOMIC_FILES.expected, "", True),
         (f"{ATOMIC_FILES.expected} This holds across faults.", "", True),
         (ATOMIC_FILES.expected, "mistake", True),
+        (ATOMIC_FILES.expected, "symptom", True),
         (ATOMIC_FILES.expected, "detail", False),
         (OWN_TEMPORARY.expected, "mistake", False),
     ],
 )
 def test_a_failure_must_match_the_requirement_and_the_pattern(expected, shows, matches):
     target = topics.Target("test", "why", shows, cites=["REASSIGNS", "ATOMIC_FILES"])
-    message = "mistake\ndetail"
+    message = mistake_then_symptom("mistake\ndetail", "symptom\ndetail")
     assert target.explains(LAB, Failure(Kind.SAFETY, expected=expected), message) == matches
 
 
