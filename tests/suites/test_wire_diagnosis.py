@@ -177,7 +177,7 @@ GUESSES = (
             "that acquire returned",
         ),
         (FIVE_TRIES, "silent_server_is_not_hammered", Kind.PROGRESS, req.RETRIES, "1 to 5 each"),
-        (REPEATS_PUT, "nested", Kind.PROGRESS, lock.PROGRESS, "PreconditionFailed, 4"),
+        (REPEATS_PUT, "nested", Kind.PROGRESS, lock.PROGRESS, "PreconditionFailed (4"),
     ],
 )
 def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):
