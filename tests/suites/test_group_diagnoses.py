@@ -104,6 +104,13 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
             "snapshot_is_the_whole_store",
             '"x1": ["ppp...4", 1]',
         ),
+        (stored("shards/deletes_late"), "late_steps", "The key is lost"),
+        (stored("replicated/never_waits_longer"), "far_servers", "already sent its next request"),
+        (
+            stored("replicated/get_forgets_the_client"),
+            "next_leader_knows_what_was_answered",
+            '["get", "x1", "", "dan", 2]',
+        ),
         (stored("replicated/answers_at_looks"), "pace", "ms between `apply` and the reply"),
         (stored("replicated/deposed_is_no_doubt"), "what_is_a_maybe", "put to n1: Deposed"),
         (

@@ -118,7 +118,7 @@ def _observations(
         yield f"{server} submitted {submitted} commands while the request waited."
     if is_restored := bool(exchange.restored) and (not exchange.reply or had_key):
         yield describe_restore(cluster, exchange)
-    yield describe_entries(cluster, exchange, error.request.index, 2 if is_restored else 5)
+    yield describe_entries(cluster, exchange, error.request.index, 2 if is_restored else 4)
 
 
 def _diagnose_missing_snapshot(cluster: Cluster, error: Exception) -> Violation | None:

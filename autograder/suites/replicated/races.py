@@ -73,7 +73,7 @@ async def _commit_at_a_timer(group: KVGroup, gap: int) -> None:
     put = await group.send("put", group.new_key(), "a", 0)
     await race(group, group.leader, gap, _POLL, group.commit())
     await group.finish(put)
-    await put.expect(OK, because="its entry is committed")
+    await put.expect(OK, because="the server is the leader, and the key did not exist")
 
 
 async def _commit_as_it_notices(group: KVGroup, gap: int) -> None:
@@ -82,7 +82,7 @@ async def _commit_as_it_notices(group: KVGroup, gap: int) -> None:
     group.replicate()
     await group.step_down()
     await race(group, group.leader, gap, _POLL, group.catch_up(group.leader))
-    because = "its entry was committed after the server stepped down"
+    because = "the server's entries committed after it stepped down"
     await put.expect_error(OK, because=because)
     await group.elect(group.leader)
     await _check_put(group, put, key, because)

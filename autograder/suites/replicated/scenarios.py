@@ -24,7 +24,7 @@ from autograder.suites.support.scripted_group import fail_over, pause
 from autograder.testing import cases
 
 _UNCOMMITTED = "its entry is not committed"
-_IN_LOG_ORDER = "that is its result at its position in the log"
+_IN_ORDER = "that is its result if requests execute in order of arrival"
 _STREAM = 24  # requests
 _WITHIN_TERM = {"a later term begins": False, "the leader steps down within its term": True}
 
@@ -75,7 +75,7 @@ async def wait_for_entries(group: KVGroup, plan: list[Planned], seconds: float) 
         await request.expect_pending(_UNCOMMITTED if request.index else "it is not in the log")
     await group.finish(*requests)
     for request, planned in zip(requests, plan, strict=True):
-        await request.expect(*planned.allowed, because=_IN_LOG_ORDER)
+        await request.expect(*planned.allowed, because=_IN_ORDER)
 
 
 async def puts_wait(group: KVGroup) -> None:
@@ -123,7 +123,7 @@ async def _replace(group: KVGroup, key: str, *plan: tuple[Any, ...]) -> None:
     group.replicate()
     await old.order(("follow", group.term), *old.catch_up_orders(group.log))
     for request in waiting:
-        await request.expect_error(because="its entry was replaced by another client's")
+        await request.expect_error(because="a new leader replaced the uncommitted entries")
     await group.finish(*replacing)
     await group.elect(old)
     await group.expect(
@@ -193,7 +193,7 @@ async def deposed_after_an_outage(group: KVGroup) -> None:
     is_absent = not group.uncommitted
     group.replicate()
     await group.step_down()
-    await put.expect_error(because="its entry is in the log and may commit", definite=is_absent)
+    await put.expect_error(because="any entry that it has may still commit", definite=is_absent)
     await group.elect(group.leader)
 
 
@@ -207,7 +207,7 @@ async def entries_outlive_the_term(group: KVGroup) -> None:
     for request, planned in zip(requests, plan, strict=True):
         await request.expect_error(
             planned.outcome,
-            because="its entry was committed as the server stepped down",
+            because="the server's entries committed as it stepped down",
             definite=planned.args[0] == "get" or request.index is None,
         )
     await group.elect(group.leader)
@@ -228,12 +228,12 @@ async def leader_is_reelected(group: KVGroup) -> None:
             if at_once:
                 await group.commit()
             await lost.expect_error(
-                because="the server has lost leadership since it appended the entry",
+                because="the server has lost leadership since the request arrived",
                 definite=at_once or args[0] == "get",
             )
             await group.finish(new)
-            await new.expect(OK, because="its entry is committed")
-        await group.expect(("get", key), MISSING, because="the put's entry was never committed")
+            await new.expect(OK, because="the server is the leader, and the key did not exist")
+        await group.expect(("get", key), MISSING, because="no put of that key was committed")
 
 
 async def each_gets_its_result(group: KVGroup) -> None:
@@ -251,7 +251,7 @@ async def each_gets_its_result(group: KVGroup) -> None:
     await group.commit(group.cluster.random.randrange(1, 4))
     await group.finish(*requests)
     for request, planned in zip(requests, plan, strict=True):
-        await request.expect(*planned.allowed, because=_IN_LOG_ORDER)
+        await request.expect(*planned.allowed, because=_IN_ORDER)
 
 
 async def rejections_change_nothing(group: KVGroup) -> None:
@@ -269,13 +269,13 @@ async def rejections_change_nothing(group: KVGroup) -> None:
 Scenario = Callable[[KVGroup], Awaitable[None]]
 
 SCENARIOS: dict[str, Scenario] = {
-    "puts wait": puts_wait,
-    "gets wait": gets_wait,
-    "a follower rejects requests": follower_rejects,
-    "entries are replaced": entries_are_replaced,
+    "puts arrive while commits are delayed": puts_wait,
+    "gets arrive while commits are delayed": gets_wait,
+    "requests reach a former leader": follower_rejects,
+    "a new leader replaces uncommitted entries": entries_are_replaced,
     "the leader is deposed": leader_is_deposed,
-    "entries outlive their term": entries_outlive_the_term,
+    "entries commit as the leader steps down": entries_outlive_the_term,
     "the leader is reelected": leader_is_reelected,
     "entries commit together": each_gets_its_result,
-    "puts are rejected": rejections_change_nothing,
+    "puts have wrong versions": rejections_change_nothing,
 }

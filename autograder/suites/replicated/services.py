@@ -64,8 +64,8 @@ class ServiceGroup(ScriptedGroup):
             start = f"its snapshot at index {first}" if first else "the start of its log"
             calls = ", ".join(str(each.last) for each in server.snapshots[-3:])
             raise req.SHORT_LOG.broken(
-                f"{server.id} has applied {len(sizes)} entries of {sum(sizes):,} bytes since {start}; "
-                f"expected at most {2 * MAX_LOG:,} bytes, twice max_log\n"
+                f"{server.id} has applied {len(sizes)} entries, {sum(sizes):,} bytes in total, since "
+                f"{start}; expected at most {2 * MAX_LOG:,} bytes, twice max_log\n"
                 f"It is {'the leader' if server is self.leader else 'a follower'}, is at index {last}, "
                 f"and {f'last called `compact` with {calls}' if calls else 'has taken no snapshot'}.",
                 at_fault=server.id,

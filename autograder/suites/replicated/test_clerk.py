@@ -72,7 +72,7 @@ async def run(group: FakeGroup, clerk: Session, kind: Kind, seconds: float) -> N
     Use it only where a failed attempt cannot have been executed, so that `Maybe` is never correct.
     """
     operation = await begin(group, clerk, kind)
-    await operation.expect(kind.outcome, because="that is the leader's reply", within=seconds)
+    await operation.expect(kind.outcome, because="that is its result at the leader", within=seconds)
 
 
 @points(4)
@@ -86,7 +86,9 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
             await run(group, clerk, kind, _FIND_LIMIT)
             for following in (GET, _STALE_PUT):
                 operation, earlier = await begin(group, clerk, following), len(group.attempts)
-                await operation.expect(following.outcome, because="that is the leader's reply")
+                await operation.expect(
+                    following.outcome, because="that is its result at the leader"
+                )
                 if (sent := len(group.attempts) - earlier) != 1:
                     raise operation.failure(
                         f"took {sent} requests; expected one, because {leader} had replied to the "
@@ -172,7 +174,7 @@ async def test_nobody_leads_for_long(cluster: Cluster) -> None:
         await operation.expect_pending("there is no leader")
         group.elect(group.servers)
         await operation.expect(
-            kind.outcome, because="that is the leader's reply", within=_DEFAULT_LIMIT
+            kind.outcome, because="that is its result at the leader", within=_DEFAULT_LIMIT
         )
     [clerk] = await cluster.clients(1, CLERK, servers=group.servers[:3])
     await _run_during_outage(group, clerk, _PUT, group.servers[:3], 3 * _ROUNDS)
@@ -208,7 +210,7 @@ async def _run_during_outage(
     )
     group.elect(servers)
     await operation.expect(
-        kind.outcome, because="that is the leader's reply", within=_RECOVERY_LIMIT
+        kind.outcome, because="that is its result at the leader", within=_RECOVERY_LIMIT
     )
 
 
@@ -223,7 +225,7 @@ async def test_far_servers(cluster: Cluster) -> None:
             group.leader = leader
             await run(group, clerk, GET, _DEFAULT_LIMIT)
             await invoke(clerk, "put", leader, "a", 0).expect(OK, MAYBE, within=_DEFAULT_LIMIT)
-            because = "the leader has received the put"
+            because = "the clerk had put that value, and no message was lost"
             await invoke(clerk, "get", leader).expect(
                 ("a", 1), because=because, within=_DEFAULT_LIMIT
             )

@@ -267,7 +267,7 @@ async def _disk_full_for_commands(group: KVGroup) -> None:
     rejected = put.task.done()  # a server may also retry until there is space
     for request in (put, get):
         if request.task.done():
-            await request.expect_error(because="`submit` raised Unavailable")
+            await request.expect_error(because="the disk has no space for an entry")
     await server.order(("fill", False))
     await asyncio.sleep(REPLY_LIMIT)
     await group.finish(put, get)

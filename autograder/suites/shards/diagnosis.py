@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from typing import Any
 
 from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import short
+from autograder.checkers.history import format_call
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.config_history import name_with_config
@@ -90,7 +90,10 @@ def _describe_changes(exchange: Exchange, earlier: list[Exchange]) -> str:
     """Return a line with the last puts and steps before a request, or "" if there were none."""
     changes = [each for each in _answered(earlier) if each.request.type != "get"]
     names = ", ".join(_describe_change(each, changes) for each in changes[-_MAX_CHANGES:])
-    return names and f"\nBefore it, shard {_shard(exchange)} last got, in order: {names}."
+    return (
+        names
+        and f"\nThe preceding puts and move steps for shard {_shard(exchange)}, oldest first: {names}."
+    )
 
 
 def _describe_change(change: Exchange, others: list[Exchange]) -> str:
@@ -98,7 +101,8 @@ def _describe_change(change: Exchange, others: list[Exchange]) -> str:
     if change.request.type == "put":
         error = f" ({describe(change.reply['code'])})" if change.reply.get("code") else ""
         kind = "retried put" if _is_retry(change, others) else "put"
-        return f"{body['client']}'s {kind} {body['number']} of {short(body['value'])} at {group}{error}"
+        put = format_call(kind, body["key"], body["value"], body["version"])
+        return f"{body['client']}'s {put} at {group}{error}"
     name = f"{change.request.type.title()}(config={body['config']}) at {group}"
     if not _is_old(change, others):
         return name

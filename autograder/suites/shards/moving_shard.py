@@ -1,10 +1,20 @@
-"""A scenario that moves a shard between groups while replaying every earlier request for it."""
+"""Scenarios that move a shard between groups and replay earlier requests for it."""
 
 from __future__ import annotations
 
+from contextlib import suppress
+
+from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import key_in
-from autograder.suites.shards.scripted import Get, Put, ShardGroup, Step, state_of
-from autograder.suites.support.requests import MISMATCH, OK, WRONG_GROUP, Outcome
+from autograder.suites.shards.scripted import NO_FAULTS, Get, Put, ShardGroup, Step, state_of
+from autograder.suites.support.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    WRONG_GROUP,
+    Outcome,
+    RequestFailed,
+)
 
 
 class MovingShard:
@@ -74,8 +84,8 @@ class MovingShard:
         for receiver, step in self._steps:
             if receiver is group:
                 await self._send(group, step)
-                what = f"the {step.type} for configuration {step.config}"
-                await self._check(group, f"{what}, which arrived late, must change nothing")
+                what = f"a late or duplicate {step.type} for configuration {step.config}"
+                await self._check(group, f"{what} must change nothing")
 
     async def _repeat_puts(self, group: ShardGroup) -> None:
         for put, outcome in self._last_puts.values():
@@ -90,3 +100,29 @@ class MovingShard:
         await group.check(
             Get(self._key), entry if group is self._owner else WRONG_GROUP, because=because
         )
+
+
+async def check_late_step(
+    owner: ShardGroup, other: ShardGroup, step: Step, entry: Outcome, because: str
+) -> None:
+    """Require that a shard's key still has this entry after a late step.
+
+    WrongGroup alone proves no loss. So if it follows a `Delete`, move the shard and look for the key.
+    """
+    await owner.do(step)
+    moment, get = owner.cluster.engine.now, Get(key_in(step.shard))
+    try:
+        await owner.check(get, entry, because=because)
+    except RequestFailed as error:
+        if error.outcome == WRONG_GROUP and step.type == "delete" and owner.condition is NO_FAULTS:
+            with suppress(RequestFailed):
+                config = next(owner.clients.configs)
+                await other.install(step.shard, config, await owner.freeze(step.shard, config))
+                req.IGNORES_OLD_STEP.check(
+                    await (await other.do(get)).outcome() != MISSING,
+                    f"{error}\nThe key is lost: the test then moved the shard to group {other.name}, "
+                    "where the same get ended with KeyDoesNotExist.",
+                    at_fault=owner.leader.id,
+                    moment=moment,
+                )
+        raise

@@ -219,6 +219,7 @@ async def _once(group: ShardGroup, operation: Operation) -> Request:
 
 async def _twice(group: ShardGroup, operation: Operation) -> Request:
     """Send an operation twice before either attempt commits, and return the second attempt."""
+    group.cluster.injected("each request arrives twice")
     first, second = await group.send(operation), await group.send(operation)
     await group.finish(first, second)
     return second
@@ -253,7 +254,7 @@ class Condition(NamedTuple):
 NO_FAULTS = Condition(_once, scripted_group.stay)
 CONDITIONS = {
     "under one leader": NO_FAULTS,
-    "with each request in the log twice": Condition(_twice, scripted_group.stay),
+    "with each request sent twice": Condition(_twice, scripted_group.stay),
     "with a failover after each change": Condition(_once, scripted_group.fail_over),
     "with each request retried after a follower and a deposed leader": Condition(
         _after_failed_attempts, scripted_group.fail_over_to_laggard

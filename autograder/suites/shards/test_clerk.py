@@ -345,7 +345,7 @@ async def test_put_across_a_move(cluster: Cluster) -> None:
         if kind.exists:
             value = ("b", 2) if kind is _PUT else ("a", 1)
             await invoke(harness.clerk, "get", harness.key).expect(
-                value, because="it was executed once"
+                value, because="it must be executed once"
             )
 
 

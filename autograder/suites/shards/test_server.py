@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
-from autograder.suites.shards.moving_shard import MovingShard
+from autograder.suites.shards.moving_shard import MovingShard, check_late_step
 from autograder.suites.shards.scripted import (
     NO_FAULTS,
     RETRYABLE,
@@ -121,7 +121,7 @@ async def _commit_together(
     states = []
     for request, (_, *allowed) in zip(requests, plan, strict=True):
         if allowed:
-            await request.expect(*allowed, because="of its position in the log")
+            await request.expect(*allowed, because="of the order in which the requests arrived")
         else:
             states.append(await state_of(request))
     return states
@@ -351,12 +351,11 @@ async def test_late_steps(cluster: Cluster) -> None:
         await a.write("ann", key, "c", 2)
         delete, freeze = Step("delete", shard, left), Step("freeze", shard, left)
         for step in (delete, freeze, delete, Step("install", shard, created, "")):
-            await a.do(step)
             because = (
                 f"the shard returned in configuration {returned}, and the {step.type} for "
                 f"configuration {step.config} was late"
             )
-            await a.check(Get(key), ("c", 3), because=because)
+            await check_late_step(a, b, step, ("c", 3), because)
         await b.install(shard, left, await a.freeze(shard, left))
         await b.check(
             Get(key), WRONG_GROUP, because=f"the install for configuration {left} was late"

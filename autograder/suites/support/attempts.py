@@ -42,19 +42,19 @@ def describe_attempts(
             sent.append((time, message))
         elif event.kind == "deliver":
             replies.setdefault(message.in_reply_to, (time, name(message.body)))
-    groups: dict[tuple[str, str, int], list[tuple[int, str, int]]] = defaultdict(list)
+    groups: dict[tuple[str, str, bool, int], list[tuple[int, str, int]]] = defaultdict(list)
     for position, (time, request) in enumerate(sent):
         replied, reply = replies.get(request.msg_id, (time, "no reply"))
         is_late = any(
             time + _SLOW_REPLY < later < replied for later, _ in sent[position + 1 : position + 2]
         )
-        reply = f"a late {reply}" if is_late else reply
-        key = name(request.body), reply, position * (len(sent) <= _MAX_LINES)
+        key = name(request.body), reply, is_late, position * (len(sent) <= _MAX_LINES)
         groups[key].append((time, request.dest, replied - time))
     lines = []
-    for (text, reply, _), group in groups.items():
+    for (text, reply, is_late, _), group in groups.items():
         times, servers, delays = zip(*group, strict=True)
         reply += f" after {min(delays) / 1e6:.1f} s" * (min(delays) > _SLOW_REPLY)
+        reply += f", when {operation.client} had already sent its next request" * is_late
         span = "-".join(dict.fromkeys(f"{time / 1e6:.2f}" for time in (times[0], times[-1])))
         text = f"{len(times)} x {text}" if times[1:] else text
         lines.append(f"+{span} s {text} to {', '.join(dict.fromkeys(servers))}: {reply}")

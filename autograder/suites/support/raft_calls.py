@@ -56,8 +56,13 @@ def describe_restore(cluster: Cluster, exchange: Exchange) -> str:
 
 
 def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limit: int) -> str:
-    """List the last applied commands that mention a request's key, up to its own index."""
-    server, lines = exchange.request.dest, list[str]()
+    """List applied commands that mention a request's key, preferring the last up to its own index.
+
+    For a write, its client's commands take priority, as do later commands with its value.
+    """
+    server, body = exchange.request.dest, exchange.request.body
+    writer = body.get("client") if "value" in body else None
+    lines: list[tuple[int, int, str]] = []  # priority, index and text
     earlier = [report for node, report in _reports(cluster, exchange.arrived) if node == server]
     leads, last, later = False, 0, 0
     first: dict[str, int] = {}  # the first index of each command
@@ -68,20 +73,25 @@ def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limi
             case ["leading" | "following" | "resigned" as role, *_]:
                 leads = role == "leading"
             case ["compacted", index, _] if lines and index < (own or 0):
-                lines.append(f"({server} then took a snapshot at index {index})")
-            case ["committed", index, *_] if own and index > own:
-                later += 1
+                lines.append((0, last, f"then {server} took a snapshot at index {index}"))
             case ["committed", index, term, command]:
-                if _find(exchange.key, text := json.dumps(command)) or index == own:
+                text, is_later = json.dumps(command), bool(own and index > own)
+                is_related = bool(_find(body.get("value") if is_later else writer, text))
+                if index == own or (_find(exchange.key, text) and (is_related or not is_later)):
                     note = "" if leads else ", as a follower"
                     note += ", after a gap in the indexes" * (
                         index > last + 1 and not exchange.reply
                     )
-                    if "number" in exchange.request.body and first.setdefault(text, index) < index:
+                    if "number" in body and first.setdefault(text, index) < index:
                         note += f", a duplicate of index {first[text]}"
-                    lines.append(f"index {index}, term {term}{note}: {excerpt(text, exchange.key)}")
-                last = index
-    title = f"The last entries that {server}'s `apply` received for that key:"
-    rest = [f"It received {later} more before the reply."] * bool(later and exchange.reply)
+                    line = f"index {index}, term {term}{note}: {excerpt(text, exchange.key)}"
+                    lines.append((2 if index == own else is_related, index, line))
+                last, later = index, later + is_later
+    shown = [line for *_, line in sorted(sorted(lines)[-limit:], key=lines.index)]
+    title = f"The entries for that key that {server}'s `apply` received include:"
+    if later and exchange.reply:
+        shown.append(
+            f"{server} submitted index {own} as the request arrived, and replied after index {last}."
+        )
     is_informative = len(lines) > bool(exchange.restored and exchange.reply)
-    return "\n".join([title, *lines[-limit:], *rest]) if is_informative else ""
+    return "\n".join([title, *shown]) if is_informative else ""

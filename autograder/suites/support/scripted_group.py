@@ -234,6 +234,7 @@ async def restart(group: ScriptedGroup) -> None:
 async def compact(group: ScriptedGroup) -> None:
     """Have the leader take a snapshot."""
     await group.take_snapshot()
+    group.cluster.injected(f"{group.leader.id} has compacted its log")
 
 
 async def restart_from_snapshot(group: ScriptedGroup) -> None:
@@ -247,6 +248,7 @@ async def install_snapshot(group: ScriptedGroup) -> None:
     await group.take_snapshot()
     follower = await group.follower()
     if group.leader.saved.last > (follower.applied or 0):
+        group.cluster.injected(f"{follower.id} installs {group.leader.id}'s snapshot")
         await follower.order(("follow", group.term), ("restore", *group.leader.saved))
     await group.elect(follower)
 
