@@ -162,7 +162,22 @@ def test_wrong_data_has_the_moment_of_its_phase(
         tmp_path, Edit(WORKER, old, new), "inverted_index" if old == MAP else "word_count"
     )
     arrivals = (e for e in outcome.trace.events if e.kind == "deliver" and e.message.type == task)
-    assert outcome.failure.moment == next(arrivals).now
+    events = (e for e in reversed(outcome.trace.events) if e.now <= outcome.failure.moment)
+    assert next(e for e in events if e.kind == "deliver") is next(arrivals)
+
+
+def test_wrong_values_name_the_worker_of_their_call(tmp_path: Path) -> None:
+    edit = Edit(WORKER, "groups[key])", "groups[key][:1])")
+    outcome = run(tmp_path, edit, "more_reduces_than_keys")
+    assert f"reduce on {outcome.failure.at_fault} received" in outcome.seen
+
+
+def test_an_early_reduce_has_the_moment_of_a_miscounted_report(tmp_path: Path) -> None:
+    latest = "[task for task in self._maps if task.worker == request.worker][-1]"
+    edit = Edit(COORDINATOR, "self._maps[request.number]", latest)
+    outcome = run(tmp_path, edit, "duplicated_messages")
+    arrivals = {e.now: e.message.type for e in outcome.trace.events if e.kind == "deliver"}
+    assert arrivals[outcome.failure.moment] == "map_done"
 
 
 def test_a_wrong_file_name_is_not_an_early_reduce(tmp_path: Path) -> None:

@@ -46,17 +46,19 @@ def read_calls(members: Iterable[Member], nonce: str) -> list[Call]:
     return sorted(calls, key=lambda call: call.begin)
 
 
-def read_arguments(members: Iterable[Member], nonce: str, kind: str) -> list[tuple[str, str, Any]]:
-    """Return the worker and both arguments of each call of `map` or `reduce` that logged them."""
+def read_arguments(
+    members: Iterable[Member], nonce: str, kind: str
+) -> list[tuple[str, float, str, Any]]:
+    """Return the worker, time and both arguments of each `map` or `reduce` call that logged them."""
     prefix, found = f"@{nonce} {kind} received ", []
     for member in members:
-        for text in (note.text for note in member.log if note.text.startswith(prefix)):
+        for note in (note for note in member.log if note.text.startswith(prefix)):
             try:
-                name, data = json.loads(text.removeprefix(prefix))
-                found.append((member.id, str(name), data))
+                name, data = json.loads(note.text.removeprefix(prefix))
+                found.append((member.id, note.now / 1e6, str(name), data))
             except (ValueError, TypeError, RecursionError):
                 continue  # not printed by the application
-    return found
+    return sorted(found, key=lambda call: call[1])
 
 
 def _parse_lines(member: Member, nonce: str) -> Iterator[Line]:

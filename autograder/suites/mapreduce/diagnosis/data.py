@@ -27,15 +27,15 @@ _MANY_KEYS = 50  # a hash leaves no partition without some of them
 
 def wrong_map_arguments(run: Evidence) -> Iterator[Mistake]:
     """Find a call of `map` with an unknown name, or with contents other than the input's."""
-    for node, name, found in read_arguments(run.job.workers, run.job.nonce, "map"):
+    for node, now, name, found in read_arguments(run.job.workers, run.job.nonce, "map"):
         content = run.contents.get(name, "")
         text = content if isinstance(content, str) else content.decode(errors="replace")
         if name not in run.inputs:
-            yield _at(run, "map", wrong_name(node, name, run.inputs), req.MAP_ARGUMENTS)
+            yield Mistake(req.MAP_ARGUMENTS, wrong_name(node, name, run.inputs), now=now)
         elif name in run.contents and found != text:
             size = f"{len(str(found))} characters, {_show(found)}"
             flaw = f"{size}; expected {len(text)}, {_show(text)}"
-            yield _at(run, "map", f"map received the wrong contents: {flaw}", req.MAP_ARGUMENTS)
+            yield Mistake(req.MAP_ARGUMENTS, f"map received the wrong contents: {flaw}", now=now)
 
 
 def wrong_name(node: str, name: str, inputs: list[str]) -> str:
@@ -75,10 +75,10 @@ def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
             yield _at(run, "reduce", f"{stored}the reduce tasks' output is wrong")
         return
     wanted = _group(pair for pairs in run.pairs for pair in pairs)
-    received = {key: values for _, key, values in calls}
+    received = {key: values for _, _, key, values in calls}
     skipped = sorted(wanted.keys() - received.keys())
     omitted = _omitted_tasks(run, received)
-    for node, key, values in calls:
+    for node, now, key, values in calls:
         right, is_list = wanted.get(key, []), isinstance(values, list)
         if not is_list or sorted(map(ascii, values)) != sorted(map(ascii, right)):
             amount = counted(len(values), "value") if is_list else "no list"
@@ -89,7 +89,8 @@ def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
                 if right
                 else "map emits no such key"
             )
-            yield _at(run, "reduce", f"{stored}{found}; {instead}{omitted}")
+            blamed = node if stored and run.steps else ""  # only if its files and task were right
+            yield Mistake(req.RIGHT_VALUES, f"{stored}{found}; {instead}{omitted}", blamed, now=now)
     if skipped:
         yield from foreign_key(run)
         key = skipped[0]
@@ -119,13 +120,13 @@ def _omitted_tasks(run: Evidence, received: dict[str, Any]) -> str:
 def wrong_order(run: Evidence) -> Iterator[Mistake]:
     """Name the map task behind each value that `reduce` received, if all pairs have one key."""
     sources = {pair: x for x, pairs in enumerate(run.pairs) for pair in pairs}
-    for _, key, values in read_arguments(run.job.workers, run.job.nonce, "reduce"):
+    for _, now, key, values in read_arguments(run.job.workers, run.job.nonce, "reduce"):
         if {key} == dict(sources.keys()).keys() and isinstance(values, list):
             texts = [str(value) for value in values]
             order = [x for x, _ in groupby(sources.get((key, text)) for text in texts)]
             if texts != sorted(texts):  # which the check itself recognizes
                 sentence = f"reduce received the map tasks' values in the order {_show(order)}"
-                yield _at(run, "reduce", sentence, req.ORDERED_VALUES)
+                yield Mistake(req.ORDERED_VALUES, sentence, now=now)
 
 
 def uneven_partitions(run: Evidence) -> Iterator[Mistake]:

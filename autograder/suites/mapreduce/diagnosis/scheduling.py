@@ -49,7 +49,8 @@ def invalid_task(run: Evidence) -> Iterator[Mistake]:
 def early_reduce(run: Evidence) -> Iterator[Mistake]:
     """Find a reduce task that began before a map task had completed."""
     for step, task in _false_claims(run, "reduce_task", "map"):
-        yield _wrong_reply(req.MAPS_FIRST, step, _although(run, task, step.now))
+        mistake = _wrong_reply(req.MAPS_FIRST, step, _although(run, task, step.now))
+        yield mistake._replace(now=_repeated_report(run, task, step.now) or step.now)
     maps = [call for call in run.calls if call.kind == "map"]
     if run.steps or not maps or any(call.name not in run.inputs for call in maps):
         return
@@ -81,7 +82,8 @@ def early_end(run: Evidence) -> Iterator[Mistake]:
         for task in filter(run.snapshots.absent, run.unreported("reduce")):
             requirement = req.COMPLETE_AT_EXIT if is_reducing else req.STAYS
             sentence = exited + _although(run, (*run.unreported("map"), task)[0], ended)
-            yield Mistake(requirement, sentence, run.coordinator, now=decided)
+            now = _repeated_report(run, task, decided or ended) or decided
+            yield Mistake(requirement, sentence, run.coordinator, now=now)
     for step, task in _false_claims(run, "exit", "reduce"):
         pending = (*run.unreported("map", step.now), task)[0]
         yield _wrong_reply(req.STAYS, step, _although(run, pending, step.now))
@@ -220,6 +222,17 @@ def _false_claims(run: Evidence, type: str, kind: str) -> Iterator[tuple[Step, T
         for task in run.unreported(kind, step.now):
             if not files.issuperset(task.files(run.n_reduce)):
                 yield step, task
+
+
+def _repeated_report(run: Evidence, task: Task, now: float) -> float | None:
+    """Return when the holder of an unreported task repeated the report of another task, if it did."""
+    own = [s for s in run.steps if s.sends(*ASSIGNMENTS) and s.now <= now and s.task == task]
+    reported: set[Task] = set()
+    for step in run.reports(now) if own else ():
+        if step.task in reported and step.worker == own[-1].worker and step.now > own[-1].now:
+            return step.now
+        reported.add(step.task)
+    return None
 
 
 def _although(run: Evidence, task: Task, now: float, with_reports: bool = True) -> str:
