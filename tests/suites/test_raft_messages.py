@@ -24,6 +24,10 @@ from tests.mutants.runner import HybridRunner
         ("votes_once_for_good", "test_full_disk", "[with free disk space]"),
         ("no_op_is_applied", "test_batch_is_filled_again", "with the command None"),
         ("candidate_claims_its_new_term", "test_conflicts_are_overwritten", "accepted a heartbeat"),
+        ("matches_kept_from_an_earlier_term", "test_answers_of_an_old_term", "arrived before n1"),
+        ("old_answers_count", "test_answers_of_an_old_term", "arrived after n1"),
+        ("acknowledged_snapshot_is_resent", "test_leader_sends_a_snapshot", "the same snapshot"),
+        ("zero_is_not_applied", "test_commands_do_not_wait", "never applied entry 2"),
     ],
 )
 def test_a_failure_states_its_evidence(name: str, test: str, fact: str, tmp_path: Path) -> None:

@@ -18,7 +18,7 @@ CHECKS: dict[str, Check] = {
     "commit by majority": leader_scenarios.majority,
     "entries of earlier terms": leader_scenarios.old_terms,
     "repairing followers": leader_scenarios.repair,
-    "late replies": leader_scenarios.late_replies,
-    "replies in flight": leader_scenarios.replies_in_flight,
-    "requests of an old term": leader_scenarios.requests_of_an_old_term,
+    "slow followers with empty logs": leader_scenarios.late_replies,
+    "new commands with slow followers": leader_scenarios.replies_in_flight,
+    "elected twice": leader_scenarios.requests_of_an_old_term,
 }

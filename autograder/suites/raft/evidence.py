@@ -7,10 +7,13 @@ from collections.abc import Sequence
 
 from msgspec.structs import replace
 
+from autograder.checkers.history import short
+from autograder.checkers.labels import counted
 from autograder.cluster.runner.violation import attach_record, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies
-from autograder.suites.raft.scripted_peers import agreed
+from autograder.suites.raft.scripted_peers import accepted, agreed
+from autograder.suites.raft.timing import APPLY_LIMIT
 from autograder.suites.raft.wire import (
     Appended,
     AppendEntries,
@@ -87,7 +90,42 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
         lines, moment = f"\nn1 sent a request to itself, and {own[-1]}.{lines}", own[-1].replied
     violation = Violation(f"{symptom}{lines}")
     attach_record(violation, replace(record, at_fault="n1", moment=record.moment or moment))
-    return violation
+    skipped = _unapplied_command(cluster, sent, symptom) if unmet == req.COMMITS else None
+    return skipped or violation
+
+
+def _unapplied_command(
+    cluster: Cluster, sent: list[Exchange], symptom: Violation
+) -> Violation | None:
+    """Find a command that the leader announced as committed long ago, but never applied."""
+    told = [json.loads(event.detail) for event in cluster.trace.events if event.kind == "told"]
+    applied = {index for _, index, *_ in told}
+    commands: dict[int, object] = {}
+    for each in sent:
+        request, is_recent = each.request, each.sent / 1e6 > cluster.now - APPLY_LIMIT / 2
+        if (
+            is_recent
+            or not isinstance(request, AppendEntries)
+            or request.term < sent[-1].request.term
+        ):
+            continue
+        entries = enumerate(request.entries, request.prev_log_index + 1)
+        commands |= {
+            n: e.command for n, e in entries if e.term == request.term and n not in applied
+        }
+        for index, command in commands.items():
+            if command is not None and index <= request.leader_commit:
+                return req.APPLIES.broken(
+                    f"{symptom}\nn1 sent leaderCommit={request.leader_commit} at "
+                    f"{each.sent / 1e6:.3f} s, but never applied entry {index}, which has the "
+                    f"command {short(command)}.",
+                    at_fault="n1",
+                    details={"index": index},
+                    moment=max(
+                        (e.returned for e in sent if 0 < e.returned <= each.sent), default=None
+                    ),
+                )
+    return None
 
 
 def _log_history(cluster: Cluster, record: Failure, every: int) -> tuple[str, int | None]:
@@ -125,7 +163,7 @@ def _vote_in_another_term(vote: Exchange, last: Exchange) -> Violation:
 def _votes_received(record: Failure, sent: list[Exchange], answered: list[Exchange]) -> str:
     term = record.details["led"]
     if any(each.request.term == term for each in _elections(sent)):
-        return last_replies(_elections(sent))
+        return last_replies(_elections(sent), term)
     sources = (each for each in (*sent, *answered) if each.reply and each.reply.term == term)
     first = min(sources, key=lambda each: each.replied, default=None)
     origin = f" It learned of that term when {first.dest} {first}." if first else ""
@@ -142,8 +180,20 @@ def _last_requests(
     last = sent[-1]
     is_candidate = isinstance(last.request, RequestVote)
     sent = [each for each in sent if isinstance(each.request, RequestVote) == is_candidate]
+    replies = last_replies(sent, last.request.term)
+    copies = [each for each in sent if (each.dest, each.request) == (last.dest, last.request)]
+    acks = (e for e in copies if e.reply and e.reply.term == e.request.term and accepted(e.reply))
+    acked = min((each.returned for each in acks if each.returned), default=None)
+    is_heartbeat = isinstance(last.request, AppendEntries) and not last.request.entries
+    if acked and acked < last.sent and not (is_candidate or is_heartbeat):
+        data = "entries" if isinstance(last.request, AppendEntries) else "snapshot"
+        repeats = counted(sum(each.sent >= acked for each in copies), "more time")
+        return (
+            f"\nn1 sent {last.dest} the same {data} {repeats} after {last.dest}'s acknowledgment "
+            f"had arrived at {acked / 1e6:.3f} s.{replies}"
+        ), acked
     times = ", ".join([f"{each.sent / 1e6:.3f}" for each in sent if each.dest == last.dest][-4:])
     return (
-        f"{last_replies(sent)}\nn1 sent its last requests to {last.dest} at {times} s, and the test "
+        f"{replies}\nn1 sent its last requests to {last.dest} at {times} s, and the test "
         f"ended at {cluster.now:.3f} s."
     ), max(each.returned for each in sent) or None

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Sequence
 from dataclasses import dataclass
 
 from autograder.suites.raft import wire
@@ -51,15 +51,24 @@ def exchanges(cluster: Cluster, src: str = "", dest: str = "") -> list[Exchange]
     return [each for each in result if src in ("", each.src) and dest in ("", each.dest)]
 
 
-def last_replies(calls: Iterable[Exchange]) -> str:
-    """Return lines on the last reply that arrived from each peer, with the latest first."""
+def last_replies(calls: Sequence[Exchange], term: int = 0) -> str:
+    """Return lines on the last reply that arrived from each peer, with the latest first.
+
+    A reply to a request from before the caller's `term` is dated, because state that was kept from
+    an earlier term has the same symptom as a late reply.
+    """
     last = {each.dest: each for each in sorted(calls, key=lambda each: each.returned)}
-    peers: dict[str, list[str]] = {}
+    first = next((each for each in calls if each.request.term == term), None)
+    peers: dict[tuple[str, str], list[str]] = {}  # by the text before and after their names
     for each in sorted(last.values(), key=lambda each: -each.returned):
-        text = f"last {each}" if each.returned else ""
+        text = ("", f" last {each}") if each.returned else ("No reply has arrived from ", "")
+        if first and each.returned and each.request.term < term:
+            order = "before" if each.returned < first.sent else "after"
+            role = "a candidate" if isinstance(first.request, wire.RequestVote) else "the leader"
+            when = f"{order} {each.src} became {role} in term {term}"
+            reply = f"{each.reply or 'an error'}, to a request of term {each.request.term}"
+            text = "The last reply from ", f" arrived {when}: {reply}"
         peers.setdefault(text, []).append(each.dest)
-    lines = ((", ".join(sorted(names)), text) for text, names in peers.items())
     return "".join(
-        f"\n{names} {text}." if text else f"\nNo reply has arrived from {names}."
-        for names, text in lines
+        f"\n{start}{', '.join(sorted(names))}{end}." for (start, end), names in peers.items()
     )

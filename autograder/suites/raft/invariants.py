@@ -300,9 +300,8 @@ class Figure3:
         """Describe the replies to a server if it is the latest leader, or else its last request."""
         calls = [e for e in exchanges(self._cluster) if not isinstance(e.request, RequestVote)]
         if self._leaders.get(self._term) == server:
-            return (
-                last_replies(e for e in calls if e.src == server) or "\nIt had sent no entry yet."
-            )
+            sent = [each for each in calls if each.src == server]
+            return last_replies(sent, self._term) or "\nIt had sent no entry yet."
         received = sorted((e for e in calls if e.dest == server), key=lambda each: each.arrived)
         return "".join(
             f"\nThe leader {each.src} had sent it {wire.describe_request(each.request)}."

@@ -343,7 +343,8 @@ async def late_replies(harness: Harness, interlude: Step) -> None:
         ),
         ELECTION_LIMIT,
         lambda: (
-            "some replies arrived late, and the followers' logs end at indexes "
+            "n3, n4 and n5 began with empty logs, and some of their replies arrived late; "
+            "the followers' logs end at indexes "
             f"{[peer.last[0] for peer in harness.followers.values()]}; expected equal logs"
         ),
         unmet=req.REPAIRS,

@@ -63,7 +63,8 @@ CLAIMS_WHOLE_LOG = Requirement(ELECTIONS, Kind.PROGRESS, _LAST_ENTRY)
 VOTER_WAITS = Requirement(
     ELECTIONS,
     Kind.PROGRESS,
-    "A server restarts its election timer when it grants a vote, so the old timer never fires.",
+    "A server restarts its election timer when it grants a vote, and starts no election before "
+    "the new timeout.",
 )
 WINS = Requirement(
     ELECTIONS,
@@ -363,7 +364,7 @@ SAME_COMMANDS = _safety(
 COMMITS_BY_MAJORITY = _safety(
     STATE_MACHINE_SAFETY,
     "An entry is committed and applied only after a majority of all servers has acknowledged that "
-    "entry to its current leader.",
+    "entry in the leader's current term.",
 )
 APPLIES_ONLY_COMMITTED = _safety(
     STATE_MACHINE_SAFETY,

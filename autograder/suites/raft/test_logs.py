@@ -391,12 +391,12 @@ async def _acknowledgments_of_an_old_term(cluster: Cluster) -> None:
 @points(1)
 @enforces(section=INVARIANTS)
 @variants(
-    scenario={"late acknowledgments": _acknowledgments_of_an_old_term}
+    scenario={"elected twice": _acknowledgments_of_an_old_term}
     | scenarios(leader_scenarios.requests_of_an_old_term, FRESH | DEPOSED)
     | scenarios(partial(stale_replies, kind=AppendEntries), TRUNCATED)
 )
 async def test_answers_of_an_old_term(cluster: Cluster, scenario: Scenario) -> None:
-    """§5.3: a server ignores replies to the requests that it sent as the leader of an earlier term."""
+    """§5.3: replies from a leader's earlier term have no effect in its new term, whenever they arrived."""
     await scenario(cluster)
 
 
