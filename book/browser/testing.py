@@ -224,7 +224,8 @@ class _Reporter:
         if not any(map(has_failure, graded)):
             return None
         counts = Counter(rule_statuses(self._lab, self._verdicts).values())
-        text = ", ".join(f"{counts[each]} {each.value.lower()}" for each in Status if counts[each])
+        names = {each: each.value.lower().partition(" (")[0] for each in Status if counts[each]}
+        text = ", ".join(f"{counts[each]} {name}" for each, name in names.items())
         rules = describe_rules(self._lab, self._verdicts)
         return {
             "total": describe_total(sum_up(self._lab, graded, [])),

@@ -184,7 +184,7 @@ class _Calls:
         if not (delays := self._delays.get((call.owner, source))):
             return ""
         bounds = dict.fromkeys(f"{each / 1e6:.4g}" for each in (min(delays), max(delays)))
-        return f"its timer of {' to '.join(bounds)} s expired {counted(len(delays), 'time')} in all"
+        return f"its timer of {' to '.join(bounds)} s expired {counted(len(delays), 'time')} so far"
 
     def _waiting(self, call: _Call, source: SourceLine) -> str:
         states, place = self._states, f"{source.function}, {source.file}:{source.number}"

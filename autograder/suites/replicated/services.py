@@ -39,7 +39,10 @@ class ServiceGroup(ScriptedGroup):
     async def take_snapshot(self) -> None:
         """Execute large puts until the leader has taken a snapshot."""
         await self.catch_up(self.leader)
+        trace = self.cluster.trace
+        labels, trace.labels = trace.labels, []  # they may presume the snapshot
         await self.until_snapshot(self.last, self.pad)
+        trace.labels = labels
 
     async def until_snapshot(self, last: int, fill: Callable[[], Awaitable[None]]) -> None:
         """Call `fill` until the leader has a snapshot beyond the index `last`."""

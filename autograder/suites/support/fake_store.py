@@ -144,8 +144,8 @@ class FakeStore:
         times = [request.now for request in self.requests[before:]]
         mean = len(times) / seconds
         assert mean <= most, (
-            f"the store received {mean:.0f} requests per second while one client waited; "
-            f"the limit is {most}"
+            f"the store received {mean:.0f} requests per second while one client waited, "
+            f"on average over {seconds:g} s; the limit is {most}"
         )
         peak = peak_per_second(times)
         assert peak <= BURST_FACTOR * most, (

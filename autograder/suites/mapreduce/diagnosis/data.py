@@ -85,7 +85,7 @@ def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
             found = f"reduce on {node} received {amount} for the key {_show(key)}: {_show(values)}"
             sources = counted(sum(key in dict(pairs) for pairs in run.pairs), "map task")
             instead = (
-                f"{sources} emitted {len(right)}: {_show(right)}"
+                f"{sources} emitted {counted(len(right), 'value')}: {_show(right)}"
                 if right
                 else "map emits no such key"
             )
