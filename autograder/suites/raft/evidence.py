@@ -161,7 +161,7 @@ def _vote_in_another_term(vote: Exchange, last: Exchange) -> Violation:
 
 
 def _votes_received(record: Failure, sent: list[Exchange], answered: list[Exchange]) -> str:
-    term = record.details["led"]
+    term = int(record.details["led"])
     if any(each.request.term == term for each in _elections(sent)):
         return last_replies(_elections(sent), term)
     sources = (each for each in (*sent, *answered) if each.reply and each.reply.term == term)
