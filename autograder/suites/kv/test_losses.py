@@ -55,7 +55,7 @@ async def test_lost_request_and_reply(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(1, 3, 4)
+@enforces(3, 4)
 async def test_lost_get(cluster: Cluster) -> None:
     """A get whose requests or replies are lost still returns the value or raises `KeyDoesNotExist`."""
     store = await start_clerks(cluster)
