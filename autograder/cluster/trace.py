@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from typing import Any
 
 import msgspec
@@ -108,6 +109,13 @@ class Trace:
         self.events.append(event)
         for watcher in self.watchers:
             watcher(event)
+
+    @contextmanager
+    def relabeled(self, *labels: str) -> Iterator[None]:
+        """Replace `labels` during a block. If it fails, the new ones remain for the report."""
+        outer, self.labels = self.labels, list(labels)
+        yield
+        self.labels = outer
 
     def count(self, kind: str) -> int:
         """Return the number of events of a kind."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
-from typing import TypedDict, Unpack
+from typing import Self, TypedDict, Unpack
 
 from autograder.checkers import Model, Operation, check
 from autograder.checkers.finding import Dependency
@@ -45,6 +45,12 @@ class Violation(AssertionError):
         self.evidence = tuple(evidence)
         self.cycle = tuple(cycle)
 
+    def with_record(self, record: Failure | None) -> Self:
+        """Attach a record and return `self`, as when restating a failure with a longer message."""
+        if record:
+            attach_record(self, record)
+        return self
+
 
 @dataclass(frozen=True)
 class Requirement:
@@ -78,9 +84,7 @@ class Requirement:
         **facts: Unpack[Facts],
     ) -> Violation:
         """Return the `Violation` for a check to raise."""
-        violation = Violation(sentence, evidence, cycle)
-        attach_record(violation, self._record(facts))
-        return violation
+        return Violation(sentence, evidence, cycle).with_record(self._record(facts))
 
     def check(self, condition: object, sentence: str, **facts: Unpack[Facts]) -> None:
         """Raise a `Violation` unless the condition is true."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from autograder.checkers.history import short
-from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
+from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.fakes import EMPTY, Entry, Query, Store, reply_in, request_in
 from autograder.testing import Cluster, Kind, NodeFault, Violation
@@ -16,10 +16,8 @@ _SILENCE = 1_000_000  # microseconds; far more than a replica may take
 def explained(symptom: Exception, cause: Violation) -> Violation:
     """Return a failure with both messages and the record of the cause."""
     sentence = mistake_then_symptom(str(cause), symptom)
-    violation = Violation(sentence, symptom.evidence if isinstance(symptom, Violation) else ())
-    if record := record_of(cause):
-        attach_record(violation, record)
-    return violation
+    evidence = symptom.evidence if isinstance(symptom, Violation) else ()
+    return Violation(sentence, evidence).with_record(record_of(cause))
 
 
 def find_cause(cluster: Cluster, replicas: Collection[str], error: Exception) -> Violation | None:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from autograder.checkers.history import short
 from autograder.checkers.labels import counted
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.violation import record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies
 from autograder.suites.raft.scripted_peers import accepted, agreed
@@ -88,10 +88,9 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     own = [e for e in answered if e.src == "n1" and not isinstance(e.request, RequestVote)]
     if own and record.kind is Kind.PROGRESS:
         lines, moment = f"\nn1 sent a request to itself, and {own[-1]}.{lines}", own[-1].replied
-    violation = Violation(f"{symptom}{lines}")
-    attach_record(violation, replace(record, at_fault="n1", moment=record.moment or moment))
+    record = replace(record, at_fault="n1", moment=record.moment or moment)
     skipped = _unapplied_command(cluster, sent, symptom) if unmet == req.COMMITS else None
-    return skipped or violation
+    return skipped or Violation(f"{symptom}{lines}").with_record(record)
 
 
 def _unapplied_command(

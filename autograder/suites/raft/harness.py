@@ -5,7 +5,13 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import Callable, Iterator
-from contextlib import AbstractAsyncContextManager, contextmanager, nullcontext, suppress
+from contextlib import (
+    AbstractAsyncContextManager,
+    AbstractContextManager,
+    contextmanager,
+    nullcontext,
+    suppress,
+)
 from copy import deepcopy
 from functools import partial
 from itertools import count
@@ -82,13 +88,9 @@ class Harness(ScriptedPeers):
             if report[0] == "applied":
                 self.applied_at[report[1]] = self.cluster.now
 
-    @contextmanager
-    def relabeled(self, label: str = "during the test's setup") -> Iterator[None]:
+    def relabeled(self, label: str = "during the test's setup") -> AbstractContextManager[None]:
         """Replace the test's labels for a failure in a block in which they are not true."""
-        trace = self.cluster.trace
-        labels, trace.labels = trace.labels, [label]
-        yield
-        trace.labels = labels
+        return self.cluster.trace.relabeled(label)
 
     # ---- the server as a follower ----------------------------------------------------------------
 

@@ -39,10 +39,8 @@ class ServiceGroup(ScriptedGroup):
     async def take_snapshot(self) -> None:
         """Execute large puts until the leader has taken a snapshot."""
         await self.catch_up(self.leader)
-        trace = self.cluster.trace
-        labels, trace.labels = trace.labels, []  # they may presume the snapshot
-        await self.until_snapshot(self.last, self.pad)
-        trace.labels = labels
+        with self.cluster.trace.relabeled():  # the labels may presume the snapshot
+            await self.until_snapshot(self.last, self.pad)
 
     async def until_snapshot(self, last: int, fill: Callable[[], Awaitable[None]]) -> None:
         """Call `fill` until the leader has a snapshot beyond the index `last`."""

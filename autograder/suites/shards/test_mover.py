@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from autograder.checkers import MAYBE, Operation
 from autograder.cluster.runner.judgment import failure_message
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.config_history import name_with_config
 from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
@@ -91,9 +91,8 @@ class ControllerHarness:
         if (call := calls.get(record.at_fault or next(active, ""))) is None:
             return None
         requests = describe_attempts(self.cluster, call, name_with_config)
-        violation = Violation(f"{failure_message(error)}\n{requests}")
-        attach_record(violation, replace(record, files=record.files or req.CONTROLLER_FILES))
-        return violation
+        record = replace(record, files=record.files or req.CONTROLLER_FILES)
+        return Violation(f"{failure_message(error)}\n{requests}").with_record(record)
 
     async def start_controller(self, joined: str = "") -> Member:
         """Start a controller on a new node, and have it add the groups in `joined`."""

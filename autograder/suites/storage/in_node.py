@@ -10,7 +10,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from autograder.checkers import Operation
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.violation import record_of
 from autograder.suites.storage import requirements as req
 from autograder.suites.storage.conformance import DAMAGED as DAMAGED
 from autograder.suites.storage.conformance import FAILED as FAILED
@@ -86,10 +86,9 @@ class NodeStorage:
             lines.append(self._steps(f"the last {'put' if is_unsaved else '__init__'}", culprit))
         elif cites(error, req.NO_EFFECT, req.ERROR_TYPE) and puts:
             lines.append(self._steps("the last put", culprit := puts[-1]))
-        error.args = ("\n".join([str(error), *lines]),)
         record = record_of(error) or record
-        attach_record(error, replace(record, at_fault=culprit.client, moment=culprit.returned))
-        return error
+        record = replace(record, at_fault=culprit.client, moment=culprit.returned)
+        return Violation("\n".join([str(error), *lines]), error.evidence).with_record(record)
 
     def _writers(self, puts: list[Operation], error: Violation) -> list[tuple[str, Operation]]:
         """Return the puts that wrote lost or torn data, each after a name for it."""

@@ -122,8 +122,7 @@ class Attribution:
         """Return a copy of an error with its complete record, and with a line added to its message."""
         message = f"{failure_message(error)}\n{getattr(error, 'traceback', '')}{note}".rstrip()
         restated = Violation(message, getattr(error, "evidence", ()), getattr(error, "cycle", ()))
-        attach_record(restated, diagnose(self._cluster, error))
-        return restated
+        return restated.with_record(diagnose(self._cluster, error))
 
 
 def use_labs(cluster: Cluster, *labs: str, monitored: bool = True) -> Attribution:

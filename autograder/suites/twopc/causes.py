@@ -6,7 +6,6 @@ from dataclasses import replace
 
 from autograder.checkers.history import error_name
 from autograder.cluster.runner.violation import (
-    attach_record,
     mistake_then_symptom,
     record_of,
     timed_out,
@@ -58,9 +57,7 @@ def find_cause(cluster: Cluster, monitor: Monitor, error: Exception) -> Violatio
         )
     for deviation in monitor.deviations.values():  # a correct group may reject such a request
         if record.rule == req.PROGRESS and (cause := record_of(deviation)):
-            violation = Violation(mistake_then_symptom(str(deviation), error))
-            attach_record(violation, cause)
-            return violation
+            return Violation(mistake_then_symptom(str(deviation), error)).with_record(cause)
     return None
 
 

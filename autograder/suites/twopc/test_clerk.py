@@ -7,7 +7,7 @@ from contextlib import nullcontext
 from typing import Any
 
 from autograder.checkers.history import error_name, short
-from autograder.cluster.runner.violation import attach_record, record_of
+from autograder.cluster.runner.violation import record_of
 from autograder.report.diagram_input import decode_body
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.marks import needs_virtual_time
@@ -72,9 +72,8 @@ class _Servers:
     def _with_requests(self, error: Exception) -> Violation | None:
         if (record := record_of(error)) is None or record.moment is not None:
             return None  # the monitor quotes the wrong request itself
-        violation = Violation(f"{error}{at_clerk(self.cluster.trace.events[self._first_event :])}")
-        attach_record(violation, record)
-        return violation
+        requests = at_clerk(self.cluster.trace.events[self._first_event :])
+        return Violation(f"{error}{requests}").with_record(record)
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "send" and event.message and event.message.in_reply_to is None:

@@ -128,9 +128,7 @@ def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
         m for _, m in received if m.type in REPORTS and describe(m) == describe(received[-1][1])
     ]
     notes += [f"That task had been reported before, by {m.src}." for m in copies[-2:-1]]
-    violation = Violation("\n".join([first, *notes, *rest]))
-    attach_record(violation, record)
-    return violation
+    return Violation("\n".join([first, *notes, *rest])).with_record(record)
 
 
 def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
