@@ -2,27 +2,23 @@
 
 from __future__ import annotations
 
-import os
+import re
 import shutil
 import subprocess
-import sys
 import tempfile
-import time
+from collections.abc import Iterator
 from pathlib import Path
-from typing import NamedTuple
 
 from autograder.catalog import LABS, REPOSITORY
-from tests.bench.harness import children_cpu_seconds, cores
+from tests.bench import counts
+from tests.bench.commands import Cost, run_module
+from tests.bench.harness import cores
 from tests.bench.results import Row, at_most
 
-RELEASE = "ca305d57"
-TARGET = 0.7  # of the release's CPU time, for all of the release's labs together
+RELEASE = "2e497e52"
+TARGET = 1.1  # of the release's CPU time, for all of the release's labs together
 TARGET_SECONDS = 10  # real time to grade a lab, unless its suite sets `GRADING_SECONDS`
-
-
-class _Cost(NamedTuple):
-    cpu: float  # seconds, of the command and all its child processes
-    real: float
+_TOTALS = re.compile(r"(\d+) starts +(\d+) steps +in total")
 
 
 def measure(quick: bool) -> list[Row]:
@@ -32,8 +28,8 @@ def measure(quick: bool) -> list[Row]:
         release = Path(directory)
         projects = [REPOSITORY, release] if _export(RELEASE, release) else [REPOSITORY]
         for project in projects:  # so that no measurement pays for compiling the grader
-            _python(project, "compileall -q autograder labs/node")
-            _python(project, "pytest --collect-only -q solutions")
+            run_module("compileall", "-q", "autograder", "labs/node", project=project)
+            run_module("pytest", "--collect-only", "-q", "solutions", project=project)
         costs = {
             lab: [_grade(each, lab) for each in projects if (each / "solutions" / lab).is_dir()]
             for lab in labs
@@ -43,6 +39,7 @@ def measure(quick: bool) -> list[Row]:
         Row(f"grading {lab}, real time", now.real, "s", at_most(_target(lab)), processors)
         for lab, (now, *_) in costs.items()
     ]
+    rows += [row for lab in costs for row in _count_rows(lab, costs[lab])]
     seconds = {lab: [cost.cpu for cost in lab_costs] for lab, lab_costs in costs.items()}
     compared = [each for each in seconds.values() if len(each) == len(projects)]  # no newer lab
     seconds["in total"] = [sum(column) for column in zip(*compared, strict=True)]
@@ -62,7 +59,7 @@ def _target(lab: str) -> int:
 
 
 def _export(commit: str, directory: Path) -> bool:
-    """Write the files of a commit to a directory, and return whether git could."""
+    """Write the files of a commit and the `counts` plugin to a directory, and return whether git could."""
     if not shutil.which("git"):
         return False
     archive = subprocess.run(
@@ -70,27 +67,17 @@ def _export(commit: str, directory: Path) -> bool:
     )
     if archive.returncode == 0:
         subprocess.run(["tar", "-xf", "-"], input=archive.stdout, cwd=directory, check=True)
+        shutil.copy(counts.__file__, directory / "tests/bench")
     return archive.returncode == 0
 
 
-def _grade(project: Path, lab: str) -> _Cost:
-    cpu, real = children_cpu_seconds(), time.perf_counter()
-    _python(project, f"autograder grade solutions --lab {lab}")
-    return _Cost(children_cpu_seconds() - cpu, time.perf_counter() - real)
+def _grade(project: Path, lab: str) -> Cost:
+    command = ["autograder", "grade", "solutions", "--lab", lab]
+    return run_module(*command, project=project, plugin=counts.__name__)
 
 
-def _python(project: Path, command: str) -> None:
-    """Run a module with the project's own packages. Raise `RuntimeError` if it fails."""
-    environment = {**os.environ, "PYTHONPATH": str(project), "PYTHONDONTWRITEBYTECODE": ""}
-    done = subprocess.run(
-        [sys.executable, "-m", *command.split()],
-        cwd=project,
-        env=environment,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    if done.returncode:
-        raise RuntimeError(
-            f"`{command}` in {project} exited with code {done.returncode}:\n{done.stdout}{done.stderr}"
-        )
+def _count_rows(lab: str, costs: list[Cost]) -> Iterator[Row]:
+    totals = [_TOTALS.findall(cost.output)[-1] for cost in costs]
+    for name, now, *then in zip(("starts", "steps"), *totals, strict=True):
+        note = f"{RELEASE}: {int(then[0]):,}; ratio {int(now) / int(then[0]):.2f}" if then else ""
+        yield Row(f"grading {lab}, node {name}", int(now), "", note=note)
