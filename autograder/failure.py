@@ -93,6 +93,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         details: Values that the lab's diagram highlights, such as a log index or a shard.
         suspects: If the node at fault is unknown, some IDs for each program that may be at fault.
         moment: The time in microseconds at which the node at fault made the mistake.
+        script: The steps of a generated scenario up to the failure.
     """
 
     kind: Kind
@@ -109,3 +110,4 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     details: dict[str, int | str] = {}
     suspects: tuple[tuple[str, ...], ...] = ()
     moment: int | None = None
+    script: tuple[str, ...] = ()

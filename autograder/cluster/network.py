@@ -197,6 +197,11 @@ class Network:
         self._holds.append(Hold(self._cluster, fits, limit))
         return self._holds[-1]
 
+    def stop_holding(self) -> None:
+        """Call `Hold.stop` on every hold."""
+        for hold in self._holds:
+            hold.stop()
+
     def uninstall(self, installed: InstalledRule) -> None:
         """Remove a rule, if it is installed."""
         if installed in self._installed:

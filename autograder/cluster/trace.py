@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
 from typing import Any
 
@@ -81,6 +81,8 @@ class Trace:
         faults_since: The time before which faults no longer matter, because the test has started over.
         diagnoses: Functions that receive the error of a failed run, and may return a `Violation`
             to report instead: the earlier mistake that caused it. They cannot change a verdict.
+        script: The steps of the current generated scenario, in words.
+        final_checks: Functions that run after a test of a lab's suite has returned.
     """
 
     def __init__(self) -> None:
@@ -94,6 +96,8 @@ class Trace:
         self.injected: list[Event] = []
         self.faults_since = 0
         self.diagnoses: list[Callable[[Exception], Exception | None]] = []
+        self.script: list[str] = []
+        self.final_checks: list[Callable[[], Awaitable[None]]] = []
 
     def add(
         self,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from itertools import groupby
 from typing import Any
 
 import msgspec
@@ -15,6 +16,8 @@ from autograder.cluster.trace import Event, Message
 from autograder.failure import Failure
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.verdict import Verdict
+
+_MAX_STEPS = 20  # rows of a script
 
 
 @dataclass(frozen=True)
@@ -62,7 +65,7 @@ class Scene:
 
 
 def cause_fields(failure: Failure | None) -> dict[str, str]:
-    """Return the warning, the program at fault and the injected faults by label. Each may be empty."""
+    """Return the warning, the program at fault, the faults and the script by label. Each may be empty."""
     if failure is None or failure.stub:
         return {}
     node, files = failure.at_fault, ", ".join(failure.files)
@@ -70,7 +73,18 @@ def cause_fields(failure: Failure | None) -> dict[str, str]:
         "warning": line(failure.warning, MAX_SENTENCE),
         "at fault": line(f"{node} ({files})" if node and files else node or files, MAX_SENTENCE),
         "faults": "\n".join(line(fault, MAX_SENTENCE) for fault in failure.faults),
+        "steps": _format_script(failure.script),
     }
+
+
+def _format_script(script: tuple[str, ...]) -> str:
+    """List a script's steps, with repetitions merged. A long script loses its middle."""
+    runs = [(line(step, MAX_SENTENCE), len(list(same))) for step, same in groupby(script)]
+    steps = [step if times == 1 else f"{step} ({times} times)" for step, times in runs]
+    rows = [f"{n}. {step}" for n, step in enumerate(steps, 1)] if len(steps) > 1 else steps
+    if len(rows) > _MAX_STEPS:
+        rows[2 : 3 - _MAX_STEPS] = ["..."]
+    return "\n".join(rows)
 
 
 @dataclass

@@ -40,7 +40,7 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
         "minimized": line(verdict.smaller, MAX_SENTENCE),
     }
     if not verdict.command:  # the test is hidden, and its faults would reveal its script
-        fields["faults"] = fields["warning"] = ""
+        fields["faults"] = fields["steps"] = fields["warning"] = ""
     return {label: text for label, text in fields.items() if text}
 
 

@@ -62,7 +62,8 @@ class Run:
                 names={**readable_names(outcome.trace.names), **self.names},
                 states=outcome.states,
                 fields=self.fields,
-                failure=failure and msgspec.structs.replace(failure, faults=(), files=()),
+                failure=failure
+                and msgspec.structs.replace(failure, faults=(), files=(), script=()),
             ),
             MAX_EMBEDDED_EVENTS,
         )

@@ -27,7 +27,7 @@ STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours 
 # Exceptions that no message or file from another program can cause.
 LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
 _MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
-_MAX_WARNING = 300  # characters
+_MAX_WARNING, _MAX_STEP = 300, 200  # characters
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
 
 
@@ -46,6 +46,9 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
         suspects=() if failure.at_fault else _suspects(cluster, failure.files, {*involved}),
         faults=() if failure.stub else faults,
         warning=_first_warning(cluster),
+        script=()
+        if failure.stub
+        else tuple(line(step, _MAX_STEP) for step in cluster.trace.script),
     )
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import traceback
 from collections.abc import Callable, Coroutine
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -53,7 +54,7 @@ def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
         return Judgment(Verdict.UNKNOWN, ASSERTIONS_DISABLED)
     try:
         try:
-            cluster.run(test(cluster))
+            cluster.run(_with_final_checks(cluster, test))
         except ExceptionGroup as group:  # from a TaskGroup in the test
             raise first_exception(group) from None
     except (AssertionError, NodeFault, Unfinished, NodeError) as error:
@@ -65,6 +66,20 @@ def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
     except Exception:
         return Judgment(Verdict.UNKNOWN, f"internal error:\n{traceback.format_exc()}")
     return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
+
+
+async def _with_final_checks(
+    cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
+) -> None:
+    """Run a test, and then its harness's final checks if the test belongs to a suite.
+
+    A chapter or a user's test may use a harness in ways that those checks do not expect.
+    """
+    await test(cluster)
+    function = test.func if isinstance(test, partial) else test
+    if str(function.__module__).startswith("autograder.suites."):
+        for check in cluster.trace.final_checks:
+            await check()
 
 
 def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:

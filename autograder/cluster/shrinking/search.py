@@ -38,8 +38,9 @@ class Candidate(NamedTuple):
 
     @property
     def size(self) -> int:
-        """The number to minimize: messages, operations, losses and duplications, but not delays."""
-        shown = self.outcome.trace.count("send") + len(self.outcome.history)
+        """The number to minimize: messages, operations, steps, losses and duplications, but not delays."""
+        trace = self.outcome.trace
+        shown = trace.count("send") + len(self.outcome.history) + len(trace.script)
         return shown + len(_lost_or_duplicated(self.plan))
 
     @property

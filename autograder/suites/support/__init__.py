@@ -2,6 +2,8 @@
 
 | Modules | Contents |
 |---|---|
+| `walks`, `pauses`, `scripts` | generated scenarios, and their steps in words |
+| `final_checks` | the verification at the end of every run |
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
 | `stalls` | the end of random faults before a deadline |
 | `clerks`, `versioned_clerk` | handles through which a test runs and checks a clerk's operations |

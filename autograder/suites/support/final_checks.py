@@ -1,0 +1,37 @@
+"""The end of every run: heal the network, wait, and verify the final state.
+
+A harness calls `verify_at_end` when it starts its nodes, so that no test can forget a safety rule.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+
+from autograder.suites.support.scripts import log_step
+from autograder.testing import Cluster
+
+
+def verify_at_end(cluster: Cluster, verify: Callable[[], Awaitable[None]]) -> None:
+    """Call `verify` on a healed cluster, after the test has returned.
+
+    `verify` must accept any state that a test leaves behind, such as a crashed node or a pending
+    operation. It must not need code that students write only in a later step of the lab.
+    """
+
+    async def heal_and_verify() -> None:
+        cluster.trace.script.clear()
+        log_step(cluster, "the test ends its faults, and checks the final state")
+        await heal(cluster)
+        await verify()
+
+    cluster.trace.final_checks.append(heal_and_verify)
+
+
+async def heal(cluster: Cluster) -> None:
+    """End all network faults, pauses and slowdowns. A crashed node stays down."""
+    cluster.network.heal()
+    cluster.network.stop_holding()
+    for member in cluster.members.values():
+        if member.slowness:
+            cluster.slow(member, 0)
+        await cluster.resume(member)
