@@ -6,6 +6,8 @@ ARGS    =
 JOBS    = 2
 PORT    = 8000
 MINUTES = 10
+# The parts of the slow tier to run; .ci/run describes them. The default is all.
+PART    =
 # `make test ALL=1` is `make test-all`.
 ALL     =
 # The Python that creates .venv. The default is the one that .venv already uses, or python3.
@@ -57,10 +59,10 @@ test-fast: quick
 	@$(PYTEST) solutions -p tests.reference --seeds 1 --prefer-inline
 
 # Without its cached cell outputs, the book is built from scratch.
-test-slow: environment reference ## Run the slow tier: mutants, attacks, book, browser, nbgrader
+test-slow: environment $(if $(filter labs,$(or $(PART),labs)),reference) ## Run the slow tier: mutants, attacks, book, browser, nbgrader
 	@echo '== slow tests'
 	@rm -rf _build/.outputs
-	@$(PYTEST) --durations 30 tests -m slow $(ARGS)
+	@$(PYTEST) --durations 30 tests -m slow $(addprefix --part=,$(PART)) $(ARGS)
 
 test-lab: environment stubs reference
 	@echo '== mutants and alternative solutions'

@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from autograder.catalog import REPOSITORY
-from tests.tiers import FAST, SLOW_PATHS
+from tests.tiers import FAST, PARTS, SLOW_PATHS
 
 
 def collect(*arguments: str) -> set[str]:
@@ -41,3 +41,11 @@ def test_a_lab_selects_its_mutants_and_alternative_solutions() -> None:
     assert any("[raft/" in test for test in tests)
     assert any("[raft_pipelined-" in test for test in tests)
     assert [test for test in tests if "raft" not in test] == []
+
+
+@pytest.mark.slow
+def test_the_parts_partition_the_tests() -> None:
+    files = ("suites/test_seeds", "book/test_typed_lab", "course/test_export", "test_golden")
+    paths = [f"tests/{file}.py" for file in files]
+    in_parts = [test for part in PARTS for test in collect("--part", part, *paths)]
+    assert sorted(in_parts) == sorted(collect(*paths))

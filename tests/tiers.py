@@ -2,11 +2,13 @@
 
 `make test` runs `-m "not slow"` and `make test-slow` runs `-m slow`, so every test is in exactly
 one tier. A test is slow if it is marked `slow` or `browser`, uses the `browser` fixture, or is in
-one of `SLOW_PATHS`. `--lab NAME` selects the tests that run one lab's suite.
+one of `SLOW_PATHS`. `--lab NAME` selects the tests that run one lab's suite, and
+`--part NAME` those in one part of `.ci/run`.
 """
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -48,6 +50,10 @@ SLOW_PATHS = (
     "upgrades/test_version_1.py",
 )
 _SLOW = {Path(__file__).parent / path for path in SLOW_PATHS}
+# The part of each directory of tests/. Any other test is in the default part, so none is left out.
+_PART_OF = {"mutants": "labs", "suites": "labs", "soak": "labs", "book": "book", "course": "course"}
+_DEFAULT_PART = "engine"
+PARTS = (*dict.fromkeys(_PART_OF.values()), _DEFAULT_PART)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -58,6 +64,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         choices=tuple(LABS),
         help="only run tests that belong to this lab, such as its mutants and alternative solutions",
     )
+    group.addoption("--part", action="append", choices=PARTS, help="only run this part's tests")
     for released in ("--all", "--sample"):
         group.addoption(released, action="store_true", help="has no effect: selected tests all run")
 
@@ -77,8 +84,22 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         if item.get_closest_marker("browser") or _is_slow(item.path):
             item.add_marker(pytest.mark.slow)
     if labs := config.option.lab:
-        config.hook.pytest_deselected(items=[item for item in items if _lab_of(item) not in labs])
-        items[:] = [item for item in items if _lab_of(item) in labs]
+        _select(config, items, lambda item: _lab_of(item) in labs)
+    if parts := config.option.part:
+        _select(config, items, lambda item: _part_of(item.path) in parts)
+
+
+def _select(
+    config: pytest.Config, items: list[pytest.Item], keeps: Callable[[pytest.Item], bool]
+) -> None:
+    config.hook.pytest_deselected(items=[item for item in items if not keeps(item)])
+    items[:] = filter(keeps, items)
+
+
+def _part_of(path: Path) -> str:
+    tests = Path(__file__).parent
+    parts = (part for name, part in _PART_OF.items() if path.is_relative_to(tests / name))
+    return next(parts, _DEFAULT_PART)
 
 
 def _is_slow(path: Path) -> bool:

@@ -16,6 +16,10 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [fast, labs, book, course, engine, pythons]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     env:
@@ -37,7 +41,7 @@ jobs:
       - name: Allow the user namespaces that two sandbox levels need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo apt-get update && sudo apt-get install -y etcd-server redis-server
-      - run: .ci/as-root .ci/run python3.11
+      - run: .ci/as-root .ci/run python3.11 ${{ matrix.part }}
 
   # The student's commands, from an installed package. On Windows, nodes run on the inline host.
   student:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -13,6 +14,7 @@ import yaml
 
 from autograder.catalog import REPOSITORY
 from tests.publishing.project import URL
+from tests.tiers import PARTS
 
 SKIPS = """
 import pytest
@@ -83,6 +85,39 @@ def test_run_installs_node_and_stops_unless_the_scripts_pass(tmp_path, can_insta
     assert done.stdout.startswith("Installing nodejs npm\n")
     assert done.stdout.endswith("make scripts\n") == can_install
     assert done.returncode == (2 if can_install else 1)
+
+
+@pytest.fixture
+def dry_run(tmp_path):
+    """Run `.ci/run` with one Python, and with commands that only print their arguments."""
+    (tmp_path / ".ci").mkdir()
+    shutil.copy(REPOSITORY / ".ci" / "run", tmp_path / ".ci")
+    for name in ("node", "npm", "chromium", "firefox", "make", ".ci/pyodide"):
+        fake(tmp_path / name, f'echo "ran {name} $*"')
+    fake(tmp_path / "awk", 'case "$1" in NR*) ;; *) cat >/dev/null; echo 3.11 python;; esac')
+    return lambda *parts: run(tmp_path, ".ci/run", *parts)
+
+
+@pytest.mark.slow
+def test_the_workflows_parts_together_are_the_whole_run(dry_run):
+    def checks(*parts):
+        done = dry_run(*parts)
+        assert done.returncode == 0, done.stderr
+        for command, slow in re.findall(r"^ran (.*?)(?:PART=(.*))?$", done.stdout, re.M):
+            if "environment" not in command:
+                yield from slow.split() or [command.strip()]
+
+    workflow = yaml.safe_load((REPOSITORY / ".github/workflows/test.yml").read_bytes())
+    parts = workflow["jobs"]["test"]["strategy"]["matrix"]["part"]
+    everything = ["make scripts", "make test PYTHON=python", *PARTS, ".ci/pyodide"]
+    assert list(checks()) == everything
+    assert [check for part in parts for check in checks(part)] == everything
+
+
+def test_a_mistyped_part_runs_nothing(dry_run):
+    done = dry_run("fast", "boook")
+    assert (done.returncode, done.stdout) == (1, "")
+    assert "boook is neither an installed Python nor one of the parts: fast labs" in done.stderr
 
 
 @pytest.mark.parametrize(
