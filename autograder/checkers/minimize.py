@@ -5,13 +5,14 @@ from __future__ import annotations
 from bisect import bisect_left
 from collections.abc import Callable
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any, NamedTuple
 
-from autograder.checkers.calls import is_open, succeeded
+from autograder.checkers.calls import calls_of, is_open, succeeded
 from autograder.checkers.conflict import Conflict
 from autograder.checkers.history import Operation
 from autograder.checkers.model import Model, Outcome, membership_test
-from autograder.checkers.search import Result, search
+from autograder.checkers.search import Result, Search
 from autograder.checkers.timeline import Subhistory
 from autograder.verdict import Verdict
 
@@ -19,6 +20,10 @@ DEFAULT_EFFORT = 100_000  # the total number of operations that minimization may
 _SMALL_SUBHISTORY = 50  # in a larger subhistory, relaxed operations may take effect repeatedly
 # the initial number of operations on each side of the point where the search failed
 _INITIAL_WINDOW = 8
+_MAX_BYTES = (
+    24 << 20
+)  # for the states of one search, which may be far larger than any in the history
+_SAMPLE_INTERVAL = 16  # the most states that a search visits between two estimates of its memory
 
 
 class EffortExhausted(Exception):
@@ -61,9 +66,9 @@ def minimize_search_failure(
 ) -> Evidence:
     """Minimize a subhistory for which the search found no linearization.
 
-    In a large subhistory, relaxed operations may also take effect repeatedly. This shrinks the search
-    space, and it is sound because a violation under the weaker rule is also one under the stricter
-    rule.
+    In a large subhistory of idempotent operations, relaxed ones may also take effect repeatedly. This
+    shrinks the search space, and it is sound because a violation under the weaker rule is also one
+    under the stricter rule.
     """
     minimizer = Minimizer(part, model, failure, effort)
     places = minimizer.minimize()
@@ -79,7 +84,7 @@ class Minimizer:
     failure: Result
     effort: int = DEFAULT_EFFORT
     tried: int = 0
-    exhausted: bool = False  # whether the effort ran out before the result was minimal
+    exhausted: bool = False  # whether effort or memory ran out before the result was minimal
 
     def __post_init__(self) -> None:
         operations = self.part.timeline.operations
@@ -94,14 +99,31 @@ class Minimizer:
         if self.tried >= self.effort:
             self.exhausted = True
             raise EffortExhausted
-        # With program order, a repeatable operation would hide its client's later equal ones.
-        again = len(self.part.fixed) > _SMALL_SUBHISTORY and not self.model.personal
-        part = self.part._replace(again=again)
         budget = min(10 * self.failure.visited + 1_000, self.effort // self._kinds)
-        result = search_relaxed(part, self.model, kept, budget)
+        try:
+            part = self.part._replace(again=self._may_repeat)
+            result = search_relaxed(part, self.model, kept, budget)
+        except Exception:  # for example, a model rejects an order that the history rules out
+            self.exhausted = True
+            raise EffortExhausted from None
+        self.exhausted |= result.verdict is Verdict.UNKNOWN and result.visited < budget
         # Setting up a search also counts as effort.
         self.tried += result.visited * self._kinds + len(self.part.fixed) // 10
         return result.verdict is Verdict.FAIL
+
+    @cached_property
+    def _may_repeat(self) -> bool:
+        """Whether repeating relaxed operations helps. Appends would grow the state without end."""
+        # With program order, a repeatable operation would hide its client's later equal ones.
+        if len(self.part.fixed) <= _SMALL_SUBHISTORY or self.model.personal:
+            return False
+        state, apply = self.model.initial, self.model.apply
+        for call in calls_of(self.part, self.model):
+            if once := apply(state, call.operation):
+                state = once[0]
+                if (twice := apply(state, call.operation)) and twice[0] != state:
+                    return False
+        return True
 
     def _window(self) -> list[int]:
         """Return a run of operations around the search's dead end that is itself not linearizable.
@@ -149,12 +171,18 @@ def search_relaxed(part: Subhistory, model: Model, kept: list[int], budget: int)
     """Search for a linearization in which only the operations in `kept` keep their recorded times.
 
     The others are relaxed: each may take effect at any time or never. If the model depends on the
-    client (`Model.personal`), they keep their program order.
+    client (`Model.personal`), they keep their program order. The search ends early, undecided, if its
+    states take too much memory.
     """
     free = sorted(set(part.fixed).difference(kept))
     if model.personal:
         model = _with_program_order(model, part)
-    return search(part._replace(fixed=sorted(kept), free=free), model, budget)
+    search = Search(part._replace(fixed=sorted(kept), free=free), model)
+    while True:
+        result = search.go(min(search.visited // 4 + 1, _SAMPLE_INTERVAL, budget - search.visited))
+        is_over = result.verdict is not Verdict.UNKNOWN or result.visited == budget
+        if is_over or search.state_bytes() > _MAX_BYTES:
+            return result
 
 
 def _with_program_order(model: Model, part: Subhistory) -> Model:

@@ -10,6 +10,8 @@ the earlier node has every continuation that this one has.
 
 from __future__ import annotations
 
+import gc
+import sys
 from typing import NamedTuple
 
 from autograder.checkers.calls import calls_of
@@ -21,6 +23,7 @@ from autograder.verdict import Verdict
 
 Trail = tuple[Node, "Trail"] | None  # the path to a node as a linked list, last node first
 _COMPARED_NODES = 16  # the earlier nodes to compare with; a limit keeps the cost per node constant
+_RECORD_FIELDS = 4  # a longer collection shares most of its items with other states
 
 
 class Result(NamedTuple):
@@ -94,6 +97,11 @@ class Search:
         self._spent[base, mask, state] = (spent, *earlier[: _COMPARED_NODES - 1])
         return False
 
+    def state_bytes(self) -> int:
+        """Estimate the memory of an unfinished search's states, from the next ones to visit."""
+        count = max(len(self._spent), len(self._tried) + len(self._stack))
+        return count * max(_size_of(node.state) for node, _ in self._stack[-3:])
+
     def order(self) -> list[Operation]:
         """Return the linearization that the search found."""
         nodes, trail = list[Node](), self._found
@@ -101,6 +109,12 @@ class Search:
             nodes.append(trail[0])
             trail = trail[1]
         return self._space.order(nodes[::-1])
+
+
+def _size_of(state: object, depth: int = 3) -> int:
+    fields = gc.get_referents(state) if depth and not isinstance(state, type) else []
+    own = fields if len(fields) <= _RECORD_FIELDS else []
+    return sys.getsizeof(state) + sum(_size_of(field, depth - 1) for field in own)
 
 
 def search(part: Subhistory, model: Model, budget: int) -> Result:

@@ -144,7 +144,7 @@ def check_command(history: tuple[Path, ...], **given: Any) -> None:
     no anomaly was found.
 
     Exit codes: 0 if all histories are valid, 1 if any is invalid, and otherwise 2 (undecided or an
-    unusable file). After an internal error, the exit code is always 2.
+    unusable file). After an internal error, the exit code is 2, unless only minimizing failed.
     """  # noqa: D301 (click needs the \b)
     options = Options(**given)
     if options.html is not None and len(history) > 1:
@@ -228,7 +228,12 @@ def _explain(judged: Judged, options: Options, preview: bool) -> Judged:
     if options.effort is not None and options.model in TRANSACTIONS:
         notes.append("--effort has no effect on consistency models")
     if judged.finding.verdict is not Verdict.PASS:
-        return with_evidence(judged, options.budget, options.effort)
+        try:
+            return with_evidence(judged, options.budget, options.effort)
+        except (Exception, SystemExit) as error:  # the verdict does not depend on this search
+            reason = error if isinstance(error, BadHistory) else exits.describe_failure(error)
+            notes.append(f"the counterexample was not minimized: {reason}")
+            return judged
     if not options.order:
         if preview and len(judged.operations) <= PREVIEW_OPERATIONS:
             return with_order(judged, min(options.budget, PREVIEW_STATES))

@@ -63,7 +63,7 @@ def test_unique_writes_need_no_general_search(
 @pytest.mark.parametrize(
     "error", [ZeroDivisionError, MemoryError, KeyboardInterrupt, SystemExit(1)]
 )
-def test_the_verdict_comes_first_and_an_internal_error_exits_with_2(
+def test_the_verdict_comes_first_and_survives_an_error_in_minimizing(
     monkeypatch: pytest.MonkeyPatch, error: Any
 ) -> None:
     def fail(*arguments: object) -> None:
@@ -71,11 +71,12 @@ def test_the_verdict_comes_first_and_an_internal_error_exits_with_2(
 
     monkeypatch.setattr(command, "with_evidence", fail)
     result = check(WRONG, "--model", "register")
-    assert (result.exit_code, result.stdout) == (
-        2,
-        "WRONG: 2 operations, not linearizable as a register\n",
-    )
-    assert result.stderr.startswith("Error: ")
+    assert result.stdout.startswith("WRONG: 2 operations, not linearizable as a register\n")
+    code, text = (2, "Error: interrupted") if error is KeyboardInterrupt else (1, "not minimized")
+    assert result.exit_code == code
+    assert text in result.output
+    monkeypatch.setattr(command, "decide", fail)
+    assert check(WRONG, "--model", "register").exit_code == 2
 
 
 def test_a_failed_write_is_shown_with_the_read_that_saw_it(tmp_path: Path) -> None:
