@@ -59,7 +59,7 @@ test-fast: quick
 	@$(PYTEST) solutions -p tests.reference --seeds 1 --prefer-inline
 
 # Without its cached cell outputs, the book is built from scratch.
-test-slow: environment $(if $(filter labs,$(or $(PART),labs)),reference) ## Run the slow tier: mutants, attacks, book, browser, nbgrader
+test-slow: environment $(if $(filter suites,$(or $(PART),suites)),reference) ## Run the slow tier: mutants, attacks, book, browser, nbgrader
 	@echo '== slow tests'
 	@rm -rf _build/.outputs
 	@$(PYTEST) --durations 30 tests -m slow $(addprefix --part=,$(PART)) $(ARGS)

@@ -51,7 +51,13 @@ SLOW_PATHS = (
 )
 _SLOW = {Path(__file__).parent / path for path in SLOW_PATHS}
 # The part of each directory of tests/. Any other test is in the default part, so none is left out.
-_PART_OF = {"mutants": "labs", "suites": "labs", "soak": "labs", "book": "book", "course": "course"}
+_PART_OF = {
+    "mutants": "suites",
+    "suites": "suites",
+    "soak": "suites",
+    "book": "book",
+    "course": "course",
+}
 _DEFAULT_PART = "engine"
 PARTS = (*dict.fromkeys(_PART_OF.values()), _DEFAULT_PART)
 

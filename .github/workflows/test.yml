@@ -19,7 +19,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fast, labs, book, course, engine, pythons]
+        part: [fast, suites, book, course, engine, pythons]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     env:

@@ -117,7 +117,7 @@ def test_the_workflows_parts_together_are_the_whole_run(dry_run):
 def test_a_mistyped_part_runs_nothing(dry_run):
     done = dry_run("fast", "boook")
     assert (done.returncode, done.stdout) == (1, "")
-    assert "boook is neither an installed Python nor one of the parts: fast labs" in done.stderr
+    assert "boook is neither an installed Python nor one of the parts: fast suites" in done.stderr
 
 
 @pytest.mark.parametrize(
