@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import enum
+from itertools import takewhile
 from typing import Any, NamedTuple
 
-from autograder.checkers import MAYBE
+from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.fake_clerk import FakeClerk
@@ -47,10 +48,16 @@ class Entry(NamedTuple):
 
 
 class Clerk(ClerkHandle):
-    """A handle for one clerk: either the student's, in a client process, or a fake."""
+    """A handle for one clerk: either the student's, in a client process, or a fake.
 
-    def __init__(self, cluster: Cluster, session: Session | FakeClerk) -> None:
+    With `tolerates_maybe`, `must_put` also accepts any `Maybe` that `is_harmless_maybe`.
+    """
+
+    def __init__(
+        self, cluster: Cluster, session: Session | FakeClerk, tolerates_maybe: bool = False
+    ) -> None:
         super().__init__(cluster, session)
+        self.tolerates_maybe = tolerates_maybe
         self.address = session.member.id  # the sender of its messages
         self.timeout = OPERATION_TIMEOUT
         self.max_rate = MAX_REQUEST_RATE  # which scales the limit for its process
@@ -114,6 +121,9 @@ class Clerk(ClerkHandle):
         result = await self.put(key, value, version)
         allowed = allowed or (Result.APPLIED,)
         if result not in allowed:
+            put = self._cluster.history.last(self.id, "put", (key, value, version))
+            if self.tolerates_maybe and is_harmless_maybe(self._cluster, put):
+                return result
             expected = " or ".join(EXPECTED[item] for item in allowed)
             problem = f"{result.value}; expected {expected}"
             raise self._failure(_put_symptom(result, allowed), problem, "put", key, value, version)
@@ -134,6 +144,25 @@ class Clerk(ClerkHandle):
         if entry := await self.get(key):
             problem = f"returned {format_entry(entry)}; expected KeyDoesNotExist"
             raise self._failure(Symptom.WRONG_VALUE, problem, "get", key)
+
+
+def is_harmless_maybe(cluster: Cluster, put: Operation) -> bool:
+    """Return whether a put raised `Maybe` after a rejection, or after a retry that succeeded.
+
+    Such a `Maybe` may be needless, which should cost points in only one test. A clerk that raises
+    `Maybe` without a reply, or after a `PutOk` for its only attempt, is useless in every test.
+    """
+    if put.name != "put" or put.error != MAYBE:
+        return False
+    recent = [*takewhile(lambda event: event.now >= put.invoked, reversed(cluster.trace.events))]
+    own = [(e.kind, e.message) for e in recent if e.message and e.node == put.node]
+    puts = (message for kind, message in own if (kind, message.type) == ("send", "put"))
+    attempts = {message.msg_id for message in puts if message.body.get("key") == put.args[0]}
+    codes = {
+        m.body.get("code") for kind, m in own if kind == "deliver" and m.in_reply_to in attempts
+    }
+    is_rejected = KeyDoesNotExist.code in codes or PreconditionFailed.code in codes
+    return is_rejected or (None in codes and len(attempts) > 1)
 
 
 def _put_symptom(result: Result, allowed: tuple[Result, ...]) -> Symptom:
