@@ -3,7 +3,7 @@
 | Modules | Contents |
 |---|---|
 | `walks`, `pauses`, `scripts` | generated scenarios, and their steps in words |
-| `clerk_walk`, `clerk_contract`, `scripted_store` | the walk and the checks for the clerk of any store lab |
+| `clerk_walk`, `clerk_contract`, `scripted_store` | the walk for the clerk of any store lab |
 | `server_walk`, `store_models` | the walk for the server of any store lab, and the models of both walks |
 | `final_checks` | the verification at the end of every run |
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
