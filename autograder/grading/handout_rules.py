@@ -11,7 +11,12 @@ from typing import NamedTuple
 from autograder.cluster.runner.decorators import RULES, Citation
 
 HINTS_FILE = "HINTS.md"  # in each lab's directory
-_FENCE_OR_HEADING = re.compile(r"^(`{3,}|~{3,})(?s:.*?)^\1|^#+ (?P<heading>.+)", re.MULTILINE)
+# A fenced block of Markdown. The placeholder takes the characters that may form a fence.
+FENCE = (
+    r"^(?P<fence>(?P<mark>[%s])(?P=mark){2,}+)(?P<info>.*)\n"
+    r"(?P<body>(?:.*\n)*?)(?P=fence)(?P=mark)* *$"
+)
+FENCE_OR_HEADING = re.compile(FENCE % "`~:" + r"|^#+ (?P<heading>.+)", re.MULTILINE)
 _NUMBER = re.compile(r"^\d+\. ")
 _ITEM = re.compile(r"^(\d+)\. (.*)((?:\n+ .*|\n(?!\d+\. ).+)*)", re.MULTILINE)
 _NAME = re.compile(r"\*\*(.+?)\*\*", re.DOTALL)
@@ -44,7 +49,7 @@ def rule_label(section: str, number: int | None = None, name: str = "") -> str:
 
 def rules_in(handout: str) -> Iterator[Rule]:
     """Yield each section of a handout, followed by its numbered rules."""
-    headings = [match for match in _FENCE_OR_HEADING.finditer(handout) if match["heading"]]
+    headings = [match for match in FENCE_OR_HEADING.finditer(handout) if match["heading"]]
     for heading, end in itertools.zip_longest(headings, (each.start() for each in headings[1:])):
         section, body = section_title(heading["heading"]), handout[heading.end() : end].strip("\n")
         yield Rule(section, None, rule_label(section), body)

@@ -14,15 +14,11 @@ from typing import Any, NamedTuple
 import yaml
 
 from autograder.course.stubs.markers import StubsError
+from autograder.grading.handout_rules import FENCE
 
 _FRONT_MATTER = re.compile(r"\A---\n(.*?)^---\n", re.MULTILINE | re.DOTALL)
 _OPTIONS = re.compile(r"\A((?::.*\n)+)")
-_FENCE = (
-    r"^(?P<fence>(?P<mark>[%s])(?P=mark){2,}+)(?P<info>.*)\n"
-    r"(?P<body>(?:.*\n)*?)(?P=fence)(?P=mark)* *$"
-)
-_FENCE_OR_BREAK = re.compile(_FENCE % "`~" + r"|^\+\+\+(?P<metadata>.*)", re.MULTILINE)
-FENCE_OR_HEADING = re.compile(_FENCE % "`~:" + r"|^#+ (?P<heading>.+)", re.MULTILINE)
+_FENCE_OR_BREAK = re.compile(FENCE % "`~" + r"|^\+\+\+(?P<metadata>.*)", re.MULTILINE)
 # Code spans match too, so that `handlers[kind](request)` is not taken for a link.
 _REFERENCE = re.compile(
     r"(?:\{(?P<role>term|download|ref|doc)\})?`(?P<span>[^`]+)`"

@@ -16,8 +16,8 @@ from pathlib import Path
 from autograder.catalog import Lab
 from autograder.cluster.runner.decorators import citations_of
 from autograder.course.stubs.markers import StubsError
-from autograder.course.stubs.myst import FENCE_OR_HEADING, PageCell, without_references
-from autograder.grading.handout_rules import Rule, rules_in
+from autograder.course.stubs.myst import PageCell, without_references
+from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.grading.tests import OWN_LAYERS, ListedTest
 
