@@ -1112,7 +1112,8 @@ NAMES: dict[str, str] = {
     "report.weighing": """
         CHANGES=_WRITES FATAL=_NODE_FAULTS Judge=Scorer KEEPING=_DISK_BOOKKEEPING
         MANY=_MUCH_EVIDENCE NAMED=_DIGIT OFTEN=_FLOOD alike=_duplicate_key befalls=_hits_server
-        changes=_is_write kind=_category named=quoted_keys struck=_hit_by_fault""",
+        changes=_is_write kind=_category struck=_hit_by_fault
+        named=autograder.report.events._released:named""",
     "report.words": """
         BRIEF=SHORT_VERSION FULL=_MAX_FULL LAST=_LIST_TAIL LIST=_MAX_LIST MICROS=_MAX_MICRO_OPS
         SHORT=_MAX_VALUE SPELLED=LONG_VERSION SPOKEN=_DISPLAY_NAMES asked=describe_call
@@ -1582,7 +1583,7 @@ MEMBERS: dict[str, str] = {
         grounds=_replies_acted_on is_cause=_is_intervening_write _is_evidence
         is_heard=_informs_blamed_node is_maker=_wrote_value_read
         is_undone=_follows_simulated_crash kinds=category_counts last=last_duplicate
-        lasting=intervals led=triggers mishaps=server_faults moments=events named=quoted_keys
+        lasting=intervals led=triggers mishaps=server_faults moments=events named=requested_keys
         of_evidence=_score_evidence often=describe_frequency people=participants
         places=evidence_indexes sent=message_counts struck=simulated_crashes
         tasks=_messages_before_crashes telling=_word_scores weight=score words=word_scores""",
@@ -1866,7 +1867,6 @@ PARAMETERS: dict[str, str] = {
     "report.weighing:befalls": "moment=event",
     "report.weighing:changes": "moment=event",
     "report.weighing:kind": "moment=event",
-    "report.weighing:named": "seen=failure moments=events",
     "report.weighing:struck": "moment=event",
     "report.words:ending": "seen=value",
     "report.words:micro": "found=micro_op answered=has_result",

@@ -6,6 +6,7 @@ The structs are stored in verdicts, so their field names must not change.
 from __future__ import annotations
 
 import enum
+from collections.abc import Sequence
 
 import msgspec
 
@@ -94,6 +95,9 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         suspects: If the node at fault is unknown, some IDs for each program that may be at fault.
         moment: The time in microseconds at which the node at fault made the mistake.
         script: The steps of a generated scenario up to the failure.
+        cases: The labels of the active variant and test cases, with which the message begins.
+        subjects: The keys, file names or numbers that the failure concerns. A diagram prefers the
+            events that have them.
     """
 
     kind: Kind
@@ -111,3 +115,10 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     suspects: tuple[tuple[str, ...], ...] = ()
     moment: int | None = None
     script: tuple[str, ...] = ()
+    cases: tuple[str, ...] = ()
+    subjects: tuple[str, ...] = ()
+
+
+def case_prefix(cases: Sequence[str]) -> str:
+    """Return the start of a failure message in these test cases, such as "[after a restart] "."""
+    return f"[{'; '.join(cases)}] " if cases else ""

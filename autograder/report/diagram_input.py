@@ -13,7 +13,7 @@ from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
-from autograder.failure import Failure
+from autograder.failure import Failure, case_prefix
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.verdict import Verdict
 
@@ -62,6 +62,26 @@ class Scene:
     def at_fault(self) -> str:
         """The ID of the node or client that is known to be at fault, or ""."""
         return self.failure.at_fault if self.failure else ""
+
+    @property
+    def involved(self) -> Sequence[str]:
+        """The IDs of the nodes and clients that the failure concerns."""
+        return self.failure.involved if self.failure else [op.client for op in self.evidence]
+
+    @property
+    def subjects(self) -> Sequence[str]:
+        """The keys, file names or numbers that the failure concerns."""
+        return self.failure.subjects if self.failure else ()
+
+    @property
+    def cases(self) -> Sequence[str]:
+        """The labels of the test cases in which the run failed."""
+        return self.failure.cases if self.failure else ()
+
+    @property
+    def headline(self) -> str:
+        """The first line of the failure message, without those labels."""
+        return self.seen.removeprefix(case_prefix(self.cases)).partition("\n")[0]
 
 
 def cause_fields(failure: Failure | None) -> dict[str, str]:
@@ -129,7 +149,7 @@ def decode_body(message: Message) -> dict[str, Any]:
     """Return a message's body, or an empty dict if it cannot be decoded."""
     try:
         return _decode_envelope(message.line).body
-    except (msgspec.DecodeError, RecursionError):
+    except (msgspec.DecodeError, UnicodeError, RecursionError):
         return {}
 
 

@@ -13,6 +13,7 @@ import msgspec
 
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.member import Member
+from autograder.testing import Kind, Requirement
 from book.figures.mutants import mutant
 from book.figures.runs import PROGRAMS, Run, run
 
@@ -20,6 +21,7 @@ SERVER = f"{PROGRAMS}/figure_8/server.py:Server"
 RAFT = {"$class": "raft/raft.py:Raft"}
 IDS = ("n1", "n2", "n3", "n4", "n5")
 SOON = 0.005  # seconds for an election or one round of replication
+_AGREEMENT = Requirement(None, Kind.SAFETY, "All servers apply the same commands.", "agreement")
 
 
 def lost_entry(wrong: str = "raft/old_terms_are_counted") -> Run:
@@ -69,7 +71,9 @@ def must_agree(cluster: Cluster) -> None:
         if event.kind == "told":
             _, index, term, command = msgspec.json.decode(event.detail)
             server, expected = first.setdefault(index, (event.node, command))
-            assert expected == command, (
+            _AGREEMENT.check(
+                expected == command,
                 f"State Machine Safety (§5.4.3): {event.node} applied {command} of term {term} at "
-                f"index {index}, but {server} had applied {expected}"
+                f"index {index}, but {server} had applied {expected}",
+                involved=[event.node, server],
             )

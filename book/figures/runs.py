@@ -12,6 +12,7 @@ import msgspec
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.runs import Test
 from autograder.cluster.runner.task_report import without_tasks
+from autograder.failure import Failure, Kind
 from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names
 from autograder.report.page import MAX_EMBEDDED_EVENTS
@@ -48,7 +49,9 @@ class Run:
         if self.caption:  # it explains the violation, so the checker's list of operations is folded
             seen = seen.replace("not linearizable: ", "not linearizable\n", 1)
         # A chapter describes the faults itself, and a timeout may be due to its scenario's design.
-        failure = outcome.failure if outcome.failure and outcome.failure.expected else None
+        failure = outcome.failure
+        if failure and not failure.expected:
+            failure = Failure(Kind.UNCLASSIFIED, involved=failure.involved, cases=failure.cases)
         diagram = draw(
             Scene(
                 title=self.title,

@@ -30,23 +30,29 @@ def mixed_run() -> RunBuilder:
 
 
 @pytest.mark.parametrize(
-    ("seen", "first"),
-    [
-        ("n2 applied entry 3, where n1 applied no command", ["n2", "n1"]),
-        ("n3 replied with a later term; now n1 reports that it leads", ["n1"]),
-        ("[n2 is down] n1 did not reply", ["n1"]),
-        ("the value 'n2' is missing at n1", ["n1"]),
-        ("c1's get('x') returned 'a'", ["c1", "n1"]),
-        ("c2's get('x') returned 'a'", ["n2"]),
-    ],
+    ("involved", "first"),
+    [("n2 n1", ["n2", "n1"]), ("n3", ["n1"]), ("c1", ["c1", "n1"]), ("c2", ["n2"])],
 )
-def test_a_message_orders_the_nodes_but_blames_none(seen: str, first: list[str]) -> None:
-    story = mixed_run()
-    nodes = relevant_nodes(seen, story.events, story.operations)
-    assert nodes[: len(first)] == first
-    assert not {"n3", "c2"} & {*nodes}
-    assert build_events(story.scene("test", seen=seen))[-1].src == first[0]
-    assert draw(story.scene("test", seen=seen)).drawing.rows[-1].src == -1
+def test_involved_nodes_are_ordered_but_not_blamed(involved: str, first: list[str]) -> None:
+    failure = Failure(Kind.PROGRESS, involved=tuple(involved.split()))
+    scene = mixed_run().scene("test", seen="p1 is slow", failure=failure)
+    assert relevant_nodes(scene.seen, scene.events, scene.operations, failure) == first
+    assert build_events(scene)[-1].src == first[0]
+    assert draw(scene).drawing.rows[-1].src == -1
+
+
+def test_the_record_selects_the_events_and_the_wording_does_not() -> None:
+    story = started("n1", "n2")
+    for n in range(1, 40):
+        story.sends(n, "c1", "n1", {"type": "get", "key": f"k{n}", "msg_id": n}, n + 0.5)
+    failure = Failure(Kind.SAFETY, involved=("c1",), cases=("a [b] c",), subjects=("k7",))
+
+    def rows(message: str) -> list[str]:
+        drawing = draw(story.scene("test", seen=f"[a [b] c] {message}", failure=failure)).drawing
+        return [drawing.rows[place].text for place in drawing.open]
+
+    assert {"get k7", "wrong"} <= {*rows("wrong")}
+    assert rows("n2 lost c1's key 'k20'")[:-1] == rows("wrong")[:-1]
 
 
 @pytest.mark.parametrize("at_fault", ["", "n2"])
@@ -78,7 +84,9 @@ def test_the_state_of_every_suspected_program_is_shown(tmp_path, facts, shown) -
     async def test(cluster):
         for file in files:
             await cluster.start(f"{file}:Program")
-        raise Requirement(None, Kind.COST, "It is fast.").broken("n2 and n1 are slow", **facts)
+        raise Requirement(None, Kind.COST, "It is fast.").broken(
+            "too slow", **{"involved": ["n2", "n1"], **facts}
+        )
 
     root = write_root(tmp_path, dict.fromkeys(files, source))
     outcome = run_test(test, root, host="inline", states=True)
@@ -86,7 +94,7 @@ def test_the_state_of_every_suspected_program_is_shown(tmp_path, facts, shown) -
     assert build_log("", "", outcome).involved[0] == shown[0]
 
 
-@pytest.mark.parametrize("seen", ["", "too many messages", "too slow\nn1 printed: hello"])
+@pytest.mark.parametrize("seen", ["", "too many messages", "n1 is too slow"])
 def test_no_node_is_guessed_among_several(seen: str) -> None:
     story = mixed_run()
     assert relevant_nodes(seen, story.events, story.operations) == []
@@ -104,4 +112,5 @@ def test_clients_that_only_forward_requests_are_witnesses(operation: str, first:
     for client in ("c1", "c2"):
         story.asks(client, "p1", operation, "x", at=1, until=3)
     story.sends(1, "p1", "n1", {"type": "put", "msg_id": 1}, 1.5)
-    assert relevant_nodes("c1 and c2 both succeeded", story.events, story.operations)[0] == first
+    failure = Failure(Kind.SAFETY, involved=("c1", "c2"))
+    assert relevant_nodes("both succeeded", story.events, story.operations, failure)[0] == first

@@ -63,11 +63,12 @@ def test_uniform_run_shows_ten_rows() -> None:
     assert len(opened(story.scene("test", seen="the total is 211"))) == MAX_OPEN
 
 
-def test_key_in_failure_message_is_shown() -> None:
+def test_key_in_failure_record_is_shown() -> None:
     story = started("n1", "p1")
     for n in range(40):
         story.asks("c1", "p1", "put", "cup" if n == 20 else f"pot {n}", "a", at=n, until=n + 0.5)
-    shown = opened(story.scene("test", seen="get('cup') gave 'b'; right was 'a'"))
+    failure = Failure(Kind.SAFETY, subjects=("cup",))
+    shown = opened(story.scene("test", seen="wrong value", failure=failure))
     assert "put cup=a" in shown
 
 
@@ -78,7 +79,8 @@ def test_faults_of_cases_that_passed_are_folded() -> None:
         story.happens(100 * n + 2, "pause", "n1", f"in the {label} case")
         for step in range(10):
             story.sends(100 * n + 3 + step, "c1", "n1", {"type": "ping"}, 100 * n + 3.5 + step)
-    shown = opened(story.scene("test", seen="[a variant; third] n1 did not reply"))
+    failure = Failure(Kind.PROGRESS, cases=("a variant", "third"))
+    shown = opened(story.scene("test", seen="n1 did not reply", failure=failure))
     assert [text for text in shown if "paused" in text] == ["is paused in the third case"]
 
 
@@ -161,7 +163,8 @@ def test_message_flood_takes_one_row(snapshot: SnapshotAssertion) -> None:
     story = started("n1", "n2")
     for n in range(500):
         story.sends(n, "n1", "n2", {"type": "fetch", "msg_id": n}, n + 0.5)
-    assert opened(story.scene("test", seen="too many messages")) == snapshot
+    scene = story.scene("test", seen="too many messages", failure=Failure(Kind.COST))
+    assert opened(scene) == snapshot
 
 
 def test_last_of_repeated_evidence_is_shown() -> None:

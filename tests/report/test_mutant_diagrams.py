@@ -36,6 +36,11 @@ CASES = [
         "test_lost_reply",
         ["put → ok, lost", "retry", "① put → PreconditionFailed"],
     ),
+    (
+        "kv/negative_versions_overwrite",
+        "test_nonsense",
+        ["version -1"],
+    ),  # its trace has invalid UTF-8
     ("kv/others_between_check_and_write", "test_clients_race_on_one_key", ["① put → ok", "② put"]),
     (
         "lock/maybe_taken_for_acquired",

@@ -28,6 +28,7 @@ STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours 
 LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
 _MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
 _MAX_WARNING, _MAX_STEP = 300, 200  # characters
+_MAX_SUBJECT = 100  # characters; a node may have chosen the key
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
 
 
@@ -49,6 +50,8 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
         script=()
         if failure.stub
         else tuple(line(step, _MAX_STEP) for step in cluster.trace.script),
+        cases=tuple(cluster.trace.labels),
+        subjects=tuple(line(subject, _MAX_SUBJECT) for subject in failure.subjects),
     )
 
 

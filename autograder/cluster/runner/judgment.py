@@ -24,7 +24,7 @@ from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.violation import Violation, first_exception
 from autograder.cluster.sessions import RAISED_BY
-from autograder.failure import Failure
+from autograder.failure import Failure, case_prefix
 from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import Verdict
 from labs.node.errors import NodeError
@@ -112,21 +112,23 @@ def _explain(cluster: Cluster, cause: Exception, error: Exception, failure: Fail
     if cluster.trace.attribute is not None:
         message = cluster.trace.attribute(cause, message)
     tasks = describe_tasks(cluster.members.values(), error)
-    notes = [*_glossary(cluster, message), *_early_exit(cluster, error, failure, message)]
+    notes = [*_glossary(cluster, message), *_early_exit(cluster, error, failure)]
     return with_output(cluster, "\n".join([message, *notes, *tasks]))
 
 
-def _early_exit(cluster: Cluster, error: Exception, failure: Failure, message: str) -> list[str]:
+def _early_exit(cluster: Cluster, error: Exception, failure: Failure) -> list[str]:
     """Return a line about `main` if the failure is that a server has ended without an error."""
     if cluster.host.name == "command" or not (isinstance(error, NodeFault) or is_timeout(error)):
         return []
     if cluster.shares_folder:  # the nodes of a job are meant to exit
         return []
-    for word in [*failure.involved, *re.findall(r"\w+", message.partition("\n")[0])]:
-        member = cluster.members.get(word)
+    sent = (event.message for event in reversed(cluster.trace.events) if event.kind == "send")
+    last_recipient = next((message.dest for message in sent if message), "")
+    for id in (*failure.involved, last_recipient):
+        member = cluster.members.get(id)
         status = member.exit_status if member and member.program.sessions is None else None
         if status is not None and status.code == 0:
-            return [f"({word} is no longer running: a node exits when its main() returns)"]
+            return [f"({id} is no longer running: a node exits when its main() returns)"]
     return []
 
 
@@ -155,7 +157,6 @@ def failure_message(error: Exception) -> str:
 
 def with_output(cluster: Cluster, seen: str, hint: str = PYTEST_HINT) -> str:
     """Put the labels of the active test case before a failure message, and the nodes' output below."""
-    if cluster.trace.labels:
-        seen = f"[{'; '.join(cluster.trace.labels)}] {seen}"
+    seen = case_prefix(cluster.trace.labels) + seen
     lines = excerpt(cluster.members.values(), MAX_EVIDENCE - len(seen) - 1, hint)
     return "\n".join([seen, *lines])[:_MAX_MESSAGE_LENGTH]

@@ -5,14 +5,13 @@ The nodes supply this text, so it is bounded here and never affects a verdict.
 
 from __future__ import annotations
 
-import re
 import time
 from collections.abc import Iterable, Iterator
 
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.base import Inspectable, RanAhead
 from autograder.cluster.member import Member
-from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.cluster.runner.violation import Violation, record_of, timed_out
 from autograder.failure import Kind
 from autograder.sanitize import block, line
 from labs.node.hosts.control import FailedTask, Tasks, WaitingTasks
@@ -27,11 +26,6 @@ MAX_WAITING_CHARS = 3_000
 MAX_TRACEBACK_CHARS = 800
 _MAX_LINE_CHARS = 200
 _MAX_NAMES = 10  # nodes named on one line
-# A plain `assert` after a sleep has no record, so only its message shows that a deadline has passed.
-_DEADLINE = re.compile(
-    r"\b(?:within|after|for|in|than|took|every) \d[\d.,]* m?s\b|\d m?s (?:after|later|ago)\b"
-    r"|timed out|Timeout|\bstill\b|\bno reply\b"
-)
 
 Answers = dict[Member, Tasks | None]  # None for a node that did not answer
 
@@ -69,7 +63,7 @@ def is_timeout(error: Exception) -> bool:
         return True
     if record := record_of(error):
         return record.kind is Kind.PROGRESS
-    return _DEADLINE.search(str(error)[:1_000].partition("\n")[0]) is not None
+    return isinstance(error, Violation) and error.is_overdue
 
 
 def _tasks_during_sleep(member: Member) -> Tasks | None:

@@ -25,6 +25,7 @@ class Facts(TypedDict, total=False):
     files: Iterable[str]
     details: Mapping[str, int | str]
     moment: int | None
+    subjects: Iterable[str]
 
 
 class Violation(AssertionError):
@@ -37,6 +38,8 @@ class Violation(AssertionError):
         evidence: The operations from `Cluster.history` that contradict each other.
         cycle: The dependency cycle between transactions, if the violation is one.
     """
+
+    is_overdue = False  # whether an operation missed its deadline
 
     def __init__(
         self, sentence: str, evidence: Iterable[Operation] = (), cycle: Iterable[Dependency] = ()
@@ -56,9 +59,9 @@ class Violation(AssertionError):
 class Requirement:
     """One demand of a handout's rule. A rule may make several demands of different kinds.
 
-    Each method takes the fields `at_fault`, `involved`, `files`, `details` and `moment` of `Failure` as
-    keyword arguments. Pass `at_fault` only if no bug in another program could have caused the
-    observation. If only one node runs the student's code, it is at fault by default.
+    Each method takes the fields `at_fault`, `involved`, `files`, `details`, `moment` and `subjects` of
+    `Failure` as keyword arguments. Pass `at_fault` only if no bug in another program could have caused
+    the observation. If only one node runs the student's code, it is at fault by default.
 
     Attributes:
         rule: The rule, or None if the check cannot distinguish between several.
@@ -118,6 +121,7 @@ class Requirement:
             files=tuple(facts.get("files", ())),
             details=dict(facts.get("details", {})),
             moment=facts.get("moment"),
+            subjects=tuple(facts.get("subjects", ())),
         )
 
 

@@ -7,66 +7,64 @@ from itertools import pairwise
 
 from autograder.cluster.trace import Event, Message
 from autograder.report.diagram_input import Scene, decode_body
-from autograder.report.events.blame import split_failure, unquoted_words
-from autograder.report.events.model import WORD, DiagramEvent
+from autograder.report.events.model import DiagramEvent
 
 Events = Sequence[DiagramEvent]
 
-# The words of a failure message that refer to each kind of event, by event name. The record lacks
-# them, and showing these events for every failure would displace more relevant ones.
-_MENTIONS = {
-    "snapshot": {"snapshot", "snapshots", "compact"},
-    "crash": {"restart", "restarted", "restarts", "crashed", "crashes"},
-    "start": {"restart", "restarted", "restarts"},
-    "follows": {"Deposed", "deposed", "leadership", "stepped", "replaced"},
-    "leads": {"failover", "reelection", "reelected"},
-    "pause": {"paused"},
-    "resume": {"paused"},
-}
+_STATE_CHANGES = "snapshot", "crash", "start"  # names of events
 
 
 def earlier_cases(scene: Scene, events: Events) -> set[int]:
     """Return the indexes of the events in the test cases that passed before the failing one."""
-    labels = f"; {split_failure(scene.seen)[0]}; "
     starts = {
         i: event.source.detail
         for i, event in enumerate(events)
         if isinstance(event.source, Event) and event.source.kind == "case"
     }
-    active = {label: i for i, label in starts.items() if f"; {label}; " in labels}.values()
+    active = {label: i for i, label in starts.items() if label in scene.cases}.values()
     last = max(active, default=0)
     bounds = [i for i in starts if i <= last]
     return {i for begin, end in pairwise(bounds) if begin not in active for i in range(begin, end)}
 
 
-def quoted_keys(failure: str, events: Events) -> set[str]:
-    """Return the keys that a failure message quotes."""
-    return {key for key in {event.key for event in events} if key and repr(key) in failure}
+def relevant_keys(scene: Scene, events: Events) -> set[str]:
+    """Return the keys in a failure's record, or else those of the last request, step and call."""
+    if scene.subjects or not events[-1].has("found"):
+        return {event.key for event in events if event.key and event.key in scene.subjects}
+    last = sorted(_last_requests(scene, events) or _last_step(scene, events))
+    calls = [e for e in events if e.has("begin") and e.src == events[-1].src]
+    return {event.key for event in [*(events[i] for i in last[-1:]), *calls[-1:]] if event.key}
 
 
 def direct_causes(scene: Scene, events: Events) -> set[int]:
-    """Return the indexes of the events that a failure message describes or that provoked them.
+    """Return the indexes of the events that most likely provoked a failure.
 
-    These are the latest event of each kind that the message mentions, such as a snapshot. Unless a
-    checker has supplied evidence, they include the requests that the message describes or, failing
-    that, the last step of the most relevant node.
+    These are the latest transitions of the most relevant node, such as a restart. Unless a checker
+    has supplied evidence, they include the last requests of the clients involved or, failing that,
+    that node's last step.
     """
     if not events or not events[-1].has("found"):
         return set()
-    causes = {*_mentioned_events(scene, events)}
+    # The scorer itself finds the faults between several operations.
+    causes = set(_last_transitions(scene, events) if len(scene.evidence) <= 1 else ())
     if not scene.evidence:
-        causes |= {*_described_requests(scene, events)} or {*_last_step(scene, events)}
+        causes |= {*_last_exchanges(scene, events)} or {*_last_step(scene, events)}
     return causes
 
 
 def mistaken_step(scene: Scene, events: Events) -> list[int]:
-    """Return the last output and input of the node at fault at the recorded moment of its mistake."""
+    """Return the last output, input and file operations of the node at fault at its mistake."""
     if not scene.failure or not scene.at_fault or (moment := scene.failure.moment) is None:
         return []
     node = events[-1].src
     outputs = [i for i, e in enumerate(events) if (e.src, e.sent) == (node, moment)]
-    inputs = [i for i, e in enumerate(events) if (e.dest, e.at) == (node, moment)]
-    return outputs[-1:] + inputs[-1:]
+    inputs = [
+        i
+        for i, e in enumerate(events)
+        if e.dest == node and e.at <= moment and not is_undelivered(e)
+    ]
+    files = [i for i, e in enumerate(events) if e.has("file") and (e.src, e.at) == (node, moment)]
+    return outputs[-1:] + inputs[-1:] + files[-2:]
 
 
 def trigger_of(scene: Scene, events: Events, action: int) -> int | None:
@@ -95,22 +93,37 @@ def _message_of(event: DiagramEvent) -> Message | None:
     return source if isinstance(source, Message) else None
 
 
-def _mentioned_events(scene: Scene, events: Events) -> Iterator[int]:
-    words = set(WORD.findall(" ".join(split_failure(scene.seen))))
-    for name, mentions in _MENTIONS.items():
-        if mentions & words:
-            found = [i for i, e in enumerate(events) if e.name == name and e.has("mark")]
-            own = [i for i in found if events[i].src == events[-1].src]
-            yield from (own or found)[-1:]
+def _last_transitions(scene: Scene, events: Events) -> list[int]:
+    """Return the most relevant node's last snapshot and restart, or else its last changes of role."""
+    earlier, failure = earlier_cases(scene, events), events[-1]
+    end = max((op.returned or failure.at for op in scene.evidence), default=failure.at)
+    last = {
+        event.name: i
+        for i, event in enumerate(events)
+        if event.has("mark") and event.src == failure.src and event.at <= end and i not in earlier
+    }
+    deposed = last.get("follows", len(events))
+    roles = [last[name] for name in ("follows", "leads") if last.get(name, -1) >= deposed]
+    return [last[name] for name in _STATE_CHANGES if name in last] or roles
 
 
-def _described_requests(scene: Scene, events: Events) -> Iterator[int]:
-    """Yield the last request of each named client about a quoted key, and the original of a duplicate.
+def _last_requests(scene: Scene, events: Events) -> list[int]:
+    """Return the last request about a key from each client that a failure involves."""
+    clients = {*scene.involved} - {event.node for event in scene.events if event.kind == "start"}
+    last = {
+        event.src: i
+        for i, event in enumerate(events)
+        if event.has("request") and event.src in clients and event.key
+        if not scene.subjects or event.key in scene.subjects
+    }
+    return [*last.values()]
+
+
+def _last_exchanges(scene: Scene, events: Events) -> Iterator[int]:
+    """Yield the last request of each client involved, and the original of a duplicate.
 
     Each is followed by its reply. Equal requests are duplicates only if they have a sequence number.
     """
-    words, keys = unquoted_words(scene.seen), quoted_keys(scene.seen, events)
-    clients = set(words) - {event.node for event in scene.events if event.kind == "start"}
     replies = {
         (message.dest, message.in_reply_to): i
         for i, event in enumerate(events)
@@ -119,16 +132,21 @@ def _described_requests(scene: Scene, events: Events) -> Iterator[int]:
     requests = {
         i: replies.get((message.src, message.msg_id), i)
         for i, event in enumerate(events)
-        if event.has("request") and event.src in clients and event.key in keys
-        if (message := _message_of(event))
+        if event.has("request") and (message := _message_of(event))
     }
-    for last in {events[i].src: i for i in requests}.values():
-        yield from (last, requests[last])
-        if (message := _message_of(events[last])) and "number" in decode_body(message):
-            copies = (i for i in requests if _content(events[i]) == _content(events[last]))
-            handled = (i for i in copies if not events[requests[i]].text.endswith("Unavailable"))
-            original = next(handled, last)
-            yield from (original, requests[original])
+
+    def with_original(copy: int) -> list[int]:
+        if not (message := _message_of(events[copy])) or "number" not in decode_body(message):
+            return []
+        equal = (i for i in requests if i < copy and _content(events[i]) == _content(events[copy]))
+        handled = [i for i in equal if not events[requests[i]].text.endswith("Unavailable")]
+        return [handled[0], copy] if handled else []
+
+    for last in requests.keys() & _last_requests(scene, events):
+        # A test reads a key to find out whether the previous request, a duplicate, has changed it.
+        same_key = (i for i in requests if i < last and events[i].key == events[last].key)
+        for i in with_original(last) or [*with_original(max(same_key, default=last)), last]:
+            yield from (i, requests[i])
 
 
 def _content(event: DiagramEvent) -> tuple[str, str]:

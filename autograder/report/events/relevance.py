@@ -21,8 +21,12 @@ from autograder.checkers.history import Operation, short
 from autograder.checkers.labels import format_duration, format_value
 from autograder.failure import Kind
 from autograder.report.diagram_input import Scene
-from autograder.report.events.blame import split_failure
-from autograder.report.events.causes import direct_causes, earlier_cases, quoted_keys
+from autograder.report.events.causes import (
+    direct_causes,
+    earlier_cases,
+    mistaken_step,
+    relevant_keys,
+)
 from autograder.report.events.model import BADGES, WORD, DiagramEvent, number_evidence, operation_id
 
 # Fixed scores, highest first.
@@ -45,7 +49,7 @@ _TRIGGER = 250  # the last message that a node received before it crashed, or a 
 _INPUT_TO_EVIDENCE = 250  # a disk write or a reply during an operation in the evidence
 _MAX_SHARED_WORD = 200  # for each name or number that also appears in the failure
 _MAX_PROXIMITY = 150
-_QUOTED_KEY = 150
+_REQUESTED_KEY = 150
 _NODE_FAULT = 150
 _NODE_FAULT_DURING_EVIDENCE = 600
 _MESSAGE_FAULT = 150
@@ -63,7 +67,6 @@ _BEFORE_EVIDENCE_FACTOR = 0.5
 _MUCH_EVIDENCE = 4  # with more operations than this, their returns matter more than their calls
 _MANY_RETRIES = 3  # more equal retries than this share one row
 _FLOOD = 100  # with more messages of one type than this, their number is itself of interest
-_TRAFFIC = re.compile(r"\b(?:messages|requests|times)\b")  # in a failure about their number
 _DIGIT = re.compile(r"\d")  # a word with a digit identifies something, such as `n1` or `book-0`
 _NODE_FAULTS = ("crash", "pause", "timeout", "again")  # "again" is a restart
 _WRITES = {"put", "append", "write", "add", "cas", "acquire", "release"}
@@ -87,14 +90,15 @@ class Scorer:
         self.evidence_indexes = indexes or [len(events)]
         self.begin = events[indexes[0]].at if indexes else 0
         self.end = events[indexes[-1] if indexes else -1].at
-        self.quoted_keys = set() if indexes else quoted_keys(scene.seen, events)
-        self.keys = {events[i].key for i in indexes} - {""} or self.quoted_keys
+        self.requested_keys = set() if indexes else relevant_keys(scene, events)
+        self.keys = {events[i].key for i in indexes} - {""} or self.requested_keys
         self.participants = {events[i].src for i in indexes} | {events[-1].src}
         self.category_counts = Counter(map(_category, events))
         self.word_scores = self._word_scores(scene)
         self.message_counts = Counter(event.name for event in events if event.has("message"))
         has_faults = any(event.has(fault) for event in events for fault in _NODE_FAULTS)
-        may_flood = not (indexes or has_faults) and _may_concern_traffic(scene)
+        has_snapshot = any(events[i].name == "snapshot" for i in self.causes)
+        may_flood = not (indexes or has_faults or has_snapshot) and _may_concern_traffic(scene)
         self.floods = set(self._flooding_messages() if may_flood else ())
         self.triggers = set(
             self._replies_acted_on() if indexes else self._messages_before_crashes()
@@ -199,7 +203,7 @@ class Scorer:
         if (uses_file or self._informs_blamed_node(event)) and self._during_evidence(event.at):
             score += _INPUT_TO_EVIDENCE
         score += _WRITE_OPERATION * (event.has("operation") and event.name in _WRITES)
-        score += _QUOTED_KEY * (event.key in self.quoted_keys)
+        score += _REQUESTED_KEY * (event.key in self.requested_keys)
         score += _SAME_PARTICIPANT * bool(self.participants & {event.src, event.dest} - {""})
         is_early = len(self.evidence) > 1 and event.at < self.begin
         return _BEFORE_EVIDENCE_FACTOR * score if is_early else score
@@ -217,12 +221,15 @@ class Scorer:
         return (last[name] for name, count in self.message_counts.most_common(2) if count > _FLOOD)
 
     def _word_scores(self, scene: Scene) -> dict[str, float]:
-        """Score the words with digits, such as `n1`, that the failure mentions.
+        """Score the words with digits, such as `n1`, in the evidence or else in the failure's record.
 
         A word scores higher if it appears in fewer events' labels.
         """
         texts = [format_value(arg) for op in scene.evidence for arg in op.args]
-        texts = texts or [split_failure(scene.seen)[1]]
+        steps = [self.events[i].text for i in mistaken_step(scene, self.events)]
+        if scene.seen and not scene.involved:  # the test has probably checked the last operation
+            steps += [format_value(arg) for op in scene.operations[-1:] for arg in op.args]
+        texts = texts or [*scene.involved, *self.requested_keys, *(scene.subjects or steps)]
         words = {word for text in texts for word in WORD.findall(text) if _DIGIT.search(word)}
         counts = Counter(
             word for event in self.events[:-1] for word in words & {*WORD.findall(event.text)}
@@ -310,9 +317,9 @@ def decay(points: float, count: int) -> float:
 
 def _may_concern_traffic(scene: Scene) -> bool:
     """Return whether the number of messages may be the point of a run."""
-    if scene.failure and scene.failure.kind is Kind.SAFETY:
-        return False
-    return not scene.seen or _TRAFFIC.search(scene.seen) is not None
+    if scene.failure is None:
+        return not scene.seen
+    return scene.failure.kind is Kind.COST and scene.failure.moment is None
 
 
 def _is_write(event: DiagramEvent) -> bool:

@@ -5,13 +5,10 @@ from __future__ import annotations
 import importlib
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import replace
-
-import msgspec
 
 from autograder.failure import Failure, Kind
-from autograder.report.diagram_input import Scene, end_time, find_transmissions, node_names
-from autograder.report.events.blame import relevant_nodes, split_failure, unquoted_words
+from autograder.report.diagram_input import Scene, end_time, find_transmissions
+from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.folding import select_events
 from autograder.report.events.messages import MessageIndex, message_events
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
@@ -71,20 +68,8 @@ def register_timeline(factory: TimelineFactory) -> None:
 def timeline_for(scene: Scene) -> Timeline:
     """Return the first registered timeline that applies to the run, or else the generic one."""
     importlib.import_module(_REGISTRATION_MODULE)
-    scene = _with_named_nodes(scene)
     candidates = (factory(scene) for factory in _factories)
     return next(filter(None, candidates), None) or Timeline(scene)
-
-
-def _with_named_nodes(scene: Scene) -> Scene:
-    """Count the nodes in the message of a plain `assert` as involved, for a lab's timeline."""
-    failure = scene.failure or Failure(Kind.UNCLASSIFIED)
-    if not scene.seen or failure.expected:
-        return scene
-    nodes = set(node_names(scene.events))
-    named = (word for word in unquoted_words(scene.seen) if word in nodes)
-    involved = tuple(dict.fromkeys([*failure.involved, *named]))
-    return replace(scene, failure=msgspec.structs.replace(failure, involved=involved))
 
 
 def build_events(scene: Scene) -> list[DiagramEvent]:
@@ -104,8 +89,9 @@ def _shorten_failure(message: str) -> str:
 
 def _failure_event(scene: Scene, messages: MessageIndex) -> Iterator[DiagramEvent]:
     """Yield the failure, if any. Its `src` is the most relevant node, which may be correct."""
-    text = _shorten_failure(line(split_failure(scene.seen)[1], MAX_SENTENCE))
+    text = _shorten_failure(line(scene.headline, MAX_SENTENCE))
     if text:
-        nodes = relevant_nodes(scene.seen, scene.events, scene.operations, scene.failure)
+        failure = scene.failure or Failure(Kind.UNCLASSIFIED, involved=tuple(scene.involved))
+        nodes = relevant_nodes(scene.seen, scene.events, scene.operations, failure)
         lane = messages.lane(nodes[0]) if nodes else ""
         yield DiagramEvent(end_time(scene), 9, ["found"], lane, "", text, text)

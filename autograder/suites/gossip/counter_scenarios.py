@@ -125,7 +125,8 @@ async def _check_sum(
         requirement = await diagnose_count(cluster, value, sums[0])
         raise requirement.broken(
             f"{node.id} read {value}; expected {' or '.join(map(str, sums))}. In a new group of one "
-            f"node, it was asked to add {', '.join(outcome for outcome, _ in additions)}. {fault}"
+            f"node, it was asked to add {', '.join(outcome for outcome, _ in additions)}. {fault}",
+            involved=[node.id],
         )
 
 

@@ -30,13 +30,21 @@ class Line(NamedTuple):
 class WrongOutput(AssertionError):
     """An error in a job's output, by default in its format."""
 
-    def __init__(self, sentence: str, broken: Requirement = req.OUTPUT_FORMAT) -> None:
+    def __init__(self, sentence: str, broken: Requirement = req.OUTPUT_FORMAT, *names: str) -> None:
         super().__init__(sentence)
         # A wrong assignment can cause the other errors.
         by_worker = req.OUTPUT_FORMAT, req.SORTED_OUTPUT, req.ONE_OUTPUT_FILE
         files = req.WORKER_FILES if broken in by_worker else ()
         attach_record(
-            self, Failure(broken.kind, broken.rule, broken.expected, broken.guarantee, files=files)
+            self,
+            Failure(
+                broken.kind,
+                broken.rule,
+                broken.expected,
+                broken.guarantee,
+                files=files,
+                subjects=names,
+            ),
         )
 
 
@@ -56,10 +64,12 @@ def check_contents(folder: Path, n_reduce: int, expected: Mapping[str, str]) -> 
     # Altered keys can collide even if the partitioning is right.
     for line in lines if found.keys() == expected.keys() else ():
         if (other := first.setdefault(line.key, line)) is not line:
-            where = " and ".join(each.place.partition(",")[0] for each in (other, line))
+            names = [each.place.partition(",")[0] for each in (other, line)]
+            where = " and ".join(names)
             raise WrongOutput(
                 f"the key {_quote(line.key)} appears in {where}; expected it in only one output file",
                 req.ONE_OUTPUT_FILE,
+                *names,
             )
     check_values(found, expected)
 
@@ -73,6 +83,7 @@ def check_sorted(folder: Path, n_reduce: int) -> None:
                     f"{following.place}: the key {_quote(following.key)} comes after {_quote(line.key)}; "
                     "expected the lines to be sorted by key",
                     req.SORTED_OUTPUT,
+                    path.name,
                 )
 
 

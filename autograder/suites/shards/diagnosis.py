@@ -83,6 +83,7 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
         moment=events[position].now if exchange.reply else None,
         involved=[route.server, route.client],
         details={"shard": shard},
+        subjects=[exchange.key or f"shard {shard}"],
     )
 
 

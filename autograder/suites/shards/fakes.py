@@ -178,7 +178,8 @@ class FakeGroups(FakeGroupsBase):
             self.fail(
                 req.NEW_NUMBER.broken(
                     f"{_text(put)} and the earlier {_text(first)} both have the client {short(client)} and "
-                    f"the number {number}; expected a different client name or a higher number"
+                    f"the number {number}; expected a different client name or a higher number",
+                    subjects=[first.key, put.key],
                 )
             )
         return reply

@@ -55,7 +55,7 @@ async def test_shards_are_spread_evenly(cluster: Cluster) -> None:
     for owners, groups, assigned in await _random_changes(cluster):
         counts = {group: assigned.count(group) for group in groups}
         unknown = set(assigned) - set(groups)
-        with req.BALANCED.checking():
+        with req.BALANCED.checking(subjects=groups):
             assert not unknown, f"spread gave a shard to {min(unknown)!r}; expected one of {groups}"
             assert max(counts.values()) - min(counts.values()) <= 1, (
                 f"spread turned {dict(Counter(owners))} into {counts}; expected shard counts that "
@@ -74,4 +74,5 @@ async def test_few_shards_move(cluster: Cluster) -> None:
             moved <= least,
             f"spread moved {moved} shards to turn {dict(Counter(owners))} into {dict(Counter(assigned))}; "
             f"expected {least}, the fewest possible",
+            subjects=groups,
         )

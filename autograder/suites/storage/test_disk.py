@@ -115,7 +115,8 @@ async def test_failing(cluster: Cluster) -> None:
             if recovered not in allowed:
                 raise broken_by(recovered, error).broken(
                     f"{context}, then a get {f'found {read}' if read else 'failed'}, and after a crash "
-                    f"the storage had {recovered}; expected {expected}"
+                    f"the storage had {recovered}; expected {expected}",
+                    subjects=["k"],
                 )
     await open_on_failing_disk(cluster, store)
 
@@ -180,7 +181,9 @@ async def test_after_a_failure(cluster: Cluster) -> None:
             if recovered.get("k") != NEW["k"]:
                 raise req.DURABLE_READ.broken(
                     f"the disk failed at {verb!r} in a put, the storage was closed and reopened, and a get "
-                    f"found {NEW}; after a power failure it had {recovered}; expected that entry to survive"
+                    f"found {NEW}; after a power failure it had {recovered}; "
+                    "expected that entry to survive",
+                    subjects=["k"],
                 )
     disk.become(disk_with(text_of(OLD).encode()))
     await store.open()
@@ -200,7 +203,8 @@ async def test_after_a_failure(cluster: Cluster) -> None:
                 raise req.DURABLE_READ.broken(
                     f"the process was killed {when} in a put, the storage was reopened while directory "
                     f"syncs failed, and a get found {read}; after a power failure it had {recovered}; "
-                    f"expected {read}"
+                    f"expected {read}",
+                    subjects=["k"],
                 )
 
 

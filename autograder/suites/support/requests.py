@@ -64,6 +64,7 @@ class RequestFailed(Violation):
         failure = request.failure(predicate)
         super().__init__(str(failure), failure.evidence)
         self.request, self.outcome, self.allowed = request, outcome, allowed
+        self.is_overdue = outcome in (None, TIMEOUT)
 
 
 class Request(PendingOperation):

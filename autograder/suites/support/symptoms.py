@@ -39,3 +39,4 @@ class OperationFailed(Violation):
     def __init__(self, symptom: Symptom, sentence: str, evidence: Iterable[Operation] = ()) -> None:
         super().__init__(sentence, evidence)
         self.symptom = symptom
+        self.is_overdue = symptom in (Symptom.OVERDUE, Symptom.NO_REPLY, Symptom.GAVE_UP)

@@ -151,6 +151,7 @@ def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
         files=blamed,
         involved=(*mistake.involved, run.coordinator),
         moment=_microseconds(mistake.now),
+        subjects=mistake.subjects,
     )
 
 

@@ -32,6 +32,7 @@ class Mistake(NamedTuple):
     at_fault: str = ""
     involved: tuple[str, ...] = ()
     now: float | None = None
+    subjects: tuple[str, ...] = ()  # as in `Failure`
 
 
 class FileChange(NamedTuple):

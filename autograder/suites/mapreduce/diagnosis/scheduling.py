@@ -50,7 +50,9 @@ def early_reduce(run: Evidence) -> Iterator[Mistake]:
     """Find a reduce task that began before a map task had completed."""
     for step, task in _false_claims(run, "reduce_task", "map"):
         mistake = _wrong_reply(req.MAPS_FIRST, step, _although(run, task, step.now))
-        yield mistake._replace(now=_repeated_report(run, task, step.now) or step.now)
+        now = _repeated_report(run, task, step.now) or step.now
+        tasks = [task, *(report.task for report in run.reports(now)[-1:])]
+        yield mistake._replace(now=now, subjects=tuple(str(each.number) for each in tasks))
     maps = [call for call in run.calls if call.kind == "map"]
     if run.steps or not maps or any(call.name not in run.inputs for call in maps):
         return
@@ -83,10 +85,11 @@ def early_end(run: Evidence) -> Iterator[Mistake]:
             requirement = req.COMPLETE_AT_EXIT if is_reducing else req.STAYS
             sentence = exited + _although(run, (*run.unreported("map"), task)[0], ended)
             now = _repeated_report(run, task, decided or ended) or decided
-            yield Mistake(requirement, sentence, run.coordinator, now=now)
+            yield Mistake(requirement, sentence, run.coordinator, (), now, (str(task.number),))
     for step, task in _false_claims(run, "exit", "reduce"):
         pending = (*run.unreported("map", step.now), task)[0]
-        yield _wrong_reply(req.STAYS, step, _although(run, pending, step.now))
+        mistake = _wrong_reply(req.STAYS, step, _although(run, pending, step.now))
+        yield mistake._replace(subjects=(str(pending.number),))
     if ended < math.inf and missing and not run.steps:
         reduced = {call.name for call in run.calls if call.kind == "reduce" and call.end <= ended}
         if reduced and (keys := count_words(run.contents).keys() - reduced):

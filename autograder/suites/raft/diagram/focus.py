@@ -15,7 +15,6 @@ from typing import NamedTuple
 
 from autograder.checkers.history import short
 from autograder.report.diagram_input import Scene
-from autograder.report.events.blame import split_failure
 from autograder.report.events.causes import earlier_cases, is_undelivered, trigger_of
 from autograder.report.events.model import DiagramEvent
 from autograder.suites.raft.diagram.history import GroupHistory, LogEntry
@@ -56,7 +55,7 @@ def find_focus(scene: Scene, group: GroupHistory) -> Focus:
 
     If it has no index, use that of the first applied entry that a server deleted.
     """
-    message, failure = split_failure(scene.seen)[1], scene.failure or Failure(Kind.UNCLASSIFIED)
+    message, failure = scene.headline, scene.failure or Failure(Kind.UNCLASSIFIED)
     details = failure.details
     indexes = {n for key in ("index", "other_index") if isinstance(n := details.get(key), int)}
     indexes = indexes or {loss.index for loss in group.losses[:1]}
@@ -114,8 +113,7 @@ def find_causes(
     They include the last message from each fake peer that the failure names, and the last stale
     replies, because the effect of such a reply on `matchIndex` or on a vote count may show only later.
     """
-    involved = scene.failure.involved if scene.failure else ()
-    server = next(iter(involved or _sole_server(group.servers & group.started)), "")
+    server = next(iter(scene.involved or _sole_server(group.servers & group.started)), "")
     own = [i for i, event in enumerate(events) if event.has("evidence") and event.src == server]
     if not own:
         return set()
