@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable
+from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -14,6 +15,9 @@ from autograder.cli.kv.options import format_address, load_errors
 from autograder.cli.runtime import InputError, RunError
 from autograder.cli.store.options import peers_option, root_option, sharded_option
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
+from autograder.services.store.limits import FULL
+from autograder.services.store.quota import fetch_usage
+from autograder.services.store.refusals import unless_full
 from autograder.services.store.shards import ShardedSolution
 from autograder.services.store.solution import Solution
 from labs.node import Node
@@ -71,13 +75,14 @@ def put(
 @click.command()
 @peers_option
 def status(peers: dict[str, Address]) -> None:
-    """Print each server's role, term, log size and disk errors.
+    """Print each server's role, term, log size and disk errors, and the size of the data.
 
-    Exit codes: 0 the group has a leader, 1 it has none or disk errors keep it from writing, 2
-    invalid arguments.
+    Exit codes: 0 the group has a leader, 1 it has none, it is full or disk errors keep it from writing,
+    2 invalid arguments.
     """
     statuses = asyncio.run(run_client(peers, lambda node: fetch_statuses(node, [*peers])))
     leader = find_leader(statuses)
+    usage = asyncio.run(run_client(peers, partial(fetch_usage, leader=leader))) if leader else None
     for name, reply in statuses.items():
         address = format_address(*peers[name])
         if reply is None:
@@ -89,8 +94,9 @@ def status(peers: dict[str, Address]) -> None:
             )
             continue
         role = "leader" if name == leader else "follower"
+        data = f", data of {usage.size:,} bytes" if usage and name == leader else ""
         click.echo(
-            f"{name}  {address}  {role} in term {reply.term}, log of {reply.log_size:,} bytes"
+            f"{name}  {address}  {role} in term {reply.term}, log of {reply.log_size:,} bytes{data}"
         )
     if leader is None:
         raise RunError("the group has no leader")
@@ -99,6 +105,11 @@ def status(peers: dict[str, Address]) -> None:
     if any(errors) and 2 * writable <= len(peers):
         raise RunError(
             f"only {writable} of {len(peers)} servers can write, which is not a majority"
+        )
+    if usage and usage.is_full:
+        raise RunError(
+            f"{FULL}: puts cannot grow its data beyond {usage.limit:,} bytes. "
+            "Replace values with shorter ones to make room"
         )
 
 
@@ -116,7 +127,7 @@ def _run_operation(
 
     async def run(node: Node) -> T:
         try:
-            return await asyncio.wait_for(operation(clerk(node, [*peers])), timeout)
+            return await asyncio.wait_for(unless_full(operation(clerk(node, [*peers]))), timeout)
         except TimeoutError:
             for name, reply in (await fetch_statuses(node, [*peers])).items():
                 if reply is not None and reply.disk_error:

@@ -13,10 +13,14 @@ from autograder.cli.kv.options import load_errors
 from autograder.cli.runtime import InputError, RunError
 from autograder.cli.store.options import Peers, peers_option, root_option
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
+from autograder.services.store.limits import FULL, with_reserve
+from autograder.services.store.quota import UsageOk, fetch_usage
+from autograder.services.store.refusals import unless_full
 from autograder.services.store.shards import (
     WRONG_GROUP,
     ShardedSolution,
     fetch_config,
+    parse_spec,
     server_specs,
 )
 from labs.node import Node, RPCError
@@ -38,7 +42,8 @@ def join(root: Path, peers: dict[str, Address], group: str, servers: dict[str, A
     SERVERS lists the group's servers as NAME=HOST:PORT,... They must be running with `--sharded`.
     --peers is the group that stores the configuration.
 
-    Exit codes: 0 the shards have moved, 1 a group did not reply for a minute, 2 invalid arguments.
+    Exit codes: 0 the shards have moved, 1 a group is full or did not reply for a minute, 2
+    invalid arguments.
     """
     solution, config = _load_solution(root), _fetch_config(root, peers)
     if not group.isidentifier():
@@ -58,11 +63,14 @@ def leave(root: Path, peers: dict[str, Address], group: str) -> None:
 
     --peers is the group that stores the configuration.
 
-    Exit codes: 0 the group was removed, 1 a group did not reply for a minute, 2 invalid arguments.
+    Exit codes: 0 the group was removed, 1 a group is full or did not reply for a minute, 2
+    invalid arguments.
     """
     solution, config = _load_solution(root), _fetch_config(root, peers)
     if config is not None and {*config.groups} == {group}:
         raise InputError(f"{group} is the last group: its keys would be lost")
+    if config is not None and group in config.groups:
+        _check_room(config, group)
     _reconfigure(solution, peers, lambda controller: controller.leave(group))
 
 
@@ -101,6 +109,28 @@ def _check_names(peers: dict[str, Address], config: Any, group: str, servers: li
             raise InputError(f"the server name {name} is already in use; names must be unique")
 
 
+def _check_room(config: Any, leaving: str) -> None:
+    """Refuse to freeze shards that their new group may refuse. One shard may hold all of the data."""
+    usages = {group: _usage_of(servers) for group, servers in config.groups.items()}
+    moved = usages.pop(leaving)
+    for group, usage in usages.items():
+        if moved and usage and usage.size + moved.size > with_reserve(usage.limit):
+            raise RunError(
+                f"group {group} has {usage.size:,} bytes of data and may have no room for the "
+                f"{moved.size:,} bytes of {leaving}. Add a group or shorten values first"
+            )
+
+
+def _usage_of(specs: list[str]) -> UsageOk | None:
+    servers = dict(map(parse_spec, specs))
+
+    async def ask(node: Node) -> UsageOk | None:
+        leader = find_leader(await fetch_statuses(node, [*servers]))
+        return await fetch_usage(node, leader) if leader else None
+
+    return _call_with_timeout(servers, ask)
+
+
 async def _check_ready(
     solution: ShardedSolution, node: Node, group: str, servers: list[str]
 ) -> None:
@@ -122,7 +152,15 @@ def _reconfigure(
     """Run `change` with a shard controller, and print the new configuration."""
 
     async def run(node: Node) -> None:
-        await change(solution.controller(node, [*peers]))
+        try:
+            await unless_full(change(solution.controller(node, [*peers])))
+        except RPCError as error:
+            if not error.text.startswith(FULL):
+                raise
+            raise RunError(
+                f"{error.text.partition('. ')[0]}. Moving shards stay unavailable until you shorten "
+                "values in their new group and repeat this command."
+            ) from None
 
     try:
         _call_with_timeout(peers, run)

@@ -33,9 +33,11 @@ from autograder.services.store.errors import DirectoryDamaged, DirectoryRejected
 from autograder.services.store.host import ReplicaHost
 from autograder.services.store.identity import Identity, format_peers
 from autograder.services.store.journal import use_installed_journal
+from autograder.services.store.limits import MAX_DATA
+from autograder.services.store.quota import enforce_quota
 from autograder.services.store.raft_proxy import Supervisor
 from autograder.services.store.replica import exposing_raft, replica_class
-from autograder.services.store.shards import ShardedSolution
+from autograder.services.store.shards import PROGRAMS, ShardedSolution
 from autograder.services.store.solution import Solution
 from labs.node import Node
 from labs.node.hosts.standalone_base import explain
@@ -64,6 +66,12 @@ from labs.node.hosts.tcp import Address
     help="Run as a shard server. The group receives shards through `autograder store join`.",
 )
 @new_addresses_option
+@option_with_default(
+    "--max-data",
+    click.IntRange(1, MAX_DATA),
+    MAX_DATA,
+    "Refuse a put that would make the group's snapshot larger than this many bytes.",
+)
 def serve(
     root: Path,
     peers: dict[str, Address],
@@ -73,6 +81,7 @@ def serve(
     grpc: str | None,
     sharded: bool,
     new_addresses: bool = False,
+    max_data: int = MAX_DATA,
 ) -> None:
     """Run one server of a group until Ctrl-C or SIGTERM.
 
@@ -93,6 +102,8 @@ def serve(
         solution = ShardedSolution(root) if sharded else Solution(root)
         server = replica_class(solution.server())
         raft = partial(Supervisor, raft=exposing_raft(solution.raft()), host=tcp)
+        enforce_quota(solution.load(PROGRAMS["rsm"]), max_data)
+    max_log = min(max_log, MAX_DATA)
     options: dict[str, Any] = {"raft": raft, "max_log": max_log}
     if isinstance(solution, ShardedSolution):
         options = {"log": solution.log(raft, max_log)}

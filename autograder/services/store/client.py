@@ -8,6 +8,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from typing import Any, TypeVar
 
 from autograder.services.store.limits import check_sizes, extra_time
+from autograder.services.store.refusals import attempt
 from autograder.services.store.replica import Status, StatusOk
 from labs.node import Node, Request, RPCError
 from labs.node.hosts.tcp import Address, TcpHost
@@ -28,7 +29,8 @@ class ClientNode(Node):
     async def call(self, dest: str, body: Request[ResultT], timeout: float = 1.0) -> ResultT:
         """See `Node.call`. An oversized request is rejected at once, and a large one gets more time."""
         check_sizes(body)
-        return await super().call(dest, body, timeout + extra_time(body))
+        with attempt(body):
+            return await super().call(dest, body, timeout + extra_time(body))
 
 
 async def run_client(

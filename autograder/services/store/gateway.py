@@ -8,6 +8,7 @@ from typing import Any
 from autograder.services.kv.messages import load_methods
 from autograder.services.kv.server import IsolatedHost, Server
 from autograder.services.kv.solution import Store
+from autograder.services.store.refusals import unless_full
 from labs.node import Node, handler
 from labs.node.hosts import load
 
@@ -26,7 +27,7 @@ def _gateway_class(clerk: Any) -> type[Node]:
         return get_ok(*await clerk.get(request.key))
 
     async def put(self: Node, request: Any) -> Any:
-        await clerk.put(request.key, request.value, request.version)
+        await unless_full(clerk.put(request.key, request.value, request.version))
         return put_ok()
 
     get.__annotations__ = {"request": _message_class("Get"), "return": get_ok}

@@ -1,4 +1,4 @@
-"""The size limit for keys and values, and the extra timeout for requests with large ones."""
+"""The size limits for keys, values and all data, and the extra timeout for large requests."""
 
 from __future__ import annotations
 
@@ -6,6 +6,13 @@ from labs.node import MalformedRequest
 
 MAX_STRING = 1 << 20  # UTF-8 bytes in a key or a value, as in the kv lab
 SECONDS_PER_MIB = 2.0
+MAX_DATA = 64 << 20  # bytes in a snapshot or a log, each of which must fit in a message of 96 MiB
+FULL = "the store is full"  # the start of a refusal
+
+
+def with_reserve(limit: int) -> int:
+    """Return the higher limit for shards that move and for their deduplication tables."""
+    return limit + limit // 4
 
 
 def check_sizes(request: object) -> None:

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from typing import Any
 
 from autograder.services.store.host import DiskFailed, ReplicaHost
+from autograder.services.store.limits import MAX_DATA
 from autograder.services.store.recovery import Donor
 from labs.node import Node, Part, handler
 
@@ -63,7 +64,8 @@ class Supervisor(Part):
         if self._raft.log_size >= self._threshold:
             self._raft.compact(index, snapshot)
             self._note_snapshot("took", index, snapshot)
-            self._threshold += 2 * self._raft.log_size  # entries after `index` were rewritten too
+            backlog = 2 * self._raft.log_size  # entries after `index` were rewritten too
+            self._threshold = max(backlog, min(self._threshold + backlog, MAX_DATA))
 
     def __getattr__(self, name: str) -> Any:
         """Delegate everything else, since a student's service may use more of the student's Raft."""
@@ -87,7 +89,7 @@ class Supervisor(Part):
     # ---- logging ---------------------------------------------------------------------------------
 
     def _note_snapshot(self, verb: str, index: int, snapshot: str) -> None:
-        self._threshold = len(snapshot)
+        self._threshold = min(len(snapshot), MAX_DATA)
         size = f"{len(snapshot):,} bytes"
         log.info("%s: %s a snapshot of %s at index %d", self.node.id, verb, size, index)
 

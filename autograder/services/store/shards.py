@@ -110,12 +110,18 @@ class GroupClient:
 
     def _register(self, spec: str) -> str:
         """Register a server's address with the host, and return the server's name."""
-        name, _, address = spec.partition("=")
-        host, _, port = address.rpartition(":")
+        name, address = parse_spec(spec)
         tcp = self._node._wiring.host
         assert isinstance(tcp, TcpHost)
-        tcp.learn(name, (host, int(port)))
+        tcp.learn(name, address)
         return name
+
+
+def parse_spec(spec: str) -> tuple[str, Address]:
+    """Return the name and the address in an item of `server_specs`."""
+    name, _, address = spec.partition("=")
+    host, _, port = address.rpartition(":")
+    return name, (host, int(port))
 
 
 def server_specs(addresses: dict[str, Address]) -> list[str]:

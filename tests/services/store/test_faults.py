@@ -24,7 +24,15 @@ from autograder.services.store.demo import LOOPBACK, NAMES, free_ports
 from autograder.services.store.identity import format_peers
 from autograder.services.store.journal import JOURNAL
 from autograder.services.store.replica import StatusOk
-from labs.node import MalformedRequest, Message, Node, PreconditionFailed, Request, RPCError
+from labs.node import (
+    Aborted,
+    MalformedRequest,
+    Message,
+    Node,
+    PreconditionFailed,
+    Request,
+    RPCError,
+)
 from tests.services.store.test_commands import LONG, command
 
 pytestmark = pytest.mark.slow
@@ -110,7 +118,7 @@ class Group:
             for name in self.processes:
                 try:
                     return await node.call(name, request, 2.0)
-                except (MalformedRequest, PreconditionFailed):
+                except (Aborted, MalformedRequest, PreconditionFailed):
                     raise
                 except RPCError:
                     await asyncio.sleep(0.02)
