@@ -567,7 +567,7 @@ NAMES: dict[str, str] = {
         _UNREPEATED calm_of=_recovery_time interrupting=_interrupt_on_signals
         put_through=_run_and_report read=_build_config repeating=_reproduce_command""",
     "commands.grade": """
-        EVERY=_ALL_FAILURES choose_labs=_select_labs grade_onto_page=_grade_to_html
+        EVERY=_SEARCHES choose_labs=_select_labs grade_onto_page=_grade_to_html
         _grade_with_progress write_down=autograder.grading.grade:append_to_journal""",
     "commands.grade_class": """
         INTERRUPTED=_EXIT_INTERRUPTED Ours=_InternalError

@@ -31,7 +31,9 @@ from autograder.grading.cluster_fixture import cluster as cluster
 from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
 from autograder.grading.failure_reports import FailureReports
+from autograder.grading.infinite_loops import InfiniteLoops
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
+from autograder.grading.minimizing import DeferredSearches, Hooks
 from autograder.grading.no_processes import NoProcesses
 from autograder.grading.node_states import BREAK_AT_HELP, STATE_AT_HELP, NodeStates
 from autograder.grading.optional_tests import OWN_LAYERS_HELP, OptionalTests
@@ -51,6 +53,10 @@ from labs.node.hosts.shared_interpreter import DebuggerQuit
 _DEFAULT_HOST = "process" if CAN_FORK else "inline"
 
 
+def pytest_addhooks(pluginmanager: pytest.PytestPluginManager) -> None:
+    pluginmanager.add_hookspecs(Hooks)
+
+
 def pytest_addoption(parser: pytest.Parser) -> None:
     add = functools.partial(add_option, parser.getgroup("autograder", "labs"))
     add("--root", metavar="DIR", help="the solution directory to test")
@@ -63,7 +69,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         type=int,
         default=1,
         metavar="N",
-        help="minimize the first N failed tests, which takes a few seconds each (default: 1)",
+        help="try to minimize N failures, which takes a few seconds each (default: 1)",
     )
     add(
         "--clock",
@@ -151,6 +157,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(OptionalTests())
     config.pluginmanager.register(TaskWarnings())
     config.pluginmanager.register(PlanNotices())
+    config.pluginmanager.register(InfiniteLoops())
+    config.pluginmanager.register(DeferredSearches())
     config.pluginmanager.register(Sweeps(config), Sweeps.NAME)
 
 

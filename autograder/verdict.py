@@ -18,6 +18,7 @@ FORMAT = 1  # the version of the JSON format; a file without `format` has this v
 NOT_RUN = "not run:"
 NOT_ATTEMPTED = "not attempted:"  # the same for an optional test whose code is missing or a stub
 NEEDS_PROCESSES = "this test needs a process for each node: run it on Linux, macOS or WSL2"
+AFTER_LOOP = f"{NOT_RUN} fix the infinite loop or blocking call first"
 PROPERTY = "verdict"  # the pytest user property that carries a test's verdict
 SANDBOX = "sandbox"  # the pytest user property that carries the nodes' sandbox level
 

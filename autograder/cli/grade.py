@@ -49,7 +49,7 @@ from autograder.shell import relative_path
 from autograder.suites.seeds import SEEDS
 from autograder.verdict import Grade, TestVerdict
 
-_ALL_FAILURES = 1_000  # larger than any possible number of failed tests
+_SEARCHES = 1  # the default of --minimize
 
 
 @click.command("grade")
@@ -95,9 +95,9 @@ _ALL_FAILURES = 1_000  # larger than any possible number of failed tests
     "--minimize",
     "--smaller",
     type=click.IntRange(min=0),
-    default=None,
-    help="Minimize this many failed tests, which takes a few seconds each. "
-    "Default: all of them in a clone of the course repository, otherwise 1.",
+    default=_SEARCHES,
+    show_default=True,
+    help="Try to minimize this many failures, which takes a few seconds each.",
 )
 @click.option(
     "--own-layers",
@@ -118,7 +118,7 @@ def grade_command(
     json_file: Path | None,
     sandbox: str,
     html_file: Path | None,
-    minimize: int | None,
+    minimize: int,
     verbose: bool,
     figures: Path | None,
     journal: Path | None,
@@ -148,8 +148,6 @@ def grade_command(
     names = names or ((located,) if located else ())
     practices = _apply_course(_select_labs(root, names), root, course)
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
-    if minimize is None:
-        minimize = _ALL_FAILURES if (REPOSITORY / "solutions").is_dir() else 1
     console = Console()
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
     with counted_files(root) as files:

@@ -30,7 +30,9 @@ from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.failure import Failure, Kind
+from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
+from autograder.grading.minimizing import CHOSEN, DEFERRED_PROPERTY, can_defer
 from autograder.grading.node_states import node_states, quote_code, summarize_state
 from autograder.grading.optional_tests import fail, note_fallback
 from autograder.grading.options import lab_options
@@ -59,7 +61,10 @@ def run_cluster_test(item: pytest.Function) -> None:
     """Run a test on its seeds, minimize a failure, and attach the verdict to the report."""
     session = suite_session(item.config)
     test = _bind_arguments(item)
-    logs, states = run_logs(item.config), node_states(item.config)
+    logs = run_logs(item.config)
+    if CHOSEN in item.stash:
+        _report_minimized(session, item, test, item.stash[CHOSEN])
+        return
 
     def log_run(outcome: Outcome) -> None:
         outcome = with_states(session.runner, test, outcome) if logs.saves(outcome) else outcome
@@ -77,12 +82,49 @@ def run_cluster_test(item: pytest.Function) -> None:
     if not verdict.is_attempted:
         item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
         fail(item, verdict, verdict.evidence)
-    sweeps = sweeps_of(item.config)
-    minimize = functools.partial(session.shrinker.smaller, test, reported)
-    if minimized := None if plan else sweeps.unless_interrupted(item, minimize):
-        command = session.command(item, reported.seed, minimized.plan)
-        verdict = _with_minimized_run(verdict, reported, minimized, command)
-        reported, plan = minimized.outcome, minimized.plan
+    attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
+    if any(outcome.trace.events for outcome in outcomes):
+        item.user_properties.append((SANDBOX, session.runner.sandbox()))
+    if reported.is_stuck:
+        item.user_properties.append((STUCK_PROPERTY, True))
+    if plan is None and reported.verdict is Verdict.FAIL:
+        if can_defer(item):
+            is_worthwhile = session.shrinker.would_search(reported)
+            item.user_properties.append((DEFERRED_PROPERTY, is_worthwhile))
+        else:
+            verdict, reported, plan = _minimize(session, item, test, verdict, reported)
+    _report(item, test, verdict, reported, plan)
+
+
+def _report_minimized(
+    session: SuiteSession, item: pytest.Function, test: Test, verdict: TestVerdict
+) -> None:
+    """Repeat the failed run of a verdict, and report it again if it can be minimized."""
+    session.runner.observer = None
+    failed = session.runner.run_once(test, verdict.seed)
+    if failed.failure and verdict.failure and failed.failure.expected == verdict.failure.expected:
+        verdict, reported, plan = _minimize(session, item, test, verdict, failed)
+        if plan is not None:
+            _report(item, test, verdict, reported, plan)
+
+
+def _minimize(
+    session: SuiteSession, item: pytest.Function, test: Test, verdict: TestVerdict, failed: Outcome
+) -> tuple[TestVerdict, Outcome, Plan | None]:
+    """Return the verdict, outcome and plan of a smaller run, or else those of the failed run."""
+    search = functools.partial(session.shrinker.smaller, test, failed)
+    if (found := sweeps_of(item.config).unless_interrupted(item, search)) is None:
+        return verdict, failed, None
+    command = session.command(item, failed.seed, found.plan)
+    return _with_minimized_run(verdict, failed, found, command), found.outcome, found.plan
+
+
+def _report(
+    item: pytest.Function, test: Test, verdict: TestVerdict, reported: Outcome, plan: Plan | None
+) -> None:
+    """Attach a verdict with its run's state and output, and fail the test unless it passed."""
+    session, sweeps = suite_session(item.config), sweeps_of(item.config)
+    logs, states = run_logs(item.config), node_states(item.config)
     logs.attach_output(item, reported)
     reported = states.record(session.runner, test, reported, plan, verdict)
     verdict = msgspec.structs.replace(
@@ -92,9 +134,6 @@ def run_cluster_test(item: pytest.Function) -> None:
     if plan is not None:
         logs.record(item, reported, verdict.command, minimized=True)
     item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
-    attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
-    if any(outcome.trace.events for outcome in outcomes):
-        item.user_properties.append((SANDBOX, session.runner.sandbox()))
     if verdict.verdict is not Verdict.PASS:
         diagram = _write_diagrams(item, verdict, reported)
         log = logs.report_line(item, reported, minimized=plan is not None)

@@ -88,7 +88,12 @@ class FailureReports:
             report.longrepr = failure  # type: ignore[assignment]
         path = Path(report.nodeid.partition("::")[0])
         results = self._results.setdefault(path.parent.name, {})
-        results.setdefault((path.name, verdict.name), _Result(report, verdict, failure))
+        key = path.name, verdict.name
+        if key not in results or results[key].report is report:
+            results[key] = _Result(report, verdict, failure)
+
+    def pytest_minimized_report(self, report: pytest.TestReport) -> None:
+        self.pytest_runtest_logreport(report)
 
     @pytest.hookimpl(wrapper=True, tryfirst=True)
     def pytest_terminal_summary(

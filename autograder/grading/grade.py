@@ -21,6 +21,7 @@ from autograder.grading.validation import find_problems
 from autograder.project import metadata_path
 from autograder.shell import display_path
 from autograder.verdict import (
+    AFTER_LOOP,
     NEEDS_PROCESSES,
     NOT_RUN,
     PROPERTY,
@@ -49,7 +50,8 @@ class GradingRequest:
     figures: Path | None = None  # a directory for diagrams of the failures
     sandbox: str = BEST
     display_name: str | None = None  # the name of `root` in reports, if not its path
-    minimize: int = 0  # the number of failed tests to minimize
+    minimize: int = 0  # the number of searches for a smaller failing run
+    stops_at_loop: bool = False  # whether to skip the tests after an infinite loop
 
     def to_json(self) -> str:
         """Serialize the request for another process."""
@@ -71,6 +73,7 @@ class GradingRequest:
         options += ["--host", "process"] if CAN_FORK else []  # overrides PYTEST_ADDOPTS
         options += ["--clock", self.clock, "--sandbox", self.sandbox]
         options += ["--minimize", str(self.minimize)]
+        options += [] if self.stops_at_loop else ["--maxfail=0"]
         options += [] if self.seed is None else ["--seed", str(self.seed)]
         options += [] if self.seeds is None else ["--seeds", str(self.seeds)]
         options += [] if self.figures is None else ["--figures", str(self.figures)]
@@ -87,20 +90,24 @@ class GradingRequest:
 
 
 class VerdictCollector:
-    """A pytest plugin that collects verdicts, and the errors of tests that produced none."""
+    """A pytest plugin that collects verdicts, and the errors of tests that produced none.
 
-    def __init__(self, progress: Progress) -> None:
+    It calls `progress` once per verdict, and `revised` if a verdict's run is minimized later.
+    """
+
+    def __init__(self, progress: Progress, revised: Progress = lambda verdict: None) -> None:
+        self._revised = revised
         self._progress = progress
         self.verdicts: dict[tuple[str, str], TestVerdict] = {}
         self.errors: dict[str, str] = {}
         self.unavailable: set[str] = set()  # tests that this system cannot run
+        self.after_loop: set[str] = set()  # tests that were skipped after an infinite loop
         self.sandbox_levels: set[str] = set()
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         properties = dict(report.user_properties)
         data = properties.get(PROPERTY)
-        name = report.nodeid.rpartition("::")[2]
-        lab = Path(report.nodeid.partition("::")[0]).parent.name
+        lab, name = _lab_and_test(report)
         if data is not None and report.when == "call":
             verdict = msgspec.convert(data, TestVerdict)
             self.verdicts[lab, name] = verdict
@@ -109,8 +116,15 @@ class VerdictCollector:
             self._progress(verdict)
         elif skip_reason(report) == NEEDS_PROCESSES:
             self.unavailable.add(name)
+        elif skip_reason(report) == AFTER_LOOP:
+            self.after_loop.add(name)
         elif report.failed:
             self.errors[name] = str(report.longrepr)
+
+    def pytest_minimized_report(self, report: pytest.TestReport) -> None:
+        verdict = msgspec.convert(dict(report.user_properties)[PROPERTY], TestVerdict)
+        self.verdicts[_lab_and_test(report)] = verdict
+        self._revised(verdict)
 
     def decided(self, lab: str) -> dict[str, TestVerdict]:
         """Return one lab's verdicts by test name."""
@@ -126,6 +140,10 @@ class VerdictCollector:
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         if report.failed:
             self.errors[report.nodeid] = str(report.longrepr)
+
+
+def _lab_and_test(report: pytest.TestReport) -> tuple[str, str]:
+    return Path(report.nodeid.partition("::")[0]).parent.name, report.nodeid.rpartition("::")[2]
 
 
 def grade(order: GradingRequest, progress: Progress = lambda verdict: None) -> Grade:

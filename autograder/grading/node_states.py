@@ -76,7 +76,7 @@ class NodeStates:
         """
         if self._printed or self._stop:
             return with_states(runner, test, outcome, plan)
-        if outcome.verdict is not Verdict.FAIL or not outcome.trace.events or outcome.infinite_loop:
+        if outcome.verdict is not Verdict.FAIL or not outcome.trace.events or outcome.is_stuck:
             return outcome
         if runner.settings.clock != "virtual":
             return outcome
@@ -86,6 +86,8 @@ class NodeStates:
         cost = cost_of(replace(outcome, events=len(outcome.trace.events)))
         is_shown = verdict is None or self._leads_its_problem(verdict)
         seconds = self.seconds_left - (0 if is_shown else _RESERVED_SECONDS)
+        if verdict is not None and verdict.smaller:  # it replaces a report that may have had state
+            seconds = max(seconds, REPLAY_SECONDS / 2)
         if cost * _SLOWDOWN > seconds:
             return replace(outcome, states=States(notice=NOT_RECORDED))
         started = time.monotonic()

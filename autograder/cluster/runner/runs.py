@@ -46,6 +46,8 @@ WALL_LIMIT = 120.0  # real seconds
 EVENT_LIMIT = 2_000_000
 _SLOW_FAILURE = 2.0  # real seconds
 _LONG_FAILURE = 50_000  # events, which take about as long
+_LONG_UNSAFE = 10_000  # events; after a safety failure, another seed can only give a shorter report
+_STUCK = ("this loop never waits", "s outside the event loop")  # in the hosts' messages
 
 
 CLOCKS = {  # the clocks that each host supports, default first
@@ -155,6 +157,11 @@ class Outcome:
     def is_unsafe(self) -> bool:
         """Whether the run broke a safety rule."""
         return self.failure is not None and self.failure.kind is Kind.SAFETY
+
+    @property
+    def is_stuck(self) -> bool:
+        """Whether a node looped or blocked without end, which takes seconds to detect in every run."""
+        return self.infinite_loop or any(text in self.seen.partition("\n")[0] for text in _STUCK)
 
     def without_trace(self) -> Outcome:
         """Return a copy without the trace, history and evidence, to save memory."""
@@ -402,15 +409,13 @@ def _skips_other_seeds(outcome: Outcome) -> bool:
     """Return whether a run failed at a stub, or was too expensive to try the remaining seeds.
 
     Another seed could still reveal a safety failure, which may cap the score. So real time decides
-    only if the run has one already, has no verdict, or ended at a resource limit.
+    only if the run has no verdict.
     """
-    failure, is_slow = outcome.failure, outcome.real_seconds > _SLOW_FAILURE
-    if failure is None:
-        return outcome.verdict is not Verdict.PASS and is_slow
-    if failure.stub or outcome.events > _LONG_FAILURE:
-        return True
-    is_at_limit = failure.kind is Kind.ERROR and not failure.exception
-    return is_slow and (failure.kind is Kind.SAFETY or is_at_limit or outcome.infinite_loop)
+    if (failure := outcome.failure) is None:
+        return outcome.verdict is not Verdict.PASS and outcome.real_seconds > _SLOW_FAILURE
+    is_at_limit = failure.kind is Kind.ERROR and not (failure.exception or outcome.check_failed)
+    is_long = outcome.events > (_LONG_UNSAFE if outcome.is_unsafe else _LONG_FAILURE)
+    return bool(failure.stub) or is_at_limit or is_long or outcome.is_stuck
 
 
 def _variant_seed(seed: int, number: int) -> int:

@@ -6,7 +6,7 @@ from autograder.cluster.errors import ClusterError
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import Outcome, Runner, Test
-from autograder.cluster.shrinking.search import Candidate, Search, cost_of
+from autograder.cluster.shrinking.search import Candidate, Search, cost_of, rounds
 from autograder.verdict import Verdict
 
 CPU_BUDGET = 3.0  # estimated CPU seconds per test
@@ -15,30 +15,39 @@ SMALL_ENOUGH = 12  # a run with at most this many messages and operations is not
 
 
 class Shrinker:
-    """A minimizer of failing runs, which stops once it has minimized `tests` of them."""
+    """A minimizer of failing runs, which stops after `tests` searches, whether or not they succeed.
+
+    A run without random faults or rounds offers nothing to search, so it does not count.
+    """
 
     def __init__(self, runner: Runner, tests: int, seconds: float = CPU_BUDGET) -> None:
         self._runner = runner
-        self._left = tests
+        self.searches_left = tests
         self._seconds = seconds
 
     def smaller(self, test: Test, failed: Outcome) -> Candidate | None:
         """Return a minimized run for a failure, or None if there is none or the limit is reached."""
-        if not self._left or not self._worth_minimizing(failed):
+        if not self.would_search(failed):
             return None
+        first = self.attempt(test, failed, None)
+        if not first.plan.fates and not rounds(first.plan):
+            return None
+        self.searches_left -= 1
         smallest = Search(
-            lambda plan: self.attempt(test, failed, plan), failed, self._seconds
+            lambda plan: first if plan is None else self.attempt(test, failed, plan),
+            failed,
+            self._seconds,
         ).run()
-        if smallest is None or len(str(smallest.plan)) > MAX_PLAN_LENGTH:
-            return None
-        self._left -= 1
-        return smallest
+        return smallest if smallest and len(str(smallest.plan)) <= MAX_PLAN_LENGTH else None
 
-    def _worth_minimizing(self, failed: Outcome) -> bool:
-        """Return whether a run is a reproducible failure that is neither small nor too slow."""
+    def would_search(self, failed: Outcome) -> bool:
+        """Return whether a search is left, and a run is a failure that is neither small nor too slow."""
         size = failed.trace.count("send") + len(failed.history)
+        is_long = size > SMALL_ENOUGH or len(failed.trace.script) > 1
         repeats = failed.verdict is Verdict.FAIL and self._runner.settings.clock == "virtual"
-        return repeats and size > SMALL_ENOUGH and cost_of(failed) < self._seconds
+        if failed.is_stuck or (failed.failure and failed.failure.stub):
+            return False
+        return bool(self.searches_left) and repeats and is_long and cost_of(failed) < self._seconds
 
     def attempt(self, test: Test, failed: Outcome, plan: Plan | None) -> Candidate:
         """Rerun the test with the same seed and only the faults and rounds in the plan."""

@@ -107,11 +107,13 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             board.state = "running"
             screen.update(board)
         case Decided(verdict, message, output):
+            is_new = verdict.name not in board.verdicts
             board.verdicts[verdict.name] = verdict
+            board.outputs.pop(verdict.name, None)
             words[verdict.name] = message
             board.outputs |= {verdict.name: output} if output else {}
             board.help[verdict.name] = event.help
-            screen.update(board, verdict)
+            screen.update(board, verdict if is_new else None)
 
 
 class RunnerCrashed(Exception):

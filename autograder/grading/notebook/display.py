@@ -17,7 +17,7 @@ from autograder.report.render.html import document, render_prose
 from autograder.report.rule_status import rule_lines
 from autograder.report.summary import cause_suffix, describe_points, list_problems
 from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
-from autograder.verdict import LabVerdict, TestVerdict, Verdict
+from autograder.verdict import AFTER_LOOP, LabVerdict, TestVerdict, Verdict
 
 _FRAME_HEIGHT = 760  # of a diagram's frame, in pixels
 _COLORS = {  # for light and dark themes
@@ -91,6 +91,8 @@ class ResultsTable:
             parts.append(
                 f"{passed[False]} of {counted(len(self.optional), 'optional test')} passed"
             )
+        if self.state == "done" and (skipped := len(self.tests) - len(decided)):
+            parts.append(f"{counted(skipped, 'test')} {AFTER_LOOP}")
         text = f"{self.lab}: {'; '.join(parts)}"
         return text if self.state == "done" else f"{text}; {self.state}"
 
@@ -146,7 +148,8 @@ class ResultsTable:
                 render_prose(line(old.promise, MAX_SENTENCE)),
             ]
         elif decided is None:
-            cells += ["optional" if name in self.optional else f"/{points}", "", ""]
+            status = "not&nbsp;run" if self.state == "done" else ""
+            cells += ["optional" if name in self.optional else f"/{points}", status, ""]
         else:
             color = _COLORS[decided.verdict if decided.is_attempted else Verdict.UNKNOWN]
             cells.append(decided.score)

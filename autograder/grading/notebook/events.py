@@ -54,7 +54,10 @@ class Help(msgspec.Struct, frozen=True):
 
 
 class Decided(msgspec.Struct, frozen=True, tag=True):
-    """The test runner's message that a test finished. `said` is the failure message, or "" for a pass."""
+    """The test runner's message that a test finished. `said` is the failure message, or "" for a pass.
+
+    It is sent again if the failure is minimized later, and never for a test after an infinite loop.
+    """
 
     verdict: TestVerdict
     said: str

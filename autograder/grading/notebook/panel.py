@@ -61,7 +61,8 @@ class Panel(CellScreen):
         # Only a finished rerun clears a failure, because a pass on other seeds may be luck.
         is_rerun = self._run.request is self._failed
         if is_first or (table.state == "done" if is_rerun else failed):
-            self._failed = replace(self._run.request, part="", tests=tuple(failed))
+            skipped = [n for n in table.tests if table.state == "done" and n not in table.verdicts]
+            self._failed = replace(self._run.request, part="", tests=(*failed, *skipped))
         printed = [name for name in table.outputs if name not in failed]
         by_problem = (test.name for group in group_failures(table.failed) for test in group)
         names = dict.fromkeys([*by_problem, *failed, *printed])

@@ -131,6 +131,11 @@ class _Details:
         if output := dict(report.user_properties).get(OUTPUT_PROPERTY):
             self.outputs[report.nodeid.rpartition("::")[2]] = str(output)
 
+    @pytest.hookimpl(tryfirst=True)
+    def pytest_minimized_report(self, report: pytest.TestReport) -> None:
+        self.outputs.pop(report.nodeid.rpartition("::")[2], None)
+        self.pytest_runtest_logreport(report)
+
 
 def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     """Run the requested tests, writing each event to `out` as it happens."""
@@ -170,10 +175,13 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     points = {test.name: test.points for test in tests}
     is_whole = all(test.name in points for test in list_tests(lab))
     send(Planned(points, left_out, optional, lab.safety_cap, is_whole))
-    collector = VerdictCollector(send_verdict)
+    collector = VerdictCollector(send_verdict, revised=send_verdict)
     pytest.main([*pytest_arguments(checks), *node_ids(modules)], plugins=[collector, *plugins])
     for test in tests:
-        if (lab.name, test.name) not in collector.verdicts:
+        if (
+            lab.name,
+            test.name,
+        ) not in collector.verdicts and test.name not in collector.after_loop:
             send_verdict(undecided(test, collector.why(test.name)))
     send(Ended())
 
@@ -189,6 +197,7 @@ def pytest_arguments(checks: Checks) -> list[str]:
         figures=Path(checks.figures),
         display_name=checks.shown,
         minimize=1,
+        stops_at_loop=sys.platform != "emscripten",  # the book's pages stop by themselves
     )
     options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []
     options += [f"--pictures={checks.pictures}"] if checks.pictures else []

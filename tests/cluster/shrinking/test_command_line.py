@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import re
 import subprocess
@@ -76,13 +75,12 @@ def test_invalid_plan_options_are_rejected(options: tuple[str, ...], why: str) -
     assert why in run(f"solutions/exactly_once::{TEST}", *options)
 
 
-def test_grade_command_minimizes_more_than_two_failures(tmp_path: Path) -> None:
-    wrong = next(mutant for mutant in all_mutants() if str(mutant) == "kv/retry_without_maybe")
-    root, found = apply(wrong, SOLUTIONS, tmp_path / "root"), tmp_path / "verdict.json"
-    command = [sys.executable, "-m", "autograder", "grade", root, "--lab", "kv", "--seeds", "1"]
-    subprocess.run([*command, "--json", found], cwd=REPOSITORY, capture_output=True, timeout=120)
-    tests = json.loads(found.read_text(encoding="utf-8"))["labs"][0]["tests"]
-    assert sum(bool(test.get("smaller")) for test in tests) > 2
+@pytest.mark.parametrize("options", [[], ["--forked-workers=2"]], ids=str)
+def test_the_failure_that_is_shown_gets_the_search(root: Path, options: list[str]) -> None:
+    tests = (f"{root}/exactly_once::{name}" for name in ("test_late_answers", "test_slow_server"))
+    printed = run(*tests, "--seeds=1", "--host=inline", *options)
+    assert "Add -v for 1 more" in printed
+    assert re.search("test_slow_server .*--plan", report_lines(printed)["repeat"])
 
 
 @pytest.mark.parametrize(("table", "number"), [({}, "0"), ({"smaller": True}, "1")])
