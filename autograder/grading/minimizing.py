@@ -1,6 +1,6 @@
 """The pytest plugin that spends `--minimize` on the failures that a report shows in full.
 
-Those are known only after the last test. The plugin then runs a chosen test again, on its failing seed
+They are known only after the last test. The plugin then runs a chosen test again, on its failing seed
 and with a search, and passes the new report to `pytest_minimized_report`. Points never change.
 """
 
@@ -69,7 +69,7 @@ class DeferredSearches:
         return result
 
     def _candidates(self, session: pytest.Session) -> list[tuple[pytest.Item, TestVerdict]]:
-        """Return the failures to minimize, in order. A single search goes only to one that is shown."""
+        """Return the failures to minimize, in order. A single search goes only to a shown failure."""
         labs: dict[Path, list[TestVerdict]] = {}
         found = []
         for item in session.items:

@@ -37,6 +37,7 @@ from tests.bench import (
     store,
     transactions,
     word_count,
+    wrong_input,
 )
 from tests.bench.results import Row, build_table
 
@@ -50,6 +51,7 @@ BENCHMARKS: dict[str, Callable[[bool], list[Row]]] = {
     "crowd": crowd.measure,
     "grading": grading.measure,
     "grading-memory": grading_memory.measure,
+    "wrong-input": wrong_input.measure,
     "raft": raft.measure,
     "states": states.measure,
     "checkers": checkers.measure,
