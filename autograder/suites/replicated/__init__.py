@@ -6,6 +6,8 @@ from `group.py` perform them automatically while faults are injected.
 
 A server receives its Raft as a class, so that a test can substitute another. The suite also runs `Rsm`
 with a counter, because repeating a command changes neither of the lab's stores.
+
+Several tests end with random walks: `log_walk.py` varies the log, and `contracts.py` the calls.
 """
 
 MODULES = ("test_submit", "test_snapshots", "test_clerk", "test_groups", "test_once")
@@ -13,6 +15,7 @@ MODULES = ("test_submit", "test_snapshots", "test_clerk", "test_groups", "test_o
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
     "test_another_command_at_its_index",
+    "test_clerks_of_a_restarted_process",
     "test_deposed_and_elected_again",
     "test_deposed_server_does_not_know",
     "test_disk_is_full",
@@ -21,6 +24,7 @@ LONG = (
     "test_far_servers",
     "test_follower_does_nothing",
     "test_get_waits_for_its_entry",
+    "test_given_up",
     "test_group_of_one",
     "test_log_stays_short",
     "test_next_leader_knows_what_was_answered",
@@ -35,6 +39,7 @@ LONG = (
     "test_snapshot_knows_what_was_answered",
     "test_snapshot_stays_small",
     "test_snapshot_takes_the_place_of_all",
+    "test_tasks_share_a_clerk",
     "test_what_is_a_maybe",
     "test_whoever_leads_is_found",
 )

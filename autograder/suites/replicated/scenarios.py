@@ -25,7 +25,7 @@ from autograder.testing import cases
 
 _UNCOMMITTED = "its entry is not committed"
 _IN_ORDER = "that is its result if requests execute in order of arrival"
-_STREAM = 24  # requests
+_STREAM, _BACKLOG = 24, 300  # requests
 _WITHIN_TERM = {"a later term begins": False, "the leader steps down within its term": True}
 
 
@@ -223,7 +223,7 @@ async def leader_is_reelected(group: KVGroup) -> None:
         key = group.new_key()
         for args in (("put", key, "lost", 0), ("get", key)):
             lost = await group.send(*args)
-            await group.elect(group.leader, no_op=False)
+            await group.elect(group.leader, no_op=False, skip=args[0] == "put")
             new = await group.send("put", group.new_key(), "b", 0)
             if at_once:
                 await group.commit()
@@ -254,12 +254,22 @@ async def each_gets_its_result(group: KVGroup) -> None:
         await request.expect(*planned.allowed, because=_IN_ORDER)
 
 
+async def backlog_commits(group: KVGroup) -> None:
+    """Check that hundreds of requests can wait at once, and commit in one step."""
+    group.cluster.injected(f"{_BACKLOG} puts wait in the log")
+    puts = await group.send_together([("put", group.new_key(), "a", 0) for _ in range(_BACKLOG)])
+    await group.finish(*puts)
+    for put in puts:
+        await put.expect(OK, because="the server is the leader, and the key did not exist")
+
+
 async def rejections_change_nothing(group: KVGroup) -> None:
     """Check that a rejected put leaves the store unchanged, on the leader and on its successor."""
     key, absent = await create_key(group), group.new_key()
-    for version in (0, 2):
+    for version in (0, 2, -1):
         await group.expect(("put", key, "b", version), MISMATCH, because="the key has version 1")
-    await group.expect(("put", absent, "b", 1), MISSING, because="the key does not exist")
+    for version in (1, -1):
+        await group.expect(("put", absent, "b", version), MISSING, because="the key does not exist")
     for _ in range(2):
         await group.expect(("get", absent), MISSING, because="its only put was rejected")
         await group.expect(("get", key), ("a", 1), because="only its first put succeeded")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from abc import abstractmethod
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -14,7 +15,17 @@ from autograder.suites.replicated.diagnosis import diagnose_server
 from autograder.suites.replicated.harness import SERVER, clerk_request
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.fake_raft import FAKE_RAFT, Server
-from autograder.suites.support.requests import OK, Request, call
+from autograder.suites.support.final_checks import verify_at_end
+from autograder.suites.support.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    REPLY_LIMIT,
+    UNAVAILABLE,
+    Outcome,
+    Request,
+    call,
+)
 from autograder.suites.support.scripted_group import ScriptedGroup
 from autograder.testing import Cluster
 
@@ -31,6 +42,19 @@ class ServiceGroup(ScriptedGroup):
         names = tuple(f"n{n + 1}" for n in range(size))
         super().__init__(cluster, program, names, raft=FAKE_RAFT, max_log=max_log)
         cluster.trace.diagnoses.append(partial(diagnose_server, cluster))
+        self.max_log, self.size = max_log, size
+        self.padding = PADDING  # the value that `pad` writes
+
+    def describe(self, args: tuple[Any, ...]) -> str:
+        """Format a request that is about to be sent."""
+        return format_call(*args)
+
+    async def send_together(self, requests: list[tuple[Any, ...]]) -> list[Request]:
+        """Send requests that reach the leader in one step, in any order."""
+        async with self.cluster.one_step(self.leader.member):
+            sent = [self.request(self.leader, *args) for args in requests]
+            await asyncio.sleep(0.01)
+        return sent
 
     @abstractmethod
     async def pad(self) -> None:
@@ -51,7 +75,7 @@ class ServiceGroup(ScriptedGroup):
             self.check_log_size(self.leader)
         raise (req.SHORT_LOG if self.last > last else req.LEADER_SERVES).broken(
             f"{self.leader.id} submitted {self.last - last} entries for 50 large requests and took no "
-            f"snapshot; expected one whenever the log exceeds max_log = {MAX_LOG}",
+            f"snapshot; expected one whenever the log exceeds max_log = {self.max_log}",
             at_fault=self.leader.id,
             files=req.SERVER_FILES,
         )
@@ -60,13 +84,13 @@ class ServiceGroup(ScriptedGroup):
         """Require that the entries that a server has applied take at most twice `max_log`."""
         first, last = server.saved.last, server.applied or 0
         sizes = [entry.size for entry in self.log if first < entry.index <= last]
-        total = sum(sizes) - max((size for size in sizes if size > MAX_LOG), default=0)
-        if total > 2 * MAX_LOG:
+        total = sum(sizes) - max((size for size in sizes if size > self.max_log), default=0)
+        if total > 2 * self.max_log:
             start = f"its snapshot at index {first}" if first else "the start of its log"
             calls = ", ".join(str(each.last) for each in server.snapshots[-3:])
             raise req.SHORT_LOG.broken(
                 f"{server.id} has applied {len(sizes)} entries, {sum(sizes):,} bytes in total, since "
-                f"{start}; expected at most {2 * MAX_LOG:,} bytes, twice max_log\n"
+                f"{start}; expected at most {2 * self.max_log:,} bytes, twice max_log\n"
                 f"It is {'the leader' if server is self.leader else 'a follower'}, is at index {last}, "
                 f"and {f'last called `compact` with {calls}' if calls else 'has taken no snapshot'}.",
                 at_fault=server.id,
@@ -80,6 +104,21 @@ class KVGroup(ServiceGroup):
     def __init__(self, cluster: Cluster, max_log: int = 0, size: int = 3) -> None:
         super().__init__(cluster, SERVER, max_log, size)
         self._clients = self._paddings = 0
+        verify_at_end(cluster, self._verify)
+
+    async def _verify(self) -> None:
+        """Check that none of the last puts that got Unavailable has been executed since."""
+        puts = [each for each in self.cluster.history if each.name == "put"]
+        keys = [*dict.fromkeys(put.args[0] for put in puts if put.error == UNAVAILABLE)]
+        await asyncio.sleep(2 * REPLY_LIMIT * bool(keys))
+        for key in keys[-5:]:
+            allowed: dict[Outcome, None] = {MISSING: None}
+            for put in (each for each in puts if each.args[0] == key):
+                if put.returned is not None and put.error is None:
+                    allowed.clear()
+                if put.error not in (UNAVAILABLE, MISSING, MISMATCH):
+                    allowed[put.args[1], put.args[2] + 1] = None
+            await self.expect(("get", key), *allowed, because="its other puts were not executed")
 
     def request(self, server: Server, *args: Any) -> Request:
         """Send a request from a new client, and record it in the history."""
@@ -89,7 +128,7 @@ class KVGroup(ServiceGroup):
     async def pad(self) -> None:
         """Fill the log with one large put of the key "padding"."""
         because = f"the key has version {self._paddings}"
-        await self.expect(("put", "padding", PADDING, self._paddings), OK, because=because)
+        await self.expect(("put", "padding", self.padding, self._paddings), OK, because=because)
         self._paddings += 1
 
 
@@ -118,6 +157,11 @@ class OnceGroup(ServiceGroup):
         self._numbers[client] = last + 1 + min(last // 3, 5)
         return Operation(client, self._numbers[client], type, key, value)
 
+    def describe(self, args: tuple[Any, ...]) -> str:
+        """Format an operation that is about to be sent, with its client and its number."""
+        text = format_call(*(arg for arg in args[2:] if arg is not None))
+        return f"{'the duplicate of ' * (args in self._sent)}{args[0]}'s request {args[1]}, {text}"
+
     def request(self, server: Server, *args: Any) -> Request:
         """Send an operation from its client."""
         operation = Operation(*args)
@@ -125,10 +169,7 @@ class OnceGroup(ServiceGroup):
         if id not in self._clients:
             self._clients[id] = attach_client(self.cluster, id, "client")
         body = {field: value for field, value in operation._asdict().items() if value is not None}
-        text = format_call(*(arg for arg in operation[2:] if arg is not None))
-        name = f"{id}'s request {operation.number}, {text}, at {server.id}"
-        if operation in self._sent:
-            name = f"the duplicate of {name}"
+        name = f"{self.describe(args)}, at {server.id}"
         self._sent.add(operation)
         return Request(name, call(self._clients[id], server.id, body)).between(
             self.cluster, id, server.id
@@ -136,7 +177,7 @@ class OnceGroup(ServiceGroup):
 
     async def pad(self) -> None:
         """Fill the log with one large put of the key "padding"."""
-        await self.expect(self.operation("pat", "put", "padding", PADDING), OK)
+        await self.expect(self.operation("pat", "put", "padding", self.padding), OK)
 
     async def expect_value(self, key: str, value: str, because: str) -> None:
         """Read a key, which must have this value."""

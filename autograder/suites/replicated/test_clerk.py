@@ -5,16 +5,29 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 from functools import partial
+from random import Random
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
 from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.contracts import EXACT_CLERK, SHARED_CLERK, walk_clerks
 from autograder.suites.replicated.diagnosis import diagnose_clerk
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
 from autograder.suites.support.attempts import describe_attempts
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, Outcome, Request, invoke
+from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    Outcome,
+    Request,
+    RequestFailed,
+    invoke,
+)
 from autograder.suites.support.scripted_group import skip_time
-from autograder.testing import Cluster, Session, cases, enforces, points, rules
+from autograder.suites.support.versioned_clerk import is_harmless_maybe
+from autograder.suites.support.walks import Walk, action, run_walks
+from autograder.testing import Cluster, Session, cases, enforces, optional, points, rules
 
 CLERK = "replicated/clerk.py:Clerk"
 _FIND_LIMIT = 1.0  # seconds to find the leader if all servers reply
@@ -49,6 +62,7 @@ _KINDS = {
     "a put of an absent key": _ABSENT_PUT,
     "a get of an absent key": Kind(lambda new: ("get", new), MISSING),
 }
+_FAULTS = {f"an attempt {fault.value}": fault for fault in Attempt if fault is not Attempt.SUCCESS}
 
 
 async def _start_clerk(cluster: Cluster, size: int) -> tuple[FakeGroup, Session]:
@@ -56,7 +70,7 @@ async def _start_clerk(cluster: Cluster, size: int) -> tuple[FakeGroup, Session]
     group = FakeGroup(cluster, size)
     cluster.trace.diagnoses.append(partial(diagnose_clerk, group))
     [clerk] = await cluster.clients(1, CLERK, servers=group.servers)
-    await invoke(clerk, "put", "x", "a", 0).expect(OK, within=_FIND_LIMIT)
+    await _expect(group, clerk, invoke(clerk, "put", "x", "a", 0), _PUT, _FIND_LIMIT)
     return group, clerk
 
 
@@ -69,10 +83,88 @@ async def begin(group: FakeGroup, clerk: Session, kind: Kind) -> Request:
 async def run(group: FakeGroup, clerk: Session, kind: Kind, seconds: float) -> None:
     """Run an operation, which must end with `kind.outcome` within `seconds`.
 
-    Use it only where a failed attempt cannot have been executed, so that `Maybe` is never correct.
+    Use it only where a failed attempt cannot have been executed.
     """
-    operation = await begin(group, clerk, kind)
-    await operation.expect(kind.outcome, because="that is its result at the leader", within=seconds)
+    await _expect(group, clerk, await begin(group, clerk, kind), kind, seconds)
+
+
+async def _expect(
+    group: FakeGroup, clerk: Session, operation: Request, kind: Kind, seconds: float
+) -> None:
+    """Require the leader's result, or a needless `Maybe`, which only `test_what_is_a_maybe` rejects."""
+    try:
+        await operation.expect(
+            kind.outcome, because="that is its result at the leader", within=seconds
+        )
+    except RequestFailed:
+        if not is_harmless_maybe(group.cluster, clerk.last):
+            raise
+
+
+async def _run_in_one_request(group: FakeGroup, clerk: Session, kind: Kind) -> None:
+    operation, earlier = await begin(group, clerk, kind), len(group.attempts)
+    await _expect(group, clerk, operation, kind, _FIND_LIMIT)
+    if (sent := len(group.attempts) - earlier) > 1:
+        raise operation.failure(
+            f"took {sent} requests; expected one, because {group.leader} had replied to the "
+            "previous operation and is still the leader\n"
+            + describe_attempts(group.cluster, clerk.last),
+            req.REMEMBERS_LEADER,
+        )
+
+
+class _SearchWalk(Walk):
+    """Elections, silent servers and idle times, none of which may slow down a later search."""
+
+    def __init__(self, group: FakeGroup, clerk: Session) -> None:
+        super().__init__(group.cluster)
+        self._group, self._clerk = group, clerk
+
+    @action(3, always=True)
+    async def elect(self, random: Random) -> None:
+        group = self._group
+        silent = sorted(group.silent)
+        group.leader = random.choice(random.choice((group.servers, silent or group.servers)))
+        group.silent = set()
+        self.log(f"{group.leader} is the leader, and all servers reply")
+        await self._call(random, _FIND_LIMIT)
+
+    @action(3)
+    async def silence(self, random: Random) -> None:
+        group = self._group
+        group.silent = {group.leader or "", random.choice(group.servers)}
+        group.leader = random.choice([id for id in group.servers if id not in group.silent])
+        self.log(f"{group.leader} is the leader, with {' and '.join(sorted(group.silent))} silent")
+        await self._call(random, FAILOVER_LIMIT)
+
+    @action(1.5)
+    async def lose_leader(self, random: Random) -> None:
+        group, seconds = self._group, random.choice((0.3, 2, 20, 60)) * random.uniform(0.5, 1)
+        silent = random.sample(group.servers, random.choice((1, 5)))
+        group.leader, group.silent = None, {*silent}
+        self.log(
+            f"a get finds no leader for {seconds:.1f} s, with {', '.join(sorted(silent))} silent"
+        )
+        operation = await begin(group, self._clerk, GET)
+        await operation.ends_within(seconds)
+        await operation.expect_pending("there is no leader")
+        group.leader, group.silent = random.choice(group.servers), set()
+        self.log(f"{group.leader} is elected, and all servers reply")
+        await _expect(group, self._clerk, operation, GET, _RECOVERY_LIMIT)
+        await random.choice((self.elect, self.silence, self.silence))(random)
+
+    @action()
+    async def idle(self, random: Random) -> None:
+        self.log(f"{(seconds := random.choice((1, 6, 70)))} s pass")
+        await skip_time(self.cluster, seconds, self._clerk.member)
+
+    async def verify(self) -> None:
+        self.cluster.allow(self.cluster.now + 2 * _MAX_OUTAGE)  # for the next walk
+
+    async def _call(self, random: Random, seconds: float) -> None:
+        name, kind = random.choice([*_KINDS.items()][:2])
+        self.log(f"{self._clerk.id} calls {name}")
+        await run(self._group, self._clerk, kind, seconds)
 
 
 @points(4)
@@ -85,17 +177,18 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
             group.leader = leader
             await run(group, clerk, kind, _FIND_LIMIT)
             for following in (GET, _STALE_PUT):
-                operation, earlier = await begin(group, clerk, following), len(group.attempts)
-                await operation.expect(
-                    following.outcome, because="that is its result at the leader"
-                )
-                if (sent := len(group.attempts) - earlier) != 1:
-                    raise operation.failure(
-                        f"took {sent} requests; expected one, because {leader} had replied to the "
-                        "previous operation and is still the leader\n"
-                        + describe_attempts(cluster, clerk.last),
-                        req.REMEMBERS_LEADER,
-                    )
+                await _run_in_one_request(group, clerk, following)
+    for fault in cases(cluster, _FAULTS):
+        group.outcomes = [fault]
+        await run(group, clerk, GET, _DEFAULT_LIMIT)
+        for kind in 5 * [*_KINDS.values()]:
+            await _run_in_one_request(group, clerk, kind)
+    for seconds in cases(cluster, {"after five idle minutes": _PAUSE_TIME}):
+        for leader in group.servers[1:3]:
+            group.leader = leader
+            await run(group, clerk, GET, _DEFAULT_LIMIT)
+            await skip_time(cluster, seconds, clerk.member)
+            await _run_in_one_request(group, clerk, GET)
 
 
 @points(3)
@@ -111,6 +204,8 @@ async def test_silent_servers_are_left(cluster: Cluster) -> None:
                 at = (at + distance) % 5
                 group.leader = servers[at]
                 await run(group, clerk, kind, FAILOVER_LIMIT)
+    if cluster.engine.virtual:
+        await run_walks(cluster, lambda _: _SearchWalk(group, clerk), walks=12, steps=8)
 
 
 @points(5)
@@ -118,15 +213,12 @@ async def test_silent_servers_are_left(cluster: Cluster) -> None:
 async def test_what_is_a_maybe(cluster: Cluster) -> None:
     """A rejected put raises Maybe if and only if an earlier attempt may have been executed."""
     group, clerk = await _start_clerk(cluster, 3)
-    faults = {
-        f"an attempt {fault.value}": fault for fault in Attempt if fault is not Attempt.SUCCESS
-    }
     rejections = {
         "no other fault": (0, 0),
         "one Unavailable before it": (1, 0),
         "four Unavailable after it": (0, 4),
     }
-    for fault in cases(cluster, faults):
+    for fault in cases(cluster, _FAULTS):
         for before, after in cases(cluster, rejections):
             for kind in cases(cluster, _KINDS):
                 await asyncio.sleep(_IN_FLIGHT)
@@ -140,6 +232,15 @@ async def test_what_is_a_maybe(cluster: Cluster) -> None:
                 operation = await begin(group, clerk, _STALE_PUT)
                 because = "the failed attempt belonged to the previous operation"
                 await operation.expect(MISMATCH, because=because, within=_DEFAULT_LIMIT)
+    await walk_clerks(cluster, CLERK, EXACT_CLERK, walks=24)
+
+
+@optional
+@needs_virtual_time
+@enforces(7, 8)
+async def test_tasks_share_a_clerk(cluster: Cluster) -> None:
+    """Each call reports its own outcome, even if calls on one clerk overlap or are canceled."""
+    await walk_clerks(cluster, CLERK, SHARED_CLERK, walks=12)
 
 
 def _outcomes(kind: Kind, fault: Attempt) -> list[Outcome]:
@@ -173,9 +274,7 @@ async def test_nobody_leads_for_long(cluster: Cluster) -> None:
         await asyncio.sleep(0.5)
         await operation.expect_pending("there is no leader")
         group.elect(group.servers)
-        await operation.expect(
-            kind.outcome, because="that is its result at the leader", within=_DEFAULT_LIMIT
-        )
+        await _expect(group, clerk, operation, kind, _DEFAULT_LIMIT)
     [clerk] = await cluster.clients(1, CLERK, servers=group.servers[:3])
     await _run_during_outage(group, clerk, _PUT, group.servers[:3], 3 * _ROUNDS)
 
@@ -209,9 +308,7 @@ async def _run_during_outage(
         f"a leader is elected after {group.cluster.now - began:.0f} s without one"
     )
     group.elect(servers)
-    await operation.expect(
-        kind.outcome, because="that is its result at the leader", within=_RECOVERY_LIMIT
-    )
+    await _expect(group, clerk, operation, kind, _RECOVERY_LIMIT)
 
 
 @points(2)
@@ -220,7 +317,7 @@ async def test_far_servers(cluster: Cluster) -> None:
     """A clerk completes its operations when each message takes half a second."""
     group, clerk = await _start_clerk(cluster, 3)
     group.is_far = True
-    with cluster.network.rule(rules.delay(0.4, 0.5)):
+    with cluster.network.rule(rules.delay(0.499, 0.5)):
         for leader in cluster.random.sample(group.servers, 3):
             group.leader = leader
             await run(group, clerk, GET, _DEFAULT_LIMIT)

@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
+from itertools import count
 
 from autograder.checkers import VersionedStore
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.diagnosis import slow_puts
 from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
-from autograder.suites.replicated.services import MAX_LOG
+from autograder.suites.replicated.services import MAX_LOG, PADDING
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
+from autograder.suites.support.own_group import OwnGroup
 from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import Clerk
 from autograder.testing import Cluster, assert_linearizable, enforces, fallback, optional, points
 
 INVARIANTS = "What must always hold"
+FIRST_LIMIT = 15.0  # seconds for an operation before any fault
 _MIN_THROUGHPUT = 100  # sequential puts per second that one clerk must achieve
 
 
@@ -43,10 +48,10 @@ async def split(shop: Workload) -> None:
         await asyncio.sleep(cluster.random.uniform(0, 0.3))
 
 
-async def cut_power(shop: Workload) -> None:
-    """Cut the power of all servers at once and restart them, three times."""
+async def cut_power(shop: Workload, times: int = 3) -> None:
+    """Cut the power of all servers at once and restart them, several times."""
     group, cluster = shop.group, shop.group.cluster
-    for _ in cluster.rounds(3):
+    for _ in cluster.rounds(times):
         await group.settle()
         await asyncio.sleep(cluster.random.uniform(0.5, 1.5))
         with shop.fault():
@@ -56,15 +61,36 @@ async def cut_power(shop: Workload) -> None:
 
 
 async def all_faults(shop: Workload) -> None:
-    """Inject partitions, then leader crashes, and then power losses."""
+    """Inject partitions, then leader crashes, and then a power loss."""
     await split(shop)
     await crash_leaders(shop)
-    await cut_power(shop)
+    await cut_power(shop, times=1)
 
 
-def _check_history(workload: Workload) -> None:
+async def _start_clients(group: Group, clerks: int, readers: int = 0) -> Workload:
+    """Start a workload, whose final state and history are checked when the test ends."""
+    cluster = group.cluster
+    workload = await start_workload(group, clerks, readers)
+    clerk = _first_clerk(group)
+    if not isinstance(group, OwnGroup):  # so that a store that never works fails quickly
+        clerk.timeout = FIRST_LIMIT
+        await clerk.get("x")
+        await clerk.put("x", "first", 0)
+    verify_at_end(cluster, partial(_verify, workload))
+    return workload
+
+
+def _first_clerk(group: Group) -> Clerk:
+    return group.clerk(group.cluster.sessions[0])
+
+
+async def _verify(workload: Workload) -> None:
+    group = workload.group
+    for key in "xyz":
+        await _first_clerk(group).get(key)
+    group.cluster.trace.script.clear()  # the history's flaw may be anywhere in the run
     with req.LINEARIZABLE.checking():
-        assert_linearizable(workload.group.cluster.history, VersionedStore)
+        assert_linearizable(group.cluster.history, VersionedStore)
     workload.must_overlap_faults()
 
 
@@ -72,27 +98,27 @@ def _check_history(workload: Workload) -> None:
 @enforces(section=INVARIANTS)
 async def test_leaders_are_killed(cluster: Cluster) -> None:
     """The store stays linearizable while one leader after another crashes."""
-    workload = await start_workload(await start_group(cluster, 3), 5)
+    workload = await _start_clients(await start_group(cluster, 3), 5)
     await workload.run_during(crash_leaders(workload))
-    _check_history(workload)
 
 
 @points(4)
 @enforces(section=INVARIANTS)
 async def test_leaders_of_minorities(cluster: Cluster) -> None:
     """The store stays linearizable while leaders are partitioned into a minority."""
-    workload = await start_workload(await start_group(cluster, 5), 5, readers=3)
+    workload = await _start_clients(await start_group(cluster, 5), 5, readers=3)
     await workload.run_during(split(workload))
-    _check_history(workload)
 
 
 @points(4)
 @enforces(section=INVARIANTS)
 async def test_all_are_killed(cluster: Cluster) -> None:
     """No result that a client has received is lost when all servers lose power at once."""
-    workload = await start_workload(await start_group(cluster, 5, MAX_LOG), 5)
+    workload = await _start_clients(await start_group(cluster, 5, MAX_LOG), 5)
     await workload.run_during(cut_power(workload))
-    _check_history(workload)
+    if isinstance(group := workload.group, OwnGroup):
+        clerk, versions = _first_clerk(group), count()
+        await group.check_snapshots(lambda: clerk.put("padding", PADDING, next(versions)))
 
 
 @points(4)
@@ -101,10 +127,9 @@ async def test_everything_at_once(cluster: Cluster) -> None:
     """The store stays linearizable under lost and delayed messages, crashes, partitions and snapshots."""
     group = await start_group(cluster, 5, MAX_LOG)
     group.operation_limit = LOSSY_OPERATION_LIMIT
-    workload = await start_workload(group, 12)
+    workload = await _start_clients(group, 8)
     end_after_stall(cluster, cluster.network.unreliable().remove, LOSSY_OPERATION_LIMIT)
     await workload.run_during(all_faults(workload))
-    _check_history(workload)
 
 
 async def _run_on_fake_raft(cluster: Cluster) -> None:
@@ -129,11 +154,10 @@ async def test_own_raft_without_fallback(cluster: Cluster) -> None:
 
 
 async def _check_under_crashes(group: Group) -> None:
-    """Crash successive leaders and then all servers under a workload, and check the history."""
-    workload = await start_workload(group, 3)
+    """Crash successive leaders and then all servers under a workload."""
+    workload = await _start_clients(group, 3)
     await workload.run_during(crash_leaders(workload))
-    await workload.run_during(cut_power(workload))
-    _check_history(workload)
+    await workload.run_during(cut_power(workload, times=2))
 
 
 @points(1)
@@ -143,7 +167,8 @@ async def test_pace(cluster: Cluster) -> None:
     group = await start_group(cluster, 3)
     await group.wait_for_leader()
     [session] = await cluster.clients(1, CLERK, servers=group.names)
-    clerk = Clerk(cluster, session)
+    clerk = Clerk(cluster, session, tolerates_maybe=True)
+    clerk.timeout = FIRST_LIMIT
     await clerk.must_put("x", "v", 0)
     begin = cluster.now
     for n in range(_MIN_THROUGHPUT):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 from itertools import count
@@ -9,6 +10,7 @@ from pathlib import Path
 
 from autograder.checkers import KeyValue
 from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.contracts import ONCE_CLERK, walk_clerks
 from autograder.suites.replicated.group import start_group
 from autograder.suites.replicated.services import (
     MAX_LOG,
@@ -17,11 +19,13 @@ from autograder.suites.replicated.services import (
     Operation,
     start_once,
 )
-from autograder.suites.replicated.test_groups import all_faults
+from autograder.suites.replicated.store_walks import walk_servers
+from autograder.suites.replicated.test_groups import FIRST_LIMIT, all_faults
 from autograder.suites.support.appends import check_appends, unique
 from autograder.suites.support.endpoints import error_body, send_reply
-from autograder.suites.support.group import Workload
-from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.group import Group, Workload
+from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
+from autograder.suites.support.pauses import pause_points
 from autograder.suites.support.requests import (
     DEPOSED,
     OK,
@@ -36,9 +40,10 @@ from autograder.suites.support.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
     Transition,
-    fail_over_to_laggard,
+    install_snapshot,
     pause,
 )
+from autograder.suites.support.scripts import log_step
 from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import (
     Cluster,
@@ -54,7 +59,7 @@ CLERK = "replicated/once.py:OnceClerk"
 _CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
 _OPERATION_LIMIT = 10.0  # seconds for an operation of a clerk
 _LIMIT_UNDER_FAULTS = 300.0  # the same while servers crash and messages are lost
-_OTHER_CLIENTS = 150  # clients that write between a request and its duplicate
+_OTHER_CLIENTS = 1_100  # clients that write between a request and its duplicate
 _UNUSUAL_STRING = ' "a":b,\n'
 _WRITES = {"an append": "append", "a put": "put"}
 _INVARIANTS = "What must always hold"
@@ -113,10 +118,11 @@ async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> 
         await group.expect_value("old", "a", "its only append must be executed once")
 
 
-async def _write_from_many_clients(group: OnceGroup) -> None:
+async def _write_from_many_clients(group: OnceGroup, number: int = _OTHER_CLIENTS) -> None:
     """Execute one put from each of many new clients."""
-    puts = [group.operation(f"guest{n}", "put", "guests", "") for n in range(_OTHER_CLIENTS)]
-    await group.finish(*[await group.send(*put) for put in puts])
+    puts = [group.operation(f"guest{n}", "put", "guests", "") for n in range(number)]
+    for first in range(0, len(puts), 50):
+        await group.finish(*await group.send_together([*puts[first : first + 50]]))
 
 
 @points(3)
@@ -127,7 +133,7 @@ async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
     group = await start_once(cluster)
     later: dict[str, Transition] = {
         "half an hour later": pause,
-        f"after {_OTHER_CLIENTS} other clients": lambda _: _write_from_many_clients(group),
+        f"after {_OTHER_CLIENTS:,} other clients": lambda _: _write_from_many_clients(group),
     }
     await _check_duplicates(group, LOG_STATES | later)
 
@@ -137,7 +143,19 @@ async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
 @enforces(section=_INVARIANTS)
 async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
     """The snapshot includes the deduplication table."""
-    await _check_duplicates(await start_once(cluster, MAX_LOG), SNAPSHOT_STATES)
+    group = await start_once(cluster, MAX_LOG)
+    await _check_duplicates(group, SNAPSHOT_STATES)
+    await walk_servers(group, 14)
+    for size in cases(cluster, {"the table has 300 more clients, and a large reply": 70_000}):
+        early = group.operation("early", "append", "large", "a")
+        await group.expect(early, "", because=_IN_ORDER)
+        await _write_from_many_clients(group, 300)
+        await group.expect(group.operation("late", "put", "large", size * "v"), OK)
+        late = group.operation("late", "append", "large", "b")
+        await group.expect(late, size * "v", because=_IN_ORDER)
+        await install_snapshot(group)
+        await group.expect(early, "", because=_SAME_REPLY)
+        await group.expect(late, size * "v", because=_SAME_REPLY)
 
 
 # Each schedule executes `write` once and then `other`, and returns the attempts that await a reply.
@@ -184,41 +202,11 @@ async def _first_fails(group: OnceGroup, write: Operation, other: Operation) -> 
     return [retry]
 
 
-async def _first_is_kept(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
-    first = await group.send(*write)
-    group.replicate()
-    await fail_over_to_laggard(group)
-    between, retry = await group.send(*other), await group.send(*write)
-    await group.finish(between, retry)
-    await first.outcome()
-    return [retry]
-
-
-async def _first_is_rejected(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
-    follower = await group.follower()
-    await group.request(follower, *write).expect_error(because="it is not the leader")
-    await group.elect(follower)
-    retry = await group.do(*write)
-    await group.do(*other)
-    return [retry]
-
-
-async def _overtaken(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
-    first = await group.do(*write)
-    following = group.operation(write.client, "append", group.new_key(), "z")
-    await group.finish(*[await group.send(*operation) for operation in (other, following, write)])
-    await group.expect(following, "", because=_SAME_REPLY)
-    return [first]
-
-
 _SCHEDULES: dict[str, Schedule] = {
     "both attempts wait in the log": _both_in_the_log,
     "both attempts arrive together": _in_one_step,
     "the first attempt's entry is lost": _first_is_lost,
     "the first attempt ends with an error": _first_fails,
-    "the first attempt's entry commits under the next leader": _first_is_kept,
-    "the first attempt reaches a follower": _first_is_rejected,
-    "the duplicate follows its client's next request in the log": _overtaken,
 }
 
 
@@ -239,6 +227,7 @@ async def test_duplicates_in_flight(cluster: Cluster) -> None:
             await attempts[-1].expect(reply, because="the key held 'a' before it")
             because = f"the value 'a' was followed by ann's {type} of 'b' and bob's append of 'c'"
             await group.expect_value(key, value, because)
+    await walk_servers(group, 14, exact_reads=True)
 
 
 @points(1)
@@ -270,6 +259,27 @@ async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
                 "a" if type == "append" else OK, because=_IN_ORDER, within=_OPERATION_LIMIT
             )
             await _expect(other, ("get", key), f"{before}c")
+    await _pause_a_clerk(group, other)
+    await group.crash(*group.servers)  # their timers would run through the walks' long waits
+    await walk_clerks(cluster, CLERK, ONCE_CLERK, walks=20)
+
+
+async def _pause_a_clerk(group: Group, other: Session) -> None:
+    """Pause an append at each of its messages, while another one completes under a new leader."""
+    cluster = group.cluster
+    [slow] = await cluster.clients(1, CLERK, servers=group.names)
+    for point in pause_points(cluster, limit=6):
+        key = f"y{point.number}"
+        append = invoke(slow, "append", key, "a")
+        log_step(cluster, f"{append.name} begins")
+        async with point.paused(slow.member.id, append.task, _OPERATION_LIMIT):
+            with group.split_off(await group.wait_for_leader()):
+                await asyncio.sleep(2.0)
+            second = invoke(other, "append", key, "b")
+            log_step(cluster, f"{second.name} runs under a new leader")
+            is_second = await second.expect("", "a", within=_OPERATION_LIMIT) == "a"
+        await append.expect("" if is_second else "b", because=_IN_ORDER, within=_OPERATION_LIMIT)
+        await _expect(other, ("get", key), "ab" if is_second else "ba")
 
 
 async def _expect(clerk: Session, args: tuple[str, ...], outcome: Outcome) -> None:
@@ -328,9 +338,12 @@ async def test_each_append_is_done_once(cluster: Cluster) -> None:
     """Each append is executed exactly once, despite crashes, partitions and snapshots."""
     group = await start_group(cluster, 5, MAX_LOG, ONCE_SERVER)
     clerks = await cluster.clients(5, CLERK, servers=group.names)
+    if not uses_own_layers(cluster):  # so that a store that never works fails quickly
+        await invoke(clerks[0], "append", "first", "a").outcome(FIRST_LIMIT)
     workload = Workload(group, [partial(_append, clerk, count()) for clerk in clerks])
     end_after_stall(cluster, cluster.network.unreliable().remove, _LIMIT_UNDER_FAULTS)
-    await workload.run_during(all_faults(workload))
+    with cluster.network.hold(partial(_has_type, "append_ok"), limit=2):  # on any network profile
+        await workload.run_during(all_faults(workload))
     value = await _value_of(clerks[0], "get", "x")
     with req.OPERATION_ONCE.checking():
         check_appends(cluster.history, "x", value)

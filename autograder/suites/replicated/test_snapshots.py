@@ -11,6 +11,7 @@ from autograder.suites.replicated.counting import check_counter
 from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
 from autograder.suites.replicated.scenarios import SCENARIOS, create_key
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
+from autograder.suites.replicated.store_walks import walk_servers
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, REPLY_LIMIT, Request
 from autograder.suites.support.scripted_group import (
     LOG_STATES,
@@ -32,10 +33,7 @@ _MAIN_STATES = {
 }
 
 
-@points(4)
-@enforces(6)
-async def test_log_stays_short(cluster: Cluster) -> None:
-    """A server takes a snapshot when its log exceeds `max_log` bytes, but not after every command."""
+async def _check_log_sizes(cluster: Cluster) -> None:
     group = await start_kv(cluster, MAX_LOG)
     await group.add_server()
     await _fill_log(group, [("put", "small", f"v{n}", n) for n in range(70)])
@@ -51,6 +49,33 @@ async def test_log_stays_short(cluster: Cluster) -> None:
         await enter(group)
         key = group.new_key()
         await _fill_log(group, [("put", key, 150 * "v", n) for n in range(13)])
+
+
+async def _walk_with_short_logs(cluster: Cluster) -> None:
+    group = await start_kv(cluster, MAX_LOG // 2)
+    await walk_servers(group, 6, short_logs=True)
+    loads = {
+        "sixty puts wait in the log": [20] * 60,
+        "the store is large": [70_000, *[200] * 11],
+        "each put exceeds max_log": [1_200] * 4,
+    }
+    for sizes in cases(cluster, loads):
+        puts = await group.send_together([("put", group.new_key(), n * "v", 0) for n in sizes])
+        for _ in range(4):
+            await group.commit(len(sizes) // 4)
+            group.check_log_size(group.leader)
+        await group.finish(*puts)
+        await group.take_snapshot()
+
+
+@points(4)
+@enforces(6)
+@variants(check={"steady requests": _check_log_sizes, "random requests": _walk_with_short_logs})
+async def test_log_stays_short(
+    cluster: Cluster, check: Callable[[Cluster], Awaitable[None]]
+) -> None:
+    """A server takes a snapshot when its log exceeds `max_log` bytes, but not after every command."""
+    await check(cluster)
 
 
 async def _fill_log(group: KVGroup, requests: Sequence[tuple[object, ...]]) -> None:
@@ -198,17 +223,34 @@ async def test_snapshot_takes_the_place_of_all(cluster: Cluster) -> None:
         await group.expect(("get", own), MISSING, because=because)
         await group.pad()
     await run_races(group, SNAPSHOT_RACES)
+    await _entry_follows_the_snapshot(group)
+
+
+async def _entry_follows_the_snapshot(group: KVGroup) -> None:
+    """Check that a waiting put beyond an installed snapshot is not reported as unexecuted."""
+    behind = group.leader
+    await group.send("put", group.new_key(), 3 * PADDING, 0)
+    put = await group.send("put", group.new_key(), "a", 0)
+    group.replicate()
+    await group.elect(await group.follower(), announce=False)
+    await group.catch_up(group.leader)
+    saved = group.leader.saved
+    restore = [("restore", *saved)] if saved.last > (behind.applied or 0) else []
+    await behind.order(("follow", group.term), *restore)
+    await put.expect_error(because="its entry has committed", definite=put.index is None)
 
 
 @points(2)
 @enforces(1, 2, 3, 4, 5)
-async def test_rules_hold_after_snapshots(cluster: Cluster) -> None:
+@variants(size={"a group of three": 3, "a group of one": 1})
+async def test_rules_hold_after_snapshots(cluster: Cluster, size: int) -> None:
     """A server that has taken, restored or installed a snapshot replies as a fresh one does."""
-    group = await start_kv(cluster, MAX_LOG)
-    for enter in cases(cluster, _MAIN_STATES):
+    group = await start_kv(cluster, MAX_LOG, size)
+    if size > 1:
         for scenario in cases(cluster, SCENARIOS):
-            await enter(group)
+            await install_snapshot(group)
             await scenario(group)
+    await walk_servers(group, 8 * size)
 
 
 @points(2)
@@ -222,6 +264,21 @@ async def test_disk_is_full(cluster: Cluster) -> None:
         await _disk_full_for_commands(group)
     for outage in cases(cluster, {"the disk is full for a long time": 3 * RETRY_LIMIT}):
         await _disk_full_for_snapshots(group, outage)
+    await _disk_full_at_a_follower(group)
+
+
+async def _disk_full_at_a_follower(group: KVGroup) -> None:
+    follower = await group.follower()
+    await follower.order(("follow", group.term), ("fill", True))
+    for _ in range(6):
+        await group.do("get", PADDING)
+    await group.catch_up(follower)
+    await follower.order(("fill", False))
+    for _ in range(11):
+        await asyncio.sleep(RETRY_LIMIT / 10)
+        await group.do("get", "x")
+        await group.catch_up(follower)
+    group.check_log_size(follower)
 
 
 async def _disk_full_for_snapshots(group: KVGroup, outage: float = 0.0) -> None:

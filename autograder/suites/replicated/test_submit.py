@@ -6,9 +6,11 @@ The test controls the log. Most tests run the `scenarios` in every state that ne
 from __future__ import annotations
 
 from autograder.suites.replicated import scenarios
+from autograder.suites.replicated.contracts import check_store_contract
 from autograder.suites.replicated.races import LOG_RACES, run_races
 from autograder.suites.replicated.scenarios import Scenario
 from autograder.suites.replicated.services import KVGroup, start_kv
+from autograder.suites.replicated.store_walks import walk_servers
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, UNAVAILABLE
 from autograder.suites.support.scripted_group import LOG_STATES
 from autograder.testing import Cluster, cases, enforces, points
@@ -88,13 +90,17 @@ async def test_each_gets_its_own_answer(cluster: Cluster) -> None:
     """Each waiting client gets the result of its own command, even if another client sent an equal one."""
     group = await start_kv(cluster)
     await _in_every_state(group, scenarios.each_gets_its_result, scenarios.puts_wait)
+    await walk_servers(group, 10, exact_reads=True)
+    await scenarios.backlog_commits(group)
 
 
 @points(3)
 @enforces(5)
 async def test_refusals_are_answers(cluster: Cluster) -> None:
     """A put that the store rejects is rejected on every server, and all servers keep running."""
-    await _in_every_state(await start_kv(cluster), scenarios.rejections_change_nothing)
+    group = await start_kv(cluster)
+    await _in_every_state(group, scenarios.rejections_change_nothing)
+    await check_store_contract(group, exact_errors=True)
 
 
 @points(2)
@@ -109,9 +115,13 @@ async def test_group_of_one(cluster: Cluster) -> None:
     await group.request(server, "get", "x").expect(("a", 1), because=because)
     log = [*server.appended]
     await group.restart()
-    await server.order(*(("find", *entry.applied[1:]) for entry in log), ("lead", 2, len(log)))
+    group.term = 2
+    await server.order(
+        *(("find", *entry.applied[1:]) for entry in log), ("lead", group.term, len(log))
+    )
     await group.request(server, "get", "x").expect(
         ("a", 1), because="Raft applies the older entries and then this one during `submit`"
     )
     for planned in scenarios.every_kind("x", "y"):
         await group.request(server, *planned.args).expect(*planned.allowed)
+    await check_store_contract(group)

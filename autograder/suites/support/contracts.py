@@ -19,8 +19,9 @@ from autograder.suites.support.own_layers import BrokenContract
 from autograder.testing import Cluster, Event, Violation
 
 _LATE = 0.2  # seconds; far more than a commit may take without faults
-# The requirements that `own_group.py` cites for a stalled group.
+# The requirements that `own_group.py` cites.
 ELECTS_LEADER, COMMITS, LATENCY = raft.ELECTS_LEADER, raft.COMMITS, raft.LATENCY
+LOG_SIZE, SENDS_SNAPSHOT = raft.LOG_SIZE, raft.SENDS_SNAPSHOT
 _decode_report = msgspec.json.Decoder(list[Any]).decode
 
 
@@ -52,6 +53,11 @@ class RaftContract(Figure3):
         self.late: tuple[Accepted, float] | None = None
         self._submitted: dict[Place, Any] = {}
         self._snapshots: set[tuple[int, str]] = set()  # indexes and checksums
+
+    @property
+    def last_snapshot(self) -> int:
+        """The highest index with which any server has called `compact`, or 0."""
+        return max((index for index, _ in self._snapshots), default=0)
 
     def _fail(self, violation: Exception) -> None:
         is_blamed = isinstance(violation, BrokenContract)

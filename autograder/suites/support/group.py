@@ -36,7 +36,8 @@ class Group:
 
     async def wait_for_leader(self) -> Server:
         """Return the server that sent the last successful reply, waiting until a running one has."""
-        while True:
+        end = self.cluster.now + LOSSY_OPERATION_LIMIT
+        while self.cluster.now < end:
             for event in reversed(self.cluster.trace.events):
                 if event.kind == "send" and event.message and event.message.type in _REPLY_TYPES:
                     leader = next(
@@ -46,10 +47,11 @@ class Group:
                         return leader
                     break
             await asyncio.sleep(_POLL_INTERVAL)
+        raise AssertionError(f"no running server sent a result for {LOSSY_OPERATION_LIMIT:g} s")
 
     def clerk(self, session: Session) -> Clerk:
         """Return a handle for a client, with the limits that apply to this kind of group."""
-        clerk = Clerk(self.cluster, session)
+        clerk = Clerk(self.cluster, session, tolerates_maybe=True)
         clerk.max_rate, clerk.timeout = _MAX_REQUEST_RATE, self.operation_limit
         return clerk
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -20,6 +20,8 @@ from autograder.suites.support.contracts import (
     COMMITS,
     ELECTS_LEADER,
     LATENCY,
+    LOG_SIZE,
+    SENDS_SNAPSHOT,
     RaftContract,
     RsmContract,
 )
@@ -34,6 +36,7 @@ _WATCHED_RAFT = {"$class": f"{SUITES}/support/apps/watched_raft.py:Raft"}
 _STATUS = "order_of_the_test"  # shared with `apps/watched_raft.py`
 _STATUS_INTERVAL = 0.1  # seconds between two rounds of asking the servers who leads
 _STALL_LIMIT = 2 * LOSSY_ELECTION_LIMIT  # seconds without a leader, or without a finished operation
+_MEASURABLE = 2_000  # characters of commands, which no estimate of `log_size` can overlook
 _LOSS_LIMIT = 40.0  # seconds after which uninterrupted network faults end
 _CALM_STALL_LIMIT = 4 * ELECTION_LIMIT  # seconds without a leader or a commit, if nothing is faulty
 
@@ -103,6 +106,50 @@ class OwnGroup(Group):
         with super().split_off(*servers):
             yield
         self._partitioned.difference_update(servers)
+
+    async def check_snapshots(self, write: Callable[[], Awaitable[object]]) -> None:
+        """Check `log_size`, and that a follower catches up after the others have compacted their logs.
+
+        All servers must be running and connected. Eight calls of `write` must bring on a snapshot.
+        """
+        await self.settle()
+        leader, machines = await self.wait_for_leader(), self._raft.machines
+        behind = next(server for server in self.servers if server is not leader)
+        await self.crash(behind)
+        before = max(self._raft.applied, default=0)
+        for _ in range(8):
+            await write()
+            await self._check_log_size(leader)
+        if (goal := self._raft.last_snapshot) <= before:
+            return  # the tests of `Rsm` report that
+        await self.restart(behind)
+        for _ in range(int(_CALM_STALL_LIMIT)):
+            await asyncio.sleep(1)
+            if machines[behind.id].index >= goal:
+                return
+            await write()  # a new leader commits older entries only with one of its own
+        problem = (
+            f"{behind.id} was down while the others compacted their logs up to entry {goal}. "
+            f"{_CALM_STALL_LIMIT:g} s after its restart, it is at entry {machines[behind.id].index}; "
+            "expected it to install the leader's snapshot"
+        )
+        raise BrokenContract(
+            "raft", SENDS_SNAPSHOT.broken(problem, involved=[leader.id, behind.id])
+        )
+
+    async def _check_log_size(self, server: Server) -> None:
+        raft, last = self._raft, self._raft.machines[server.id].index
+        size = await self.cluster.ask(server.member, _STATUS, True, type=float)
+        held = [
+            raft.applied[n][1] for n in range(raft.last_snapshot + 1, last + 1) if n in raft.applied
+        ]
+        length = sum(len(str(command)) for command in held)
+        if length > _MEASURABLE and size < length / 4:  # any encoding takes more
+            problem = (
+                f"{server.id}'s log_size is {size:g}, although its log holds {len(held)} commands of "
+                f"{length:,} characters in total; expected the size in bytes"
+            )
+            raise BrokenContract("raft", LOG_SIZE.broken(problem, at_fault=server.id))
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "start" and event.node in self.names:

@@ -46,6 +46,7 @@ class ScriptedGroup(ABC):
         self._program, self._names, self._options = program, names, options
         self._keys = count(1)
         self._unlogged: set[Request] = set()  # those for which `send` saw no entry
+        self._awaited: set[Request] = set()
 
     @abstractmethod
     def request(self, server: Server, *args: Any) -> Request:
@@ -74,19 +75,22 @@ class ScriptedGroup(ABC):
         others = [server for server in self.servers if server is not self.leader]
         return others[0] if others else await self.add_server()
 
-    async def elect(self, server: Server, *, no_op: bool = True, announce: bool = True) -> None:
+    async def elect(
+        self, server: Server, *, no_op: bool = True, announce: bool = True, skip: bool = True
+    ) -> None:
         """Make a server the leader of a new term. Uncommitted entries are lost.
 
         Args:
             server: The new leader.
             no_op: Whether the term begins with a no-op entry. The first term never does.
             announce: Whether the old leader learns of the new term.
+            skip: Whether another term passes before a leader is reelected.
         """
         steps: list[Step] = []
         if self.term:
             self.last += no_op
             if server is self.leader:
-                self.term += 1
+                self.term += skip
                 steps.append(("follow", self.term))
             elif announce:
                 await self.leader.follow(self.term + 1)
@@ -194,7 +198,9 @@ class ScriptedGroup(ABC):
     ) -> None:
         """Wait until a condition on servers or these requests holds, or else for `seconds`."""
         for request in requests:
-            request.task.add_done_callback(lambda _: self.cluster.notify())
+            if request not in self._awaited:
+                self._awaited.add(request)
+                request.task.add_done_callback(lambda _: self.cluster.notify())
         with suppress(AssertionError):
             await self.cluster.until(condition, seconds)
 

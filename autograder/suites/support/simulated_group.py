@@ -13,7 +13,7 @@ from typing import Any
 
 from autograder.suites.support.fake_raft import Entry, Server, Step, apply_after
 from autograder.suites.support.group import Group
-from autograder.testing import Cluster, SessionLost
+from autograder.testing import Cluster, SessionLost, within
 
 _REPLICATION_DELAY = 0.0005, 0.002  # range of seconds to replicate an entry
 _ELECTION_DELAY = 0.15, 0.3  # range of seconds to elect a new leader
@@ -60,7 +60,8 @@ class SimulatedGroup(Group):
     async def wait_for_leader(self) -> Server:
         """Return the leader, as soon as there is one."""
         while self.leader is None:
-            await self._leading.wait()
+            what = f"a majority of {', '.join(self.names)} runs and has created its Raft"
+            await within(self.operation_limit, self._leading.wait(), what)
         return self.leader
 
     @contextmanager

@@ -22,8 +22,8 @@ class Raft:
     """
 
     def __init__(self, node: Node, machine: Any) -> None:
-        async def status() -> tuple[int, bool]:
-            return self._raft.term, bool(self._raft.leads)
+        async def status(log_size: bool = False) -> Any:
+            return self._raft.log_size if log_size else (self._raft.term, bool(self._raft.leads))
 
         setattr(node, STATUS, HiddenMethod(status))
         notify_test(node, "rsm", "watched")

@@ -1,0 +1,133 @@
+"""The requests and the models with which a `LogWalk` runs on each of the lab's two stores."""
+
+from __future__ import annotations
+
+from random import Random
+
+from autograder.suites.replicated.log_walk import Args, Effect, Executed, LogWalk
+from autograder.suites.replicated.services import PADDING, OnceGroup, Operation, ServiceGroup
+from autograder.suites.support.requests import MISMATCH, MISSING, OK
+from autograder.suites.support.store_models import TEXTS
+from autograder.suites.support.walks import run_walks
+
+_STEPS = 16
+_VALUES = "", "", "a", "0", "null", ' "a":b,|\\\n', "\0\u00e4\U0001f511 ", PADDING, 12 * PADDING
+# Pairs of keys that a careless encoding confuses. Each gets the walk's number.
+_KEYS = (
+    ("k{}", "K{}"),
+    ("k{}", "k{} "),
+    ("{}", "0{}"),
+    ("_k{}", "_k{}:=,|/\n"),
+    ("\u00e9{}", "e\u0301{}"),
+    (300 * "k" + "{}a", 300 * "k" + "{}b"),
+)
+
+
+class _StoreWalk(LogWalk):
+    """A walk over two keys and a few values, so that equal requests are common."""
+
+    def __init__(self, group: ServiceGroup, number: int, **checks: bool) -> None:
+        super().__init__(group, **checks)
+        self._number = number
+        self._keys = [key.format(number) for key in _KEYS[number % len(_KEYS)]]
+        if number == 1:
+            self._keys[0] = ""
+        self._values = ["b", _VALUES[number % len(_VALUES)]]
+
+    async def start(self, random: Random) -> None:
+        self._values.append(random.choice(random.choice((_VALUES, TEXTS, [""]))))
+
+    def _draw_key(self, random: Random) -> str:
+        return self._keys[random.random() < 0.3]
+
+
+class _VersionedWalk(_StoreWalk):
+    """A walk of `KVServer`s. Its state lists the successful puts."""
+
+    def draw(self, random: Random) -> Args:
+        key = self._draw_key(random)
+        if self.sent and random.random() < 0.2:
+            return random.choice(self.sent[-3:])
+        if random.random() < 0.3:
+            return "get", key
+        version = sum(put[1] == key for put in self.states[-1])
+        wrong = random.choice((0, version - 1, version + 1, version + 1, version + 2**32))
+        value = random.choice(self._values)
+        return "put", key, value, version if random.random() < 0.7 else wrong
+
+    def final_requests(self) -> list[Args]:
+        return [("get", key) for key in self._keys if any(key == sent[1] for sent in self.sent)]
+
+    def effects(self, executed: Executed, args: Args) -> list[Effect]:
+        values = [value for _, key, value, _ in executed if key == args[1]]
+        if args[0] == "get":
+            return [((values[-1], len(values)) if values else MISSING, executed)]
+        if args[3] == len(values):
+            return [(OK, (*executed, args))]
+        errors = (MISMATCH,) if values else (MISSING, MISMATCH)  # see `Planned.allowed`
+        return [(error, executed) for error in errors]
+
+
+class _OnceWalk(_StoreWalk):
+    """A walk of `OnceServer`s, whose clients also resend old requests and abandon unsent ones."""
+
+    def __init__(self, group: ServiceGroup, number: int, **checks: bool) -> None:
+        super().__init__(group, number, **checks)
+        self._created: list[Operation] = []
+
+    def _create(self, client: str, gap: int, type: str, key: str, value: str = "") -> Operation:
+        last = max((each.number for each in self._created if each.client == client), default=0)
+        operation = Operation(client, last + gap, type, key, None if type == "get" else value)
+        self._created.append(operation)
+        return operation
+
+    def draw(self, random: Random) -> Args:
+        if self._created and random.random() < 0.4:
+            return random.choice(self._created[-random.choice((1, 3, 100)) :])
+        client = random.choice(("ann{}", "ann{}", "ann{}-2", "bob{}")).format(self._number)
+        for _ in range(1 + (random.random() < 0.25)):  # the network delays the first of two
+            gap = random.choice((1, 1, 1, 1, 1, 2, 9, 2_000, 2**40))
+            type = random.choice(("append", "append", "put", "get"))
+            self._create(client, gap, type, self._draw_key(random), random.choice(self._values))
+        return self._created[-1]
+
+    def final_requests(self) -> list[Args]:
+        """Return every recent write again, after appends that a second execution would disturb."""
+        rob = f"rob{self._number}"
+        writes = [each for each in self._created if each.type != "get" and each.client != rob][-8:]
+        keys = dict.fromkeys(each.key for each in writes)
+        appends = [self._create(rob, 1, "append", key, "z") for key in keys]
+        resets = [self._create(rob, 1, "put", key, "") for key in keys if self._number % 3 == 0]
+        return [*appends, *resets, *writes, *(self._create(rob, 1, "get", key) for key in keys)]
+
+    def may_skip_log(self, args: Args) -> bool:
+        return args in self.sent or _is_old(args, self.sent)
+
+    def is_abandoned(self, args: Args, others: list[Args]) -> bool:
+        return _is_old(args, self.sent) or any(other[0] == args[0] for other in others)
+
+    def effects(self, executed: Executed, args: Args) -> list[Effect]:
+        operation, values = Operation(*args), [""]  # the key's value after each request
+        for _, _, type, key, value in executed:
+            is_write = key == operation.key and type != "get"
+            values.append(values[-1] * (type == "append") + value if is_write else values[-1])
+        ignored: list[Effect] = [(None, executed)] if _is_old(args, self.sent) else []
+        if args in executed:
+            first = executed.index(args)
+            if operation.type == "get":  # it may be executed again
+                return [*((value, executed) for value in reversed(values[first:])), *ignored]
+            return [(OK if operation.type == "put" else values[first], executed)]
+        # A server need not remember a get, so only a later write keeps a request from executing.
+        if _is_old(args, [each for each in executed if each[2] != "get"]):
+            return ignored
+        return [(OK if operation.type == "put" else values[-1], (*executed, args)), *ignored]
+
+
+def _is_old(args: Args, others: list[Args]) -> bool:
+    return any(client == args[0] and number > args[1] for client, number, *_ in others)
+
+
+async def walk_servers(group: ServiceGroup, walks: int, **checks: bool) -> None:
+    """Run random walks on a group that has a leader. `LogWalk` describes the optional checks."""
+    walk = _OnceWalk if isinstance(group, OnceGroup) else _VersionedWalk
+    await run_walks(group.cluster, lambda number: walk(group, number, **checks), walks, _STEPS)
