@@ -1446,11 +1446,14 @@ NAMES: dict[str, str] = {
         PATIENCE=REPLY_TIMEOUT client=_attach_client
         LOG=autograder.suites.support.fake_log:FAKE_LOG""",
     "suites.shards.test_clerk": """
-        BUSIEST=_MAX_RATE _CLIENT LONG=_LONG_WAIT LOST=FAILOVER_LIMIT SOON=_FIND_LIMIT""",
+        BUSIEST=autograder.suites.shards.clerk_harness:_MAX_RATE
+        CLIENT=autograder.suites.shards.clerk_harness:_CLIENT
+        LONG=LONG_WAIT LOST=FAILOVER_LIMIT SOON=FIND_LIMIT""",
     "suites.shards.test_deaths": """
         _MESSAGES WORK=_WRITE_TIME change_and_die=_change_and_crash die_sending=_crash_at_message""",
     "suites.shards.test_mover": """
-        _ADMINISTRATOR LONG=_LONG_OUTAGE MANY=_MANY_GROUPS SHORT=_SHORT_OUTAGE SOON=CHANGE_LIMIT""",
+        ADMINISTRATOR=autograder.suites.shards.controller_harness:_ADMINISTRATOR
+        LONG=_LONG_OUTAGE MANY=_MANY_GROUPS SHORT=_SHORT_OUTAGE SOON=CHANGE_LIMIT""",
     "suites.shards.test_moves": """
         ALL=_ALL_GROUPS COME_AND_GO=_JOINS_AND_LEAVES LATE=_DUPLICATE_DELAY OFTEN=_OPERATIONS
         _OWN SLOW=_STEP_DELAY SLOWED=_DELAYED_STEPS_LABEL SLOWER=_FREEZE_DELAY
@@ -1460,7 +1463,10 @@ NAMES: dict[str, str] = {
         trade_while_servers_die=_check_under_crashes unheard=_drop_replies_before_freeze""",
     "suites.shards.test_server": """
         LARGE=_LARGE_VALUE LONG=_LONG_STRING SHORT=_MAX_SNAPSHOT TEXTS=_UNUSUAL_STRINGS""",
-    "suites.shards.test_spread": "_CHANGES MOST=_MAX_GROUPS _SPREADER change_often=_random_changes",
+    "suites.shards.test_spread": """
+        CHANGES=autograder.suites.shards.assignments:_CHANGES
+        MOST=autograder.suites.shards.assignments:_MAX_GROUPS
+        SPREADER=autograder.suites.shards.assignments:_SPREADER change_often=random_changes""",
     "suites.shards.town": """
         _ADMINISTRATOR _CLIENT _KEYS SOON=CHANGE_LIMIT Town=Deployment _USERS build=deploy
         visit=_update_random_key""",

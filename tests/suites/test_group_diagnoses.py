@@ -144,7 +144,6 @@ def test_a_failure_states_the_step_that_preceded_it(mutant, test, fact, tmp_path
 @pytest.mark.parametrize(
     ("mutant", "own", "other"),
     [
-        (stored("shards/by_remainder"), "groups_join_and_leave", "no_step_is_left_out"),
         (
             edited("shards/server.py", " if key in self.entries else KeyDoesNotExist.code", ""),
             "only_shards_that_are_here",

@@ -9,7 +9,7 @@ import pytest
 
 from autograder.cluster import Cluster
 from autograder.suites.replicated import test_snapshots
-from autograder.suites.shards import test_clerk
+from autograder.suites.shards import requirements, test_clerk
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS
@@ -19,6 +19,7 @@ from tests.mutants.mutants import SOLUTIONS
 def test_clerk_drops_the_configuration_of_a_finished_move(is_down: bool) -> None:
     async def test(cluster: Cluster) -> None:
         scene = await test_clerk.start(cluster)
+        scene.deviations.enforce(requirements.ONE_REQUEST)
         groups = scene.groups
         [(_, new)] = await scene.announce(0)
         await scene.run(test_clerk.GET, 0)  # at the old group

@@ -1,8 +1,8 @@
 """The suite of the sharded store: replica groups, the clerk, the shard controller and the whole system.
 
 `scripted.py` tests the student's servers alone, `fakes.py` and `move_checking_groups.py` provide
-fake groups for the clerk and the controller, and `deployment.py` runs everything together. The
-lab's class for the shard controller is `Mover`.
+fake groups for the clerk and the controller, and `deployment.py` runs everything together. Each
+program also has a random walk. The lab's class for the shard controller is `Mover`.
 """
 
 MODULES = (
@@ -28,12 +28,15 @@ LONG = (
     "test_each_key_has_its_group",
     "test_everything_travels",
     "test_first_move_is_finished",
+    "test_groups_are_down",
+    "test_groups_come_and_go",
     "test_groups_join_and_leave",
     "test_last_answer_is_kept",
     "test_late_mover_undoes_nothing",
     "test_late_steps",
     "test_log_says_when_a_shard_leaves",
     "test_memory_is_freed",
+    "test_mover_comes_back_late",
     "test_movers_die",
     "test_no_step_is_left_out",
     "test_one_of_two_groups_is_dead",
@@ -43,6 +46,7 @@ LONG = (
     "test_put_across_a_move",
     "test_refused_stays_refused",
     "test_shard_travels_back_and_forth",
+    "test_shards_come_back",
     "test_snapshot_holds_all",
     "test_snapshot_replaces_all",
     "test_steps_are_repeated",

@@ -28,7 +28,7 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
     if invalid := _find_invalid(cluster, store, error):
         return invalid
     acknowledged = _acknowledged_steps(cluster)
-    for (first, old), (put, new) in pairwise(_stored(store)):
+    for (first, old), (put, new) in pairwise(stored_configs(store)):
         is_same = (new.number, new.owners) == (old.number, old.owners)
         is_takeover = not is_same and put.client != first.client
         # The steps of a move that the test has begun itself are not all in the trace.
@@ -51,7 +51,7 @@ def diagnose_controllers(cluster: Cluster, store: FakeStore, error: Exception) -
 def _find_invalid(cluster: Cluster, store: FakeStore, error: Exception) -> Violation | None:
     used, record = set(), record_of(error)
     is_stall = record.kind is Kind.PROGRESS if record else isinstance(error, RequestFailed)
-    for put, new in _stored(store):
+    for put, new in stored_configs(store):
         if new.before is None or put.client not in cluster.members:
             continue
         has_idle_group = is_stall and len({*new.owners}) < min(len(new.groups), SHARDS)
@@ -88,7 +88,8 @@ def name_with_config(body: Body) -> str:
     return f"put({text})" if body["type"] == "put" else text
 
 
-def _stored(store: FakeStore) -> Iterator[tuple[HandledRequest, Config]]:
+def stored_configs(store: FakeStore) -> Iterator[tuple[HandledRequest, Config]]:
+    """Yield each applied put of a configuration, with that configuration."""
     for each in store.requests:
         if each.applied and isinstance(each.request, Put) and each.request.key == KEY:
             with suppress(msgspec.DecodeError):

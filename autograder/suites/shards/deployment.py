@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
@@ -16,10 +17,13 @@ from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.harness import SERVER, start_group
 from autograder.suites.support.fake_log import FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.fake_store import Policy, no_faults
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_group import OWN_LOG, start_own_group
 from autograder.suites.support.own_layers import uses_own_layers
+from autograder.suites.support.pending import overdue
 from autograder.suites.support.stalls import end_after_stall
+from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, Member, assert_linearizable, within
 
@@ -27,10 +31,17 @@ _USERS = Path(__file__).parent / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"
 _KEYS = [key_in(shard) for shard in range(SHARDS)]
 CHANGE_LIMIT = 300.0  # seconds within which a reconfiguration must complete, whatever the faults
+_CALM_CHANGE_LIMIT = 30.0  # the same without random faults; four controllers may take 5 s each
+_CALM_FIND_LIMIT = 5.0  # seconds for a clerk to find a shard once nothing fails or moves
+_BUSY_TIME = 10.0  # seconds of a reconfiguration after which clients pause, to save CPU time
 
 
 class Deployment:
-    """The groups and their configuration store, with methods that start clients and controllers."""
+    """The groups and their configuration store, with methods that start clients and controllers.
+
+    Attributes:
+        calm_since: The time since which the groups have been fast, and up between reconfigurations.
+    """
 
     def __init__(
         self, cluster: Cluster, board: ConfigStore, groups: Mapping[str, Group], **apps: Any
@@ -40,6 +51,39 @@ class Deployment:
         self.groups = groups
         cluster.trace.diagnoses.append(partial(diagnose_store, cluster))
         self._apps = apps
+        self.calm_since = math.inf if apps else 0.0  # `apps` has the student's lower layers
+        self._changes: list[float] = []  # the start times of the controllers' pending calls
+        self._clerks: list[Clerk] = []
+        self._workload: Workload | None = None
+        verify_at_end(cluster, self._verify)
+
+    async def _verify(self) -> None:
+        """Read every key that a client has used, so that a loss shows even after the last put."""
+        self.check()
+        for key in sorted({operation.args[0] for operation in self.cluster.history}):
+            await self._clerks[0].get(key)
+        self.check()
+        if self._workload:
+            self._workload.must_overlap_faults()
+
+    async def _end_stalls(self) -> None:
+        """Fail an operation that is stuck in a calm store, because its retries cost CPU time."""
+        while True:
+            await asyncio.sleep(1)
+            now = self.cluster.now
+            for operation in [] if self._changes else self.cluster.history:
+                began = operation.invoked / 1e6
+                backoff = max(0, self.calm_since - began)  # a clerk may sleep for as long again
+                if operation.returned is None and now > began + 2 * backoff + _CALM_FIND_LIMIT:
+                    state = ", although the faults and reconfigurations had ended"
+                    message = (
+                        f"{operation.client}'s {operation} {overdue(int(now - began), state=state)}"
+                    )
+                    self.cluster.engine.fail(OperationFailed(Symptom.OVERDUE, message, [operation]))
+
+    async def _visit(self, clerk: Clerk, keys: Sequence[str]) -> None:
+        if self.cluster.now - min(self._changes, default=math.inf) < _BUSY_TIME:
+            await _update_random_key(self.cluster, clerk, keys)
 
     async def start_controller(self) -> Member:
         """Start a shard controller on a new node."""
@@ -56,8 +100,15 @@ class Deployment:
         what = (
             f"{mover.id}'s {name}({group!r}) returns" if group else f"{mover.id}'s {name}() returns"
         )
-        with req.COMPLETES.checking(involved=[mover.id]):
-            await within(CHANGE_LIMIT, self.cluster.ask(mover, name, *args, type=None), what)
+        began = self.cluster.now
+        limit = _CALM_CHANGE_LIMIT if self.calm_since <= began else CHANGE_LIMIT
+        self._changes.append(began)
+        try:
+            with req.COMPLETES.checking(involved=[mover.id]):
+                await within(limit, self.cluster.ask(mover, name, *args, type=None), what)
+        finally:
+            self._changes.remove(began)
+            self.calm_since = max(self.calm_since, self.cluster.now)
 
     async def clients(self, number: int) -> list[Clerk]:
         """Start `number` of the student's clerks."""
@@ -65,13 +116,18 @@ class Deployment:
         sessions = await cluster.clients(
             number, _CLIENT, store=self.config_store.store.id, **self._apps
         )
-        return [*map(next(iter(self.groups.values())).clerk, sessions)]
+        self._clerks = [*map(next(iter(self.groups.values())).clerk, sessions)]
+        for clerk in self._clerks:
+            clerk.tolerates_maybe = True
+        return self._clerks
 
     async def start_workload(self, clients: int = 5, keys: Sequence[str] = _KEYS) -> Workload:
         """Start clients that read and update random keys."""
         clerks = await self.clients(clients)
-        visits = [partial(_update_random_key, self.cluster, clerk, keys) for clerk in clerks]
-        return Workload(next(iter(self.groups.values())), visits)
+        visits = [partial(self._visit, clerk, keys) for clerk in clerks]
+        self._workload = Workload(next(iter(self.groups.values())), visits)
+        self._watchdog = asyncio.create_task(self._end_stalls())
+        return self._workload
 
     @property
     def servers(self) -> list[str]:
@@ -80,6 +136,7 @@ class Deployment:
 
     def unreliable(self) -> None:
         """Drop and delay messages to and from the groups, but not those of the configuration store."""
+        self.calm_since = math.inf
         limit = min(group.operation_limit for group in self.groups.values())
         end_after_stall(self.cluster, self.cluster.network.unreliable(self.servers).remove, limit)
 
@@ -88,22 +145,12 @@ class Deployment:
         config = self.config_store.config
         return config is not None and group in config.groups
 
-    def unmoved_shard(self, group: str) -> int:
-        """Return a shard that a group keeps during the reconfiguration in progress."""
-        config = self.config_store.config
-        with req.STORES_CONFIG.checking(files=req.ASSIGNMENT_FILES):
-            assert config is not None and config.before is not None, (  # noqa: PT018
-                "1 s after a reconfiguration began with a group down, the stored configuration has no "
-                "`before`; expected the reconfiguration to be in progress"
-            )
-        both = zip(config.before.owners, config.owners, strict=False)
-        kept = [shard for shard, owners in enumerate(both) if owners == (group, group)]
-        req.FEW_MOVES.check(
-            kept,
-            f"all shards of group {group} move; expected it to keep its share",
-            files=req.ASSIGNMENT_FILES,
-        )
-        return kept[0]
+    def unmoved_shard(self, group: str) -> int | None:
+        """Return a shard that a group keeps during the reconfiguration in progress, if there is one."""
+        if (config := self.config_store.config) is None:
+            return None
+        kept = {*config.shards_of(group)} & {*(config.before or config).shards_of(group)}
+        return min(kept, default=None)
 
     def check(self) -> None:
         """Check that the clients' history is linearizable."""
@@ -112,7 +159,7 @@ class Deployment:
 
 
 async def _update_random_key(cluster: Cluster, clerk: Clerk, keys: Sequence[str]) -> None:
-    """Get a random key and put a new value. The put must not raise Maybe."""
+    """Get a random key and put a new value."""
     key = cluster.random.choice(keys)
     entry = await clerk.get(key)
     version = entry.version if entry else 0

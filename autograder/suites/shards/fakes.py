@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
+import math
 from abc import ABC, abstractmethod
+from collections import Counter
+from collections.abc import Callable, Collection
 from functools import partial
 from itertools import count
 from typing import Any
 
 import msgspec
 
+from autograder.checkers import MAYBE
 from autograder.checkers.history import format_call, short
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.config_history import diagnose_controllers
@@ -27,16 +32,39 @@ from autograder.testing import Cluster, Message, Violation
 from labs.node.messages import decode_envelope
 
 decode = msgspec.json.Decoder(dict[str, Any]).decode
+_FAST_REQUESTS = 300  # that the configuration store answers at once, per process and second
+_SLOW_REPLY = 50_000  # microseconds
 
 
 class ConfigStore:
-    """The configuration store, which the test can also read and write."""
+    """The configuration store, which the test can also read and write.
+
+    It slows down a process that polls it without a pause, because each request costs CPU time.
+
+    Attributes:
+        loses_put: A function that decides whether to reply Maybe to a put without executing it.
+    """
 
     def __init__(self, cluster: Cluster, policy: Policy = no_faults) -> None:
         self.store = FakeStore(cluster, policy)
         self.is_contended = False  # whether controllers have run concurrently since the last check
         self._cluster = cluster
         cluster.trace.diagnoses.append(partial(diagnose_controllers, cluster, self.store))
+        self.loses_put: Callable[[], bool] = lambda: False
+        self._polls = Counter[tuple[str, int, int]]()
+        self._execute = cluster.endpoints[self.store.id]
+        cluster.attach(self.store.id, self._receive)
+
+    def _receive(self, message: Message) -> None:
+        engine = self._cluster.engine
+        period = message.src, int(self._cluster.now), hash(self.store.contents())
+        self._polls[period] += 1
+        if message.type == "put" and self.loses_put():
+            send_reply(self._cluster, message, error_body(MAYBE, "the put may have been applied"))
+        elif self._polls[period] > _FAST_REQUESTS:
+            engine.at(engine.now + _SLOW_REPLY, partial(self._execute, message))
+        else:
+            self._execute(message)
 
     @property
     def config(self) -> Config | None:
@@ -52,7 +80,7 @@ class ConfigStore:
             self._cluster.engine.fail(req.STORES_CONFIG.broken(problem, files=req.ASSIGNMENT_FILES))
             return None
 
-    def check_groups(self, groups: str) -> Config:
+    def check_groups(self, groups: Collection[str]) -> Config:
         """Require a configuration with exactly these groups and no move in progress, and return it."""
         config = self.config
         with req.MAKES_CHANGE.checking(files=req.CONTROLLER_FILES):
@@ -92,12 +120,14 @@ class FakeGroupsBase(ABC):
     Attributes:
         silent: The groups that ignore all messages.
         requests: The number of requests that have reached any group, silent or not.
+        last_ignored: The time at which a group or a former server last ignored a request.
     """
 
-    def __init__(self, cluster: Cluster, names: str) -> None:
+    def __init__(self, cluster: Cluster, names: Collection[str]) -> None:
         self.servers: dict[str, tuple[str, ...]] = {}
         self.silent: set[str] = set()
         self.requests = 0
+        self.last_ignored = -math.inf
         self._cluster = cluster
         for name in names:
             self.replace_server(name)
@@ -114,10 +144,24 @@ class FakeGroupsBase(ABC):
                 self._cluster.injected(f"{id} is down, because group {group} now has other servers")
             else:
                 self._receive(group, message)
+                return
+            self.last_ignored = self._cluster.now
 
         self.servers[group] = (id,)
         self._cluster.attach(id, receive)
         self._cluster.trace.names[id] = f"scripted group {group}"
+
+    async def await_lull(self, seconds: float) -> None:
+        """Wait until no request has followed the next one for `seconds`, or for at most 20 times that.
+
+        For a client that sleeps between its attempts, this is the worst time for an outage to end.
+        """
+        first = last = self.requests
+        for _ in range(20):
+            await asyncio.sleep(seconds)
+            if first < last == self.requests:
+                return
+            last = self.requests
 
     def fail(self, violation: Violation) -> None:
         """End the test with a failure."""
@@ -145,9 +189,9 @@ class FakeGroups(FakeGroupsBase):
         """Return a configuration in which each group has the shards that it serves now."""
         return Config(number, tuple(self.owners), dict(self.servers), before)
 
-    def create(self, key: str, value: str) -> None:
-        """Create a key, as another client would."""
-        self._data.execute(Put(key, value, 0))
+    def create(self, key: str, value: str, version: int = 0) -> None:
+        """Create or overwrite a key, as another client would."""
+        self._data.execute(Put(key, value, version))
 
     def _receive(self, group: str, message: Message) -> None:
         body = decode_envelope(message.line).body

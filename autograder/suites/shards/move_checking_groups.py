@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from typing import Any, NamedTuple
 
 import msgspec
@@ -9,6 +10,7 @@ import msgspec
 from autograder.checkers.history import short
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS
+from autograder.suites.shards.deviations import Deviations
 from autograder.suites.shards.fakes import ConfigStore, FakeGroupsBase
 from autograder.suites.support.endpoints import send_reply
 from autograder.suites.support.fake_store import HandledRequest, ReplyMode
@@ -35,7 +37,9 @@ class MoveCheckingGroups(FakeGroupsBase):
     of all steps so far, which no real group could have.
     """
 
-    def __init__(self, cluster: Cluster, board: ConfigStore, names: str = "ABCD") -> None:
+    def __init__(
+        self, cluster: Cluster, board: ConfigStore, names: Collection[str] = "ABCD"
+    ) -> None:
         super().__init__(cluster, names)
         self._config_store = board
         self._owners = [""] * SHARDS  # the group that serves each shard
@@ -43,6 +47,7 @@ class MoveCheckingGroups(FakeGroupsBase):
         self._states: dict[Move, str] = {}  # the state that each freeze returned
         self._frozen: dict[Move, str] = {}  # the group that has yet to delete the shard
         self._sender = "the test"  # of the request that is being handled
+        self.deviations = Deviations()
         self.policy = board.store.policy
         board.store.policy = self._check_write
 
@@ -50,8 +55,8 @@ class MoveCheckingGroups(FakeGroupsBase):
         """Return the group that serves each shard, or "" if none does."""
         return tuple(self._owners)
 
-    def members(self, groups: str) -> dict[str, tuple[str, ...]]:
-        """Return the servers of each group in `groups`, a string of one-letter group names."""
+    def members(self, groups: Collection[str]) -> dict[str, tuple[str, ...]]:
+        """Return the servers of each of these groups."""
         return {name: self.servers[name] for name in groups}
 
     def leftover(self) -> str:
@@ -67,6 +72,7 @@ class MoveCheckingGroups(FakeGroupsBase):
             and (current := self._config_store.config)
             and current.before is None
             and self.leftover()
+            and (not all(self._owners) or self.deviations.is_failure(req.DELETES))
         ):
             self.fail(
                 (req.DELETES if all(self._owners) else req.STEP_ORDER).broken(
@@ -114,7 +120,9 @@ class MoveCheckingGroups(FakeGroupsBase):
         """Describe why a new freeze, install or delete is wrong at this point, or return "" if it isn't."""
         current, owner = self._config_store.config, self._owners[move.shard]
         if type == "delete":
-            return "" if owner else "before any group had installed it; expected the install first"
+            if any(step == "install" and each == move for step, _, each in self._steps):
+                return ""
+            return "before any group had installed it; expected the install first"
         if current is None or current.number != move.config or current.before is None:
             stored = "no configuration" if current is None else f"configuration {current.number}"
             stored += " without `before`" if current and current.before is None else ""

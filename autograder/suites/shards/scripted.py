@@ -251,6 +251,11 @@ class Condition(NamedTuple):
     after_change: Transition
 
 
+DELIVERIES = {
+    "": _once,
+    " twice": _twice,
+    ", after attempts at a follower and a deposed leader": _after_failed_attempts,
+}
 NO_FAULTS = Condition(_once, scripted_group.stay)
 CONDITIONS = {
     "under one leader": NO_FAULTS,

@@ -66,8 +66,6 @@ async def test_movers_die(cluster: Cluster) -> None:
                 deployment.config_store.check_groups("ABC" if name == "join" else "AB")
 
     await workload.run_during(crash_two_controllers())
-    deployment.check()
-    workload.must_overlap_faults()
 
 
 test_movers_die_on_own_layers = on_own_layers(test_movers_die)

@@ -3,23 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from pathlib import Path
+from collections.abc import Callable
 from string import ascii_uppercase
-from typing import Any
 
-from msgspec.structs import replace
-
-from autograder.checkers import MAYBE, Operation
-from autograder.cluster.runner.judgment import failure_message
-from autograder.cluster.runner.violation import record_of
+from autograder.checkers import MAYBE
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.config_history import name_with_config
-from autograder.suites.shards.configs import SHARDS, Config, fewest_moves
-from autograder.suites.shards.fakes import ConfigStore
-from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
-from autograder.suites.support.attempts import describe_attempts
+from autograder.suites.shards.configs import SHARDS, Config
+from autograder.suites.shards.controller_harness import CHANGE_LIMIT, STEPS, ControllerHarness
+from autograder.suites.shards.outages import await_backoff, outlast
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.fake_store import (
     HandledRequest,
@@ -30,14 +21,10 @@ from autograder.suites.support.fake_store import (
     no_faults,
     unreliable,
 )
-from autograder.suites.support.requests import OK, Request, RequestFailed
-from autograder.suites.support.scripted_group import skip_time
+from autograder.suites.support.requests import OK
 from autograder.testing import (
     Cluster,
-    Event,
-    Member,
     Message,
-    Violation,
     cases,
     enforces,
     pairwise,
@@ -46,132 +33,12 @@ from autograder.testing import (
 )
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
-_ADMINISTRATOR = f"{Path(__file__).parent / 'apps' / 'users.py'}:Administrator"
-CHANGE_LIMIT = 5.0  # seconds for a reconfiguration if all groups reply
 _MANY_GROUPS = ascii_uppercase[: SHARDS + 1]  # one more group than there are shards
-_LONG_OUTAGE = 45.0  # seconds for which a group is down
-_PAUSE_TIME = 600  # further seconds, which pass while the controller is paused
-_SHORT_OUTAGE = 12.5  # seconds for which a group is down at one step; enough for a dozen timeouts
+_LONG_OUTAGE = 20.0  # seconds for which a group is down
+_SHORT_OUTAGE = 6.5  # seconds for which a group is down at one step; enough for several timeouts
 _RECOVERY_OUTAGE = 2.5  # the same while a controller completes another's reconfiguration
 _MAX_RATE = 100  # limit on the requests per second while a group is down
 _MOVE = "How a shard moves"
-
-
-class ControllerHarness:
-    """The configuration store, fake groups without shards, and the student's controllers."""
-
-    def __init__(self, cluster: Cluster, names: str = "ABCD") -> None:
-        self.cluster = cluster
-        self.config_store = ConfigStore(cluster)
-        self.groups = MoveCheckingGroups(cluster, self.config_store, names)
-        self._calls: dict[Request, Operation] = {}
-        cluster.trace.diagnoses += [self._diagnose, self._add_requests]
-
-    def _diagnose(self, error: Exception) -> Violation | None:
-        if not isinstance(error, RequestFailed):
-            return None
-        call = self._calls[error.request]
-        if error.outcome is None and self.config_store.is_contended and self.groups.silent:
-            requirement = req.LATE_RETURNS
-        elif call.name == "finish":
-            requirement = req.FINISHES
-        else:
-            requirement = req.AWAITS_SHARDS if error.outcome == OK else req.RETURNS
-        return requirement.broken(str(error), at_fault=call.node, files=req.CONTROLLER_FILES)
-
-    def _add_requests(self, error: Exception) -> Violation | None:
-        """List the requests of the controller at fault, or else of the one that was active last."""
-        record = record_of(error)
-        if record is None or record.rule == req.BALANCE or record.moment is not None:
-            return None
-        calls = {call.node: call for call in self._calls.values()}
-        active = (
-            event.node for event in reversed(self.cluster.trace.events) if event.node in calls
-        )
-        if (call := calls.get(record.at_fault or next(active, ""))) is None:
-            return None
-        requests = describe_attempts(self.cluster, call, name_with_config)
-        record = replace(record, files=record.files or req.CONTROLLER_FILES)
-        return Violation(f"{failure_message(error)}\n{requests}").with_record(record)
-
-    async def start_controller(self, joined: str = "") -> Member:
-        """Start a controller on a new node, and have it add the groups in `joined`."""
-        name = f"m{len(self.cluster.members) + 1}"
-        controller = await self.cluster.start(
-            _ADMINISTRATOR, name, store=self.config_store.store.id
-        )
-        for group in joined:
-            await self.change(controller, "join", group)
-        return controller
-
-    def begin(self, mover: Member, name: str, group: str = "", servers_of: str = "") -> Request:
-        """Have a controller start a `join`, a `leave` or a `finish`."""
-        args: list[Any] = [] if name == "finish" else [group]
-        call = Operation(mover.id, name, tuple(args), self.cluster.engine.now, node=mover.id)
-        if name == "join":
-            args.append(self.groups.servers[servers_of or group])
-        request = Request(f"{mover.id}'s {call}", self.cluster.ask(mover, name, *args, type=None))
-        self._calls[request] = call
-        return request
-
-    async def change(self, mover: Member, name: str, group: str = "") -> None:
-        """Have a controller run a `join`, a `leave` or a `finish`, which must return in time."""
-        await self.begin(mover, name, group).expect(OK, within=CHANGE_LIMIT)
-
-    def check(self, groups: str, before: Config | None = None) -> Config:
-        """Require a complete configuration of exactly these groups, and return it.
-
-        Every shard must be at the group that the configuration names.
-
-        Args:
-            groups: The names of the groups, one letter each.
-            before: The previous configuration, if exactly one change has been made since.
-        """
-        current, members = self.config_store.check_groups(groups), self.groups.members(groups)
-        req.MAKES_CHANGE.check(
-            current.groups == members,
-            f"the configuration has the servers {current.groups}; expected {members}",
-        )
-        for shard, (stored, serving) in enumerate(
-            zip(current.owners, self.groups.owners(), strict=False)
-        ):
-            where = f"group {serving}" if serving else "no group"
-            req.AWAITS_SHARDS.check(
-                stored == serving,
-                f"{where} serves shard {shard} after the controller returned; expected group "
-                f"{stored}, as in the configuration",
-                details={"shard": shard},
-            )
-        req.BALANCED.check(
-            sum(map(current.owners.count, groups)) == SHARDS,
-            f"the shards have the owners {current.owners}; expected {SHARDS} from the groups {groups}",
-        )
-        if before is not None:
-            req.STORES_CONFIG.check(
-                current.number > before.number,
-                f"the new configuration has the number {current.number}; "
-                f"expected more than {before.number}",
-            )
-        leftover = self.groups.leftover()
-        req.DELETES.check(
-            not leftover,
-            f"{leftover} after the controller returned; expected it to send Delete first",
-        )
-        return current
-
-
-def _check_balance(config: Config, before: Config | None) -> None:
-    counts = {group: config.owners.count(group) for group in config.groups}
-    req.BALANCED.check(
-        max(counts.values()) - min(counts.values()) <= 1,
-        f"the groups have {counts} shards; expected {SHARDS} in all, differing by at most one",
-    )
-    if before is not None:
-        moved = sum(a != b for a, b in zip(before.owners, config.owners, strict=True))
-        least = fewest_moves(before.owners, [*config.groups])
-        req.FEW_MOVES.check(
-            moved <= least, f"{moved} shards moved; expected {least}, the fewest possible"
-        )
 
 
 def groups_after(groups: str, name: str, group: str) -> str:
@@ -185,9 +52,11 @@ def groups_after(groups: str, name: str, group: str) -> str:
 async def test_groups_join_and_leave(cluster: Cluster) -> None:
     """The controller stores the new configuration, and then freezes, installs and deletes each shard."""
     harness = ControllerHarness(cluster, _MANY_GROUPS)
-    controller, groups = await harness.start_controller(), ""
+    controller, groups = await harness.start_controller(), "AB"
+    harness.deviations.enforce(req.BALANCED, req.DELETES)
+    await harness.change_without_faults(controller)
 
-    async def change(name: str, group: str) -> Config:
+    async def change(name: str, group: str) -> None:
         nonlocal groups
         earlier, before, groups = (
             {*groups},
@@ -198,16 +67,16 @@ async def test_groups_join_and_leave(cluster: Cluster) -> None:
             harness.groups.replace_server(group)
         await harness.change(controller, name, group)
         before = before if earlier != {*groups} else None
-        config = harness.check(groups, before)
-        _check_balance(config, before)
-        return config
+        harness.check(groups, before)
+        await harness.check_balance()
 
-    for step in ("+A", "+B", "+C", "+C", "-A", "+D", "+A", "-B", "-B"):
+    for step in ("+C", "+C", "-A", "+D", "+A", "-B", "-B"):
         await change("join" if step[0] == "+" else "leave", step[1])
     for group in _MANY_GROUPS:
-        config = await change("join", group)
-    [idle] = {*_MANY_GROUPS} - {*config.owners}  # type: ignore[possibly-undefined]
-    for name, group in (("leave", idle), ("join", idle), ("leave", config.owners[0])):
+        await change("join", group)
+    owners = harness.config.owners
+    idle = min({*_MANY_GROUPS} - {*owners})
+    for name, group in (("leave", idle), ("join", idle), ("leave", owners[0])):
         await change(name, group)
 
 
@@ -217,23 +86,26 @@ async def test_dead_group_is_awaited(cluster: Cluster) -> None:
     """If a shard's old or new group is down, the controller waits, and continues when the group is back."""
     harness = ControllerHarness(cluster)
     controller = await harness.start_controller("AB")
-    for name, groups, down in (("join", "ABC", "B"), ("leave", "AB", "A")):
-        before, earlier = harness.config_store.config, harness.groups.requests
-        harness.groups.silent = {down}
-        changing = harness.begin(controller, name, "C")
-        await asyncio.sleep(_LONG_OUTAGE)
-        await changing.expect_pending(f"group {down} is down")
-        if (sent := (harness.groups.requests - earlier) / _LONG_OUTAGE) > _MAX_RATE:
-            raise changing.failure(
-                f"sent {sent:.0f} requests per second; expected at most {_MAX_RATE}",
-                req.CONTROLLER_RATE,
-            )
-        await skip_time(cluster, _PAUSE_TIME, controller)
-        await asyncio.sleep(CHANGE_LIMIT)
-        await changing.expect_pending(f"group {down} is down")
-        harness.groups.silent = set()
+    groups, store = harness.groups, harness.config_store.store
+    for name, members, step in (("join", "ABC", "freeze"), ("leave", "AB", "install")):
+        before, requests, reads = harness.config, groups.requests, len(store.requests)
+        with harness.down_at(step):
+            changing = harness.begin(controller, name, "C")
+            await asyncio.sleep(_LONG_OUTAGE)
+        for down in sorted(groups.silent):  # none, if an unbalanced `spread` has moved no shard
+            await changing.expect_pending(because := f"group {down} is down")
+            sent = max(groups.requests - requests, len(store.requests) - reads) / _LONG_OUTAGE
+            if sent > _MAX_RATE:
+                raise changing.failure(
+                    f"sent {sent:.0f} requests per second; expected at most {_MAX_RATE}",
+                    req.CONTROLLER_RATE,
+                )
+            await outlast(cluster, controller, changing)
+            await groups.await_lull(0.5)
+            await changing.expect_pending(because)
+        groups.silent = set()
         await changing.expect(OK, within=CHANGE_LIMIT)
-        harness.check(groups, before)
+        harness.check(members, before)
 
 
 @points(1)
@@ -241,37 +113,22 @@ async def test_dead_group_is_awaited(cluster: Cluster) -> None:
 async def test_no_step_is_left_out(cluster: Cluster) -> None:
     """The controller retries a `Freeze`, `Install` or `Delete` until the group replies."""
     harness = ControllerHarness(cluster)
-    controller = await harness.start_controller()
-
-    async def change(step: str, name: str, group: str, groups: str) -> None:
-        before = harness.config_store.config
-        with _down_at(harness, step, _SHORT_OUTAGE):
-            await harness.begin(controller, name, group).expect(
-                OK, within=_SHORT_OUTAGE + CHANGE_LIMIT
-            )
-        harness.check(groups, before)
-
-    await change("install", "join", "A", "A")
-    await harness.change(controller, "join", "B")
-    for step in cases(cluster, {f"down at {rpc}": rpc for rpc in ("freeze", "install", "delete")}):
-        await change(step, "join", "C", "ABC")
-        await change(step, "leave", "C", "AB")
-
-
-@contextmanager
-def _down_at(harness: ControllerHarness, step: str, seconds: float) -> Iterator[None]:
-    """Cause an outage of the first group that is sent `step`, such as "freeze", in the block."""
-    engine, triggered = harness.cluster.engine, False
-
-    def on_event(event: Event) -> None:
-        nonlocal triggered
-        if not triggered and event.kind == "send" and event.message and event.message.type == step:
-            triggered, harness.groups.silent = True, {event.message.dest[0]}
-            engine.at(engine.now + int(seconds * 1e6), harness.groups.silent.clear)
-
-    harness.cluster.trace.watchers.append(on_event)
-    yield
-    harness.cluster.trace.watchers.remove(on_event)
+    first, controller = await harness.start_controller(), await harness.start_controller()
+    with harness.down_at("install", _SHORT_OUTAGE):
+        await harness.begin(first, "join", "A").expect(OK, within=_SHORT_OUTAGE + CHANGE_LIMIT)
+    harness.check("A")
+    await harness.change_without_faults(controller)
+    harness.deviations.enforce(req.DELETES)
+    for step in cases(cluster, {f"down at {rpc}": rpc for rpc in STEPS}):
+        await harness.change_with_outages(controller, step, _SHORT_OUTAGE)
+    await harness.change(controller, "join", "C")
+    with harness.down_at("delete"):
+        leaving = harness.begin(controller, "leave", "C")
+        await leaving.ends_within(CHANGE_LIMIT)
+    await outlast(cluster, controller, leaving)
+    harness.groups.silent = set()
+    await await_backoff(cluster, controller, leaving)
+    await leaving.expect(OK, within=CHANGE_LIMIT)
 
 
 def maybe_at_first() -> Policy:
@@ -347,7 +204,7 @@ async def test_configuration_in_doubt(
     for _ in cluster.rounds(2):
         for name, group in (("join", "B"), ("join", "C"), ("leave", "B"), ("leave", "C")):
             await harness.change(controller, name, group)
-            _check_balance(harness.check(groups := groups_after(groups, name, group)), None)
+            harness.check(groups := groups_after(groups, name, group))
 
 
 @points(1)
@@ -375,8 +232,11 @@ async def test_first_move_is_finished(cluster: Cluster) -> None:
 async def test_work_is_finished(cluster: Cluster) -> None:
     """A controller completes a crashed controller's reconfiguration, from any step, before its own."""
     harness = ControllerHarness(cluster, "ABCDE")
-    controller = await harness.start_controller("ABD")
-    harness.check("ABD")  # the crashed controller's steps build on this state
+    controller = await harness.start_controller()
+    await harness.change_without_faults(controller)
+    await harness.change_with_outages(controller, "delete", _RECOVERY_OUTAGE)
+    harness.deviations.enforce(req.DELETES)
+    await harness.recover(controller)
     progress: dict[str, Callable[[int], int]] = {
         "no step was done": lambda shard: 0,
         "some steps were done": lambda shard: shard % 4,
@@ -394,38 +254,18 @@ async def test_work_is_finished(cluster: Cluster) -> None:
     faults = {
         "": "",
         "puts raise Maybe": "maybe",
-        **{f"a group is down at {rpc}": rpc for rpc in ("freeze", "install", "delete")},
+        **{f"a group is down at {rpc}": rpc for rpc in STEPS},
     }
     for steps, (name, position), fault in cases(cluster, pairwise(progress, actions, faults)):
-        current = harness.config_store.config
-        assert current is not None
-        joining, leaving = "DC" if "C" in current.groups else "CD"
-        groups = f"AB{joining}"
-        owners = tuple(groups[shard % 3] for shard in cluster.random.sample(range(SHARDS), SHARDS))
-        begun = Config(current.number + 1, owners, harness.groups.members(groups), current)
-        cluster.injected(f"a controller crashes after it has stored configuration {begun.number}")
-        await harness.config_store.write(begun)
-        for shard, (old, new) in enumerate(zip(current.owners, owners, strict=True)):
-            if old != new:
-                _begin_move(harness.groups, shard, begun.number, old, new, steps(shard))
+        joining, leaving = "DC" if "C" in harness.config.groups else "CD"
+        await harness.begin_and_crash(groups := f"AB{joining}", steps, cluster.random)
         if fault == "freeze":  # in the other cases, the controller has seen older configurations
             controller = await harness.start_controller()
         group = f"{joining}{leaving}AE"[position]
         harness.groups.policy = maybe_at_first() if fault == "maybe" else no_faults
-        with _down_at(harness, fault, _RECOVERY_OUTAGE):
+        with harness.down_at(fault, _RECOVERY_OUTAGE):
             await harness.begin(controller, name, group).expect(
                 OK, within=_RECOVERY_OUTAGE + 2 * CHANGE_LIMIT
             )
         harness.groups.policy = no_faults
         harness.check(groups if name == "finish" else groups_after(groups, name, group))
-
-
-def _begin_move(
-    groups: MoveCheckingGroups, shard: int, config: int, old: str, new: str, steps: int
-) -> None:
-    """Perform the first `steps` steps of a move, as if a controller had then crashed."""
-    moves = [(old, "freeze"), (new, "install"), (old, "delete")]
-    state = ""
-    for group, step in moves[:steps]:
-        reply = groups.do(group, step, shard, config, state if step == "install" else "")
-        state = reply.get("state", state)

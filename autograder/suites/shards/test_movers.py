@@ -3,36 +3,30 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Iterator
-from contextlib import AsyncExitStack, asynccontextmanager
-from itertools import cycle
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from random import Random
 
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.configs import SHARDS, Config
+from autograder.suites.shards.controller_harness import CHANGE_LIMIT, ControllerHarness
+from autograder.suites.shards.controller_walk import GROUPS, ControllerWalk
 from autograder.suites.shards.deployment import deploy
-from autograder.suites.shards.test_mover import (
-    CHANGE_LIMIT,
-    ControllerHarness,
-    groups_after,
-    maybe_at_first,
-)
+from autograder.suites.shards.test_mover import groups_after, maybe_at_first
 from autograder.suites.shards.test_moves import join_initial_groups
 from autograder.suites.support.fake_store import unreliable
 from autograder.suites.support.own_layers import on_own_layers
+from autograder.suites.support.pauses import PausePoint, pause_points
 from autograder.suites.support.requests import OK
-from autograder.testing import Cluster, Member, Message, cases, enforces, points, variants
+from autograder.suites.support.scripts import log_step, script
+from autograder.suites.support.walks import run_walks
+from autograder.testing import Cluster, Member, cases, enforces, points, variants
 
-_IN_FLIGHT = 0.002  # seconds after which all messages of a paused controller have arrived
 _OPPOSITE = {"join": "leave", "leave": "join"}
-# The type of the message at which a controller is paused, and whether it has written its change by then.
-_BEFORE_ITS_WRITE = "put", False
-_PAUSE_POINTS = {
-    "paused before its first put arrives": _BEFORE_ITS_WRITE,
-    "paused after its first put": ("put_ok", True),
-    "paused at a freeze": ("freeze_ok", True),
-    "paused at an install": ("install_ok", True),
-    "paused at a delete": ("delete_ok", True),
-    "paused before its last put arrives": ("put", True),
+_SEQUELS = {
+    "another controller finishes it": "",
+    "another controller finishes and undoes it": "undo",
+    "another controller finishes it, and a third one crashes": "crash",
+    "another controller begins the same change, and crashes": "race",
 }
 
 
@@ -57,8 +51,6 @@ async def test_several_move_at_once(cluster: Cluster) -> None:
                 deployment.config_store.check_groups(groups)
 
     await workload.run_during(change_all())
-    deployment.check()
-    workload.must_overlap_faults()
 
 
 @points(1)
@@ -84,49 +76,18 @@ async def test_mover_comes_back_late(cluster: Cluster) -> None:
                 await changing
 
     await workload.run_during(pause_controller())
-    deployment.check()
-    workload.must_overlap_faults()
 
 
 @asynccontextmanager
-async def paused(
-    scene: ControllerHarness, mover: Member, name: str, group: str, moment: tuple[str, bool]
+async def _paused_before_put(
+    harness: ControllerHarness, controller: Member, name: str, group: str
 ) -> AsyncIterator[None]:
-    """Start a join or a leave, and keep its controller paused in the middle of it during the block.
-
-    `moment` selects the message at which it pauses, which is held back too: its type, and whether
-    the new configuration is already stored. The change must complete after the block.
-    """
-    cluster, (type, written) = scene.cluster, moment
-
-    def fits(message: Message) -> bool:
-        is_maybe = message.type == "error" and message.src == scene.config_store.store.id
-        if ("put_ok" if is_maybe else message.type) != type or mover.id not in (
-            message.src,
-            message.dest,
-        ):
-            return False
-        config = scene.config_store.config
-        return written == (config is not None and (group in config.groups) == (name == "join"))
-
-    with cluster.network.hold(fits, limit=1) as hold:
-        changing = scene.begin(mover, name, group)
-        with req.STEPS_HAPPEN.checking(at_fault=mover.id, files=req.CONTROLLER_FILES):
-            await hold.wait(CHANGE_LIMIT, f"{changing.name} leads to a {type} message")
-    await cluster.pause(mover)
-    await asyncio.sleep(_IN_FLIGHT)
-    yield
-    scene.config_store.is_contended = True
-    await cluster.resume(mover)
-    hold.release()
-    await changing.expect(OK, within=CHANGE_LIMIT)
-
-
-def _late_changes(cluster: Cluster) -> Iterator[tuple[tuple[str, bool], str]]:
-    """Yield each pause point in `_PAUSE_POINTS`, paired with "join" and then with "leave"."""
-    for moment in cases(cluster, _PAUSE_POINTS):
-        for name in cases(cluster, {"in a join": "join", "in a leave": "leave"}):
-            yield moment, name
+    """Start a join or a leave, whose first put arrives only after the block."""
+    call = harness.begin(controller, name, group)
+    with script(harness.cluster):
+        async with harness.paused(PausePoint(harness.cluster, 1), call, only="put"):
+            yield
+        await call.expect(OK, within=CHANGE_LIMIT)
 
 
 @points(1)
@@ -136,11 +97,11 @@ async def test_who_writes_first(cluster: Cluster) -> None:
     harness = ControllerHarness(cluster)
     harness.groups.policy = maybe_at_first()
     late, other = await harness.start_controller(), await harness.start_controller()
-    async with paused(harness, late, "join", "A", _BEFORE_ITS_WRITE):
+    async with _paused_before_put(harness, late, "join", "A"):
         await harness.change(other, "join", "D")
     harness.check("AD")
     for name, groups in (("join", "ABCD"), ("leave", "AD")):
-        async with paused(harness, late, name, "B", _BEFORE_ITS_WRITE):
+        async with _paused_before_put(harness, late, name, "B"):
             await harness.change(other, name, "C")
         harness.check(groups)
     for name, groups in (("join", "ABCD"), ("leave", "AD"), ("join", "ABCD")):
@@ -155,56 +116,48 @@ async def test_done_is_done(cluster: Cluster) -> None:
     """A late controller neither redoes a change that others undid, nor waits for a group that has left."""
     harness = ControllerHarness(cluster, "ABCDE")
     late, other = await harness.start_controller(), await harness.start_controller("AB")
-    for moment, name in _late_changes(cluster):
-        for undone in cases(
-            cluster,
-            {
-                "another controller finishes it": False,
-                "another controller finishes and undoes it": True,
-            },
-        ):
-            await harness.change(other, _OPPOSITE[name], "C")
-            last = _OPPOSITE[name] if undone and moment != _BEFORE_ITS_WRITE else name
-            async with paused(harness, late, name, "C", moment):
-                await harness.change(other, name, "C")
-                if undone:
-                    await harness.change(other, _OPPOSITE[name], "C")
-                if last == "leave" and not (undone and moment == _BEFORE_ITS_WRITE):
-                    harness.groups.silent = {"C"}
-            harness.check(groups_after("AB", last, "C"))
-            harness.groups.silent = set()
-    await harness.change(other, "join", "C")
-    async with paused(harness, late, "leave", "C", ("freeze_ok", True)):
-        await harness.change(other, "leave", "C")
-        harness.groups.silent, config = {"C"}, harness.check("AB")
-        # A third controller has begun the next change and crashed.
-        owners = (*"ABE",) * (SHARDS // 3)
-        await harness.config_store.write(
-            Config(config.number + 1, owners, harness.groups.members("ABE"), config)
-        )
-    await harness.change(other, "join", "E")
-    harness.check("ABE")
-    await _finish_late(harness, late, other)
+    for name in cases(cluster, {f"a late {name}": name for name in ("join", "leave", "finish")}):
+        for sequel in cases(cluster, _SEQUELS):
+            for point in pause_points(cluster, limit=3 if sequel == "race" else 12):
+                await _overtake(harness, late, other, name, sequel, point)
 
 
-async def _finish_late(harness: ControllerHarness, late: Member, other: Member) -> None:
-    """Pause a controller in the `finish` of a crashed one's leave, which another then overtakes."""
-    points = {f"finish is {label}": moment for label, moment in [*_PAUSE_POINTS.items()][2:]}
-    harness.groups.silent = set()
-    for moment in cases(harness.cluster, points):
-        await harness.change(other, "join", "C")
-        config = harness.check("ABCE")
-        spare = cycle("ABE")
-        owners = tuple(next(spare) if owner == "C" else owner for owner in config.owners)
-        await harness.config_store.write(
-            Config(config.number + 1, owners, harness.groups.members("ABE"), config)
-        )
-        async with paused(harness, late, "finish", "C", moment):
-            await harness.change(other, "join", "D")
-            harness.groups.silent = {"C"}
-        harness.groups.silent = set()
-        harness.check("ABDE")
-        await harness.change(other, "leave", "D")
+async def _overtake(
+    harness: ControllerHarness,
+    late: Member,
+    other: Member,
+    name: str,
+    sequel: str,
+    point: PausePoint,
+) -> None:
+    """Pause a call that adds or removes group C, while another controller makes the same change."""
+    cluster, change = harness.cluster, "leave" if name == "finish" else name
+    await harness.reset(groups_after("ABDE", _OPPOSITE[change], "C"), Random(0))
+    groups = groups_after("ABDE", change, "C")
+    if name == "finish":
+        log_step(cluster, "a controller begins leave('C'), and crashes")
+        await harness.begin_and_crash(groups)
+    call = harness.begin(late, name, "C")
+    log_step(cluster, f"{call.name} begins")
+    async with harness.paused(point, call):
+        has_written = {*harness.config.groups} == {*groups}
+        if sequel == "race" and not has_written:
+            log_step(cluster, f"a controller begins {change}('C'), and crashes")
+            await harness.begin_and_crash(groups, random=Random(0))
+        for each in {"undo": [change, _OPPOSITE[change]], "race": []}.get(sequel, [change]):
+            log_step(cluster, f"{other.id} calls {each}('C'), which returns")
+            await harness.change(other, each, "C")
+            groups = groups_after(groups, each if has_written else change, "C")
+        if sequel == "crash":
+            log_step(cluster, "a controller begins leave('E'), and crashes")
+            await harness.begin_and_crash(groups := groups.replace("E", ""))
+        if sequel != "race" and "C" not in (*groups, *harness.config.groups):
+            log_step(cluster, "group C is shut down")
+            harness.groups.replace_server("C")
+    await call.expect(OK, within=CHANGE_LIMIT * (2 if sequel == "crash" else 1))
+    if sequel == "crash":
+        await harness.change(other, "finish")
+    harness.check(groups)
 
 
 @points(1)
@@ -212,28 +165,13 @@ async def _finish_late(harness: ControllerHarness, late: Member, other: Member) 
 @variants(doubtful={"no put raises Maybe": False, "puts raise Maybe": True})
 async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> None:
     """Wherever a controller is paused, it completes its change and preserves the changes of others."""
-    harness = ControllerHarness(cluster)
-    if doubtful:
-        harness.groups.policy = maybe_at_first()
-    late, other = await harness.start_controller(), await harness.start_controller("AB")
-    groups = "AB"
-    for moment, name in _late_changes(cluster):
-        await harness.change(other, _OPPOSITE[name], "C")
-        meanwhile = "leave" if "D" in groups else "join"
-        async with paused(harness, late, name, "C", moment):
-            await harness.change(other, meanwhile, "D")
-        harness.check(groups := groups_after(groups_after(groups, meanwhile, "D"), name, "C"))
-    for name in cases(
-        cluster, {"two joins of one group": "join", "two leaves of one group": "leave"}
-    ):
-        await harness.change(other, _OPPOSITE[name], "C")
-        async with AsyncExitStack() as stack:  # the winner of the race stays paused until the end
-            async with paused(harness, late, name, "C", _BEFORE_ITS_WRITE):
-                await stack.enter_async_context(
-                    paused(harness, other, name, "C", ("freeze_ok", True))
-                )
-            harness.check(groups := groups_after(groups, name, "C"))
-        harness.check(groups)
+    harness = ControllerHarness(cluster, GROUPS)
+    controllers = [await harness.start_controller() for _ in range(3)]
+    await harness.change_without_faults(controllers[0])
+    await harness.change_with_outages(controllers[0], "delete", 1.1)
+    await harness.recover(controllers[0])
+    harness.deviations.enforce(req.BALANCED, req.DELETES)
+    await run_walks(cluster, lambda _: ControllerWalk(harness, controllers, doubtful), 20, steps=10)
 
 
 test_several_move_at_once_on_own_layers = on_own_layers(test_several_move_at_once)

@@ -62,8 +62,6 @@ async def test_groups_come_and_go(cluster: Cluster) -> None:
     workload = await deployment.start_workload()
     with cluster.network.rule(_delay_steps, what=_DELAYED_STEPS_LABEL):
         await workload.run_during(_apply_changes(deployment, workload, _JOINS_AND_LEAVES))
-    deployment.check()
-    workload.must_overlap_faults()
 
 
 @points(3)
@@ -75,11 +73,13 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
     [clerk], controller = await deployment.clients(1), await deployment.start_controller()
     [server] = deployment.groups["B"].servers
     for name, groups in (("leave", "AB"), ("join", "ABC")):
+        before = deployment.config_store.check_groups("AB" if name == "join" else "ABC")
         await deployment.groups["B"].crash(server)
         changing = asyncio.ensure_future(deployment.change(controller, name, "C"))
         await asyncio.sleep(1.0)
-        key = key_in(deployment.unmoved_shard("A"), name)
-        for version in range(_OPERATIONS):
+        shard = deployment.unmoved_shard("A")  # an unbalanced `spread` may leave it none
+        key = key_in(shard or 0, name)
+        for version in range(0 if shard is None else _OPERATIONS):
             begin = cluster.now
             await clerk.must_put(key, f"v{version}", version)
             took = cluster.now - begin
@@ -90,15 +90,15 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
                 involved=[clerk.id],
             )
             await asyncio.sleep(0.05)
+        config = deployment.config_store.config or before
         req.AWAITS_SHARDS.check(
-            not changing.done(),
+            not changing.done() or config.shards_of("B") == before.shards_of("B"),
             f"{name}('C') returned; expected it to wait for group B, which is down",
             involved=[controller.id],
         )
         await deployment.groups["B"].restart(server)
         await changing
         deployment.config_store.check_groups(groups)
-    deployment.check()
 
 
 async def _crash_leaders(group: Group, is_own: bool) -> None:
@@ -136,11 +136,16 @@ async def _check_under_crashes(deployment: Deployment, changes: str, is_own: boo
     crashers = [
         asyncio.ensure_future(_crash_leaders(group, is_own)) for group in deployment.groups.values()
     ]
-    await workload.run_during(_apply_changes(deployment, workload, changes))
-    for task in crashers:
-        task.cancel()
-    deployment.check()
-    workload.must_overlap_faults()
+
+    async def change_and_heal() -> None:
+        await _apply_changes(deployment, workload, changes)
+        for task in crashers:
+            task.cancel()
+        network.heal()
+        if not is_own:
+            deployment.calm_since = deployment.cluster.now
+
+    await workload.run_during(change_and_heal())
 
 
 @points(4)
@@ -210,8 +215,6 @@ async def test_groups_are_down(cluster: Cluster) -> None:
                 await changing
 
     await workload.run_during(change_with_groups_down())
-    deployment.check()
-    workload.must_overlap_faults()
 
 
 def _delay_steps(message: Message, random: Random) -> Sequence[float]:
@@ -260,8 +263,6 @@ async def test_shards_come_back(cluster: Cluster) -> None:
         _duplicate_steps, what="each Freeze, Install and Delete is duplicated"
     ):
         await workload.run_during(change_and_wait())
-    deployment.check()
-    workload.must_overlap_faults()
 
 
 test_groups_come_and_go_on_own_layers = on_own_layers(test_groups_come_and_go)

@@ -5,9 +5,11 @@ Most tests run under every condition of `scripted.CONDITIONS`, such as a restart
 
 from __future__ import annotations
 
+from functools import partial
+
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
-from autograder.suites.shards.moving_shard import MovingShard, check_late_step
+from autograder.suites.shards.moving_shard import check_late_step
 from autograder.suites.shards.scripted import (
     NO_FAULTS,
     RETRYABLE,
@@ -19,31 +21,20 @@ from autograder.suites.shards.scripted import (
     start_groups,
     state_of,
 )
+from autograder.suites.shards.server_walk import FAULTS, Faults, MovingShardsWalk, StoreWalk
 from autograder.suites.support import scripted_group
 from autograder.suites.support.marks import needs_processes
 from autograder.suites.support.raft_calls import excerpt
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
-from autograder.testing import Cluster, cases, enforces, points
+from autograder.suites.support.store_models import TEXTS
+from autograder.suites.support.walks import run_walks
+from autograder.testing import Cluster, cases, enforces, points, variants
 
 _LONG_STRING = 20_000  # characters of a key or a value
 _MAX_SNAPSHOT = 5_000  # limit on a snapshot's characters once the long keys and values are deleted
 _LARGE_VALUE = 400_000  # characters of a value that is large enough to measure in memory
 _OTHER_CLIENTS = 150  # clients that write between a put and its duplicate
-_UNUSUAL_STRINGS = (
-    "",
-    "0",
-    "1",
-    "null",
-    " a ",
-    "A",
-    "a",
-    "a:b",
-    "a,b|c=d;",
-    '"\n\\',
-    "{}",
-    "\0",
-    "\xe9\U0001f600",
-)
+_UNUSUAL_STRINGS = *TEXTS, " a ", "A", "a", "config", "ann"
 _INVARIANTS = "What must always hold"
 _SAME_REPLY = "that was the reply to the original"
 
@@ -53,12 +44,14 @@ _SAME_REPLY = "that was the reply to the original"
 async def test_only_shards_that_are_here(cluster: Cluster) -> None:
     """A group serves only its installed shards, and replies with WrongGroup for all others."""
     [group] = await start_groups(cluster, "A")
+    missing = {*range(SHARDS)}
     put = group.clients.put
     for shard, other in conditions(group):
         here, elsewhere = key_in(shard), key_in(other)
         for operation in (put("ann", here, "a", 0), Get(here)):
             await group.check(operation, WRONG_GROUP, because="the group never had the shard")
         await group.create(shard)
+        missing.remove(shard)
         await group.check(Get(here), MISSING, because="the group has the shard, which is empty")
         await group.check(put("ann", here, "a", 1), MISSING, because="the key does not exist")
         await group.check(Get(here), MISSING, because="no put of that key has succeeded")
@@ -72,6 +65,9 @@ async def test_only_shards_that_are_here(cluster: Cluster) -> None:
         await group.check(Get(here), ("a", 2), because="two puts of that value have succeeded")
         for operation in (put("ann", elsewhere, "a", 0), Get(elsewhere)):
             await group.check(operation, WRONG_GROUP, because="the group never had that shard")
+    group.condition = NO_FAULTS
+    await group.create(*sorted(missing))
+    await run_walks(cluster, partial(StoreWalk, group), walks=12, steps=12)
 
 
 @points(4)
@@ -186,15 +182,19 @@ async def _check_old_clients(old: ShardGroup, new: ShardGroup, shard: int) -> No
     """Require that groups still deduplicate a put after a long time and many other clients."""
     await old.create(shard)
     first = await old.write("eldest", key_in(shard), "a", 0)
-    key = key_in(shard, "guests")
-    crowd = [old.clients.put(f"guest{n}", key, "", n) for n in range(_OTHER_CLIENTS)]
+    guests = [f"guest{n}" for n in range(_OTHER_CLIENTS)]
+    crowd = [old.clients.put(name, key_in(shard, f"{name}-"), "", 0) for name in guests]
     await old.finish(*[await old.send(put) for put in crowd])
     await scripted_group.pause(old)
     await old.write("ann", key_in(shard), "b", 1)
     because = f"{_SAME_REPLY}, half an hour and {_OTHER_CLIENTS} other clients ago"
     await old.check(first, OK, because=because)
     await old.give(shard, new)
+    await scripted_group.install_snapshot(new)
     await new.check(first, OK, because=because)
+    for put in crowd[::-37]:
+        await new.check(Get(put.key), ("", 1), because="the key had that value before the move")
+        await new.check(put, OK, because=_SAME_REPLY)
 
 
 @points(2)
@@ -366,7 +366,11 @@ async def test_late_steps(cluster: Cluster) -> None:
         await b.install(shard, config, await a.freeze(shard, config))
         because = f"group A froze the shard for configuration {config}, and the delete for {left} was late"
         await b.check(Get(key), ("c", 3), because=because)
+        await b.write("bob", key, "d", 3)
+        await b.give(shard, a)  # before A has deleted its frozen copy
+        await a.check(Get(key), ("d", 4), because="group B had that value at its freeze")
         await a.delete(shard, config)
+        await a.check(Get(key), ("d", 4), because=f"the delete for {config} was late")
         await a.freeze(empty, next(a.clients.configs))
         await a.install(empty, created)
         because = f"the shard is frozen, and the install for configuration {created} was late"
@@ -375,16 +379,14 @@ async def test_late_steps(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(2, 3, 4)
-async def test_shard_travels_back_and_forth(cluster: Cluster) -> None:
-    """At every step of four moves, no duplicate of any earlier step or put changes anything."""
-    a, b, c = await start_groups(cluster, "A", "B", "C")
-    for shard, _ in conditions(a, b, c):
-        journey = MovingShard(shard)
-        await journey.begin(a)
-        await journey.move(a, b)
-        await journey.move(b, c, late_delete=True)
-        await journey.move(c, b)
-        await journey.move(b, a)
+@variants(faults=FAULTS)
+async def test_shard_travels_back_and_forth(cluster: Cluster, faults: Faults) -> None:
+    """While shards move at random, no duplicate of any earlier step or put changes anything."""
+    groups = await start_groups(cluster, "A", "B", "C")
+    shards, walks = cluster.random.sample(range(SHARDS), SHARDS), SHARDS // 2
+    await run_walks(
+        cluster, lambda n: MovingShardsWalk(groups, shards[n - 1 :: walks], faults), walks, 45
+    )
 
 
 @points(2)
@@ -396,12 +398,15 @@ async def test_deleted_is_gone(cluster: Cluster) -> None:
         await a.create(shard)
         await a.write("ann", key_in(shard, _LONG_STRING * "k"), "a", 0)
         await a.write("ann", key_in(shard), _LONG_STRING * "a", 0)
+        await a.do(Get(key_in(shard)))
         moved = next(a.clients.configs)
         state = await a.freeze(shard, moved)
         await b.install(shard, moved, state)
         await a.delete(shard, moved)
         await _check_snapshot_size(a)
         gone = next(a.clients.configs)  # to a group that the test does not start
+        await b.freeze(shard, gone)
+        await b.install(shard, moved, state)
         await b.freeze(shard, gone)
         await b.delete(shard, gone)
         cluster.injected(f"a late Install of the deleted shard {shard} reaches group B")
@@ -431,6 +436,7 @@ async def test_memory_is_freed(cluster: Cluster) -> None:
     for shard in range(SHARDS):
         await group.create(shard)
         await group.write("ann", key_in(shard), _LARGE_VALUE * "a", 0)
+        await group.do(Get(key_in(shard)))
         away, back, gone = (next(group.clients.configs) for _ in range(3))
         state = await group.freeze(shard, away)
         await group.delete(shard, away)

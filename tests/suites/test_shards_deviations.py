@@ -1,0 +1,57 @@
+"""A harmless deviation in the sharded store fails its own test, and no other test that meets it."""
+
+from __future__ import annotations
+
+import pytest
+
+from autograder.testing import suite_of
+from tests.helpers import USUAL_SEED, run_on
+from tests.mutants.mutants import SOLUTIONS, apply
+from tests.suites.test_own_layers import edited, stored
+
+SPREAD = "spread(prev.owners, groups)"
+ALL_TO_ONE = "(min(groups),) * 12"
+DEVIATIONS = {
+    "an unbalanced spread": (
+        edited(
+            "shards/spread.py", "    base, extra =", f"    return {ALL_TO_ONE}\n    base, extra ="
+        ),
+        "shards_are_spread_evenly",
+        "groups_join_and_leave dead_group_is_awaited configuration_in_doubt other_shards_go_on",
+    ),
+    "needless moves": (stored("shards/by_remainder"), "few_shards_move", "groups_join_and_leave"),
+    "an unbalanced controller": (
+        edited("shards/mover.py", SPREAD, ALL_TO_ONE),
+        "groups_join_and_leave",
+        "configuration_in_doubt late_mover_undoes_nothing",
+    ),
+    "no Delete": (
+        stored("shards/never_deleted"),
+        "groups_join_and_leave",
+        "no_step_is_left_out work_is_finished who_writes_first done_is_done",
+    ),
+    "no Delete after a timeout": (
+        stored("shards/delete_is_tried_once"),
+        "no_step_is_left_out",
+        "work_is_finished",
+    ),
+    "extra configuration reads": (
+        stored("shards/looks_each_time"),
+        "each_key_has_its_group",
+        "clerk_follows_a_shard dead_group_is_left",
+    ),
+    "a needless Maybe": (
+        stored("shards/maybe_as_in_kv"),
+        "put_across_a_move",
+        "dead_group_is_left one_of_two_groups_is_dead groups_are_down",
+    ),
+}
+
+
+@pytest.mark.parametrize("deviation", DEVIATIONS)
+def test_a_deviation_fails_only_its_own_test(deviation, tmp_path):
+    mutant, own, others = DEVIATIONS[deviation]
+    root, suite = apply(mutant, SOLUTIONS, tmp_path / "root"), suite_of("shards")
+    assert run_on(root, suite[f"test_{own}"], USUAL_SEED, host="inline").failure
+    for other in others.split():
+        assert not run_on(root, suite[f"test_{other}"], USUAL_SEED, host="inline").seen, other
