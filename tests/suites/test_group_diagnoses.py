@@ -116,7 +116,7 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
         (
             edited("shards/mover.py", "source, Delete", "config.groups[new], Delete"),
             "groups_join_and_leave",
-            "6 x Delete(config=2) to B2: ok",
+            "6 x Delete(config=2) to B1: ok",
         ),
         (
             edited(RSM, "compact(place.index,", "compact(place.index - 1,"),

@@ -45,6 +45,7 @@ LONG = (
     "test_other_shards_go_on",
     "test_put_across_a_move",
     "test_refused_stays_refused",
+    "test_several_move_at_once",
     "test_shard_travels_back_and_forth",
     "test_shards_come_back",
     "test_snapshot_holds_all",

@@ -65,9 +65,9 @@ class ClerkHarness:
             self.clerks = iter(self._sessions)
         self.clerk = next(self.clerks)
 
-    def begin(self, kind: Kind, shard: int, key: str = "") -> Request:
+    def begin(self, kind: Kind, shard: int, key: str | None = None) -> Request:
         """Start an operation, by default on a new key of a shard."""
-        self.key = key or key_in(shard, f"k{next(self._keys)}-")
+        self.key = key_in(shard, f"k{next(self._keys)}-") if key is None else key
         if kind.exists:
             self.groups.create(self.key, "a")
         return invoke(self.clerk, kind.name, self.key, *kind.args)

@@ -226,6 +226,8 @@ class RoutingWalk(Walk):
         ):
             await self._harness.end(operation, kind, self._limit())
             self._pending = None
+            if (shard_of(key), self._groups.owners[shard_of(key)]) in self._seen_leaving:
+                self._found.clear()
 
     def _limit(self) -> float:
         """Return the seconds in which the clerk must find the shard, which a group now serves."""

@@ -86,9 +86,10 @@ class ControllerWalk(Walk):
             group = (
                 call.group if is_fulfilled and random.random() < 0.6 else random.choice(GROUPS[1:])
             )
-            self._begin(rival, random, group)
-            await self._run(rival, random, None)
-            await self.shut_down(random)
+            for _ in range(random.choice((1, 1, 2))):
+                self._begin(rival, random, group)
+                await self._run(rival, random, None)
+                await self.shut_down(random)
 
     @action(weight=1.5)
     async def plan_outage(self, random: Random) -> None:

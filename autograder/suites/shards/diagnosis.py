@@ -159,7 +159,7 @@ def _wrong_data(
     has_moved = any(installs) and any(each.request.type == "freeze" for each in earlier)
     has_retry = any(_is_retry(each, earlier) for each in recent)
     if any(_is_old(each, earlier) for each in recent):
-        if has_retry:
+        if has_retry or exchange.request.type == "put":
             return req.LATEST_DATA
         return req.KEEPS_FROZEN_DATA if has_moved else req.IGNORES_OLD_STEP
     if has_moved or has_retry:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import islice
 from random import Random
 
 from autograder.checkers.history import format_call
@@ -155,7 +156,8 @@ class MovingShardsWalk(Walk):
         """Send the next steps of a reconfiguration, which moves one shard or both."""
         shards = [*self._shards.values()]
         if not any(shard.remaining for shard in shards):
-            config = next(self._groups[0].clients.configs)
+            skipped = random.choice((0, 0, 0, 120))  # reconfigurations of other shards
+            config = next(islice(self._groups[0].clients.configs, skipped, None))
             for shard in random.sample(shards, random.choice((1, 2))):
                 old = shard.owner
                 assert old is not None

@@ -17,7 +17,7 @@ from autograder.suites.shards.clerk_harness import (
     start,
 )
 from autograder.suites.shards.clerk_walk import RoutingWalk, check_clerk_contract
-from autograder.suites.shards.configs import SHARDS, Config
+from autograder.suites.shards.configs import SHARDS, Config, shard_of
 from autograder.suites.shards.outages import await_backoff, outlast
 from autograder.suites.support.requests import (
     MISMATCH,
@@ -25,6 +25,7 @@ from autograder.suites.support.requests import (
     OK,
     invoke,
 )
+from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.walks import run_walks
 from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules
 
@@ -106,13 +107,17 @@ async def test_each_key_has_its_group(cluster: Cluster) -> None:
     harness.deviations.enforce(req.ONE_REQUEST)
     first = harness.clerk
     await _visit_shards(harness)
-    await invoke(first, "put", "", "", 0).expect(OK, because="the key did not exist")
-    await invoke(first, "get", "").expect(("", 1), because="the clerk has just written that value")
-    because = "a put is a new operation even if it equals an earlier one"
-    for version, outcome in ((2, MISMATCH), (1, OK), (2, OK), (2, MISMATCH)):
-        await invoke(first, "put", "", "", version).expect(outcome, because=because)
-    await cluster.restart(first.member)  # its clerks are new, so their puts are not duplicates
     harness.clerk = first
+    for text in (TEXTS[n] for n in cluster.rounds(len(TEXTS))):
+        await invoke(first, "put", text, text, 0).expect(OK, because="the key did not exist")
+        await invoke(first, "get", text).expect(
+            (text, 1), because="the clerk has just written that"
+        )
+        # A put is a new operation even if it equals an earlier one.
+        for version, outcome in ((2, MISMATCH), (1, OK), (2, OK), (2, MISMATCH)):
+            kind = Kind(False, "put", (text, version), outcome)
+            await harness.end(harness.begin(kind, shard_of(text), text), kind)
+    await cluster.restart(first.member)  # its clerks are new, so their puts are not duplicates
     await harness.run(_PUT, 0)
 
 

@@ -115,7 +115,17 @@ async def test_who_writes_first(cluster: Cluster) -> None:
 async def test_done_is_done(cluster: Cluster) -> None:
     """A late controller neither redoes a change that others undid, nor waits for a group that has left."""
     harness = ControllerHarness(cluster, "ABCDE")
-    late, other = await harness.start_controller(), await harness.start_controller("AB")
+    late, other = await harness.start_controller(), await harness.start_controller()
+    with script(cluster):
+        call = harness.begin(late, "join", "C")
+        log_step(cluster, f"{call.name} begins the first reconfiguration")
+        async with harness.paused(PausePoint(cluster, 4), call):
+            log_step(cluster, f"{other.id} adds group A, and removes group C if it has joined")
+            await harness.change(other, "join", "A")
+            if "C" in harness.config.groups:
+                await harness.change(other, "leave", "C")
+                harness.groups.replace_server("C")
+        await call.expect(OK, within=CHANGE_LIMIT)
     for name in cases(cluster, {f"a late {name}": name for name in ("join", "leave", "finish")}):
         for sequel in cases(cluster, _SEQUELS):
             for point in pause_points(cluster, limit=3 if sequel == "race" else 12):

@@ -22,19 +22,18 @@ from autograder.suites.shards.scripted import (
     state_of,
 )
 from autograder.suites.shards.server_walk import FAULTS, Faults, MovingShardsWalk, StoreWalk
-from autograder.suites.support import scripted_group
+from autograder.suites.support import scripted_group, store_models
 from autograder.suites.support.marks import needs_processes
 from autograder.suites.support.raft_calls import excerpt
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
-from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, cases, enforces, points, variants
 
 _LONG_STRING = 20_000  # characters of a key or a value
 _MAX_SNAPSHOT = 5_000  # limit on a snapshot's characters once the long keys and values are deleted
 _LARGE_VALUE = 400_000  # characters of a value that is large enough to measure in memory
-_OTHER_CLIENTS = 150  # clients that write between a put and its duplicate
-_UNUSUAL_STRINGS = *TEXTS, " a ", "A", "a", "config", "ann"
+_OTHER_CLIENTS = 1_050  # clients that write between a put and its duplicate
+_UNUSUAL_STRINGS = *store_models.TEXTS, " a ", "A", "a", "config", "ann"
 _INVARIANTS = "What must always hold"
 _SAME_REPLY = "that was the reply to the original"
 
@@ -184,15 +183,16 @@ async def _check_old_clients(old: ShardGroup, new: ShardGroup, shard: int) -> No
     first = await old.write("eldest", key_in(shard), "a", 0)
     guests = [f"guest{n}" for n in range(_OTHER_CLIENTS)]
     crowd = [old.clients.put(name, key_in(shard, f"{name}-"), "", 0) for name in guests]
-    await old.finish(*[await old.send(put) for put in crowd])
+    for start in range(0, len(crowd), 50):
+        await old.finish(*[await old.send(put) for put in crowd[start : start + 50]])
     await scripted_group.pause(old)
     await old.write("ann", key_in(shard), "b", 1)
-    because = f"{_SAME_REPLY}, half an hour and {_OTHER_CLIENTS} other clients ago"
+    because = f"{_SAME_REPLY}, half an hour and {_OTHER_CLIENTS:,} other clients ago"
     await old.check(first, OK, because=because)
     await old.give(shard, new)
     await scripted_group.install_snapshot(new)
     await new.check(first, OK, because=because)
-    for put in crowd[::-37]:
+    for put in crowd[::-262]:
         await new.check(Get(put.key), ("", 1), because="the key had that value before the move")
         await new.check(put, OK, because=_SAME_REPLY)
 
