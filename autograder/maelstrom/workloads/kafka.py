@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from random import Random
 from typing import Annotated, Any
@@ -135,7 +136,7 @@ class Kafka:
             case "poll":
                 return await self._poll(client, request.args[0])
             case "drain":
-                return await drain(client, request.args[0])
+                return await drain(client, request.args[0], self._sent or math.inf)
             case "commit_offsets":
                 await client.ask(COMMIT_RPC, offsets=request.args[0])
                 client.state.setdefault("dirty", set()).difference_update(request.args[0])
@@ -166,15 +167,18 @@ class Kafka:
         return judge_offsets(history, quiet, self._rising, eventual=not self._rising)
 
 
-async def drain(client: Client, keys: Sequence[str]) -> dict[str, list[tuple[int, int]]]:
+async def drain(
+    client: Client, keys: Sequence[str], sent: float = math.inf
+) -> dict[str, list[tuple[int, int]]]:
     """Poll from offset 0 until a poll of all keys makes no progress.
 
-    A single poll may omit keys that have messages.
+    A single poll may omit keys that have messages. Polling also ends when a key has more messages
+    than were `sent`, because a node could invent them forever.
     """
     polled: dict[str, list[tuple[int, int]]] = {key: [] for key in keys}
     positions = dict.fromkeys(keys, 0)
     requested = positions
-    while requested:
+    while requested and all(len(entries) <= sent for entries in polled.values()):
         messages = (await client.ask(POLL_RPC, offsets=requested)).msgs
         advanced = {}
         for key, entries in messages.items():

@@ -1,7 +1,9 @@
 """The gossip lab's tests: six challenges that use Maelstrom's protocol, from echo to transactions.
 
 Most tests run a workload from `autograder.maelstrom`, followed by scripted scenarios from
-the `*_scenarios.py` modules.
+the `*_scenarios.py` modules. The programs of a challenge share a `Contract`, which
+`harness.py` verifies at the end of a run. Each program's test of crashes also runs the
+scenarios of `generated.py` against that contract.
 """
 
 MODULES = (
@@ -23,22 +25,34 @@ MODULES = (
 
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
+    "test_available_while_cut_off",
+    "test_broadcast_keeps_what_it_acknowledged",
     "test_broadcast_on_one_node",
+    "test_broadcast_reaches_every_node",
+    "test_broadcast_through_cuts",
     "test_broadcast_with_few_messages",
     "test_broadcast_with_fewest_messages",
+    "test_broadcast_with_torn_writes",
+    "test_dirty_reads",
     "test_echo_of_anything",
+    "test_efficient_log_on_a_poor_network",
     "test_efficient_log_on_two_nodes",
     "test_efficient_log_takes_few_messages",
+    "test_efficient_log_through_cuts",
     "test_fast_broadcast",
+    "test_fast_broadcast_through_cuts",
     "test_fastest_broadcast",
+    "test_few_messages_through_cuts",
     "test_few_messages_without_the_busiest_node",
     "test_ids_after_a_crash",
     "test_ids_differ",
     "test_kept_through_crashes",
     "test_lin_kv_log_on_two_nodes",
     "test_lin_kv_log_takes_few_messages",
+    "test_lin_kv_log_through_cuts",
     "test_log_under_load",
     "test_up_and_down_through_crashes",
+    "test_up_and_down_while_cut_off",
 )
 
 GRADING_SECONDS = 30  # the target that `make bench` checks

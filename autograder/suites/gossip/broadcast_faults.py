@@ -10,6 +10,7 @@ from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
+from autograder.suites.gossip.harness import drive
 from autograder.testing import (
     GO,
     Broadcast,
@@ -21,7 +22,6 @@ from autograder.testing import (
     Member,
     Message,
     Run,
-    drive,
     rules,
 )
 

@@ -9,17 +9,12 @@ from random import Random
 
 from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.latency import between_servers
-from autograder.maelstrom.services import SERVICES
 from autograder.suites.gossip.broadcast_faults import FaultScript, wait_for_write
+from autograder.suites.gossip.outages import other_servers
 from autograder.testing import Cluster, First, Message, rules
 
 _DOWNTIME = 0.4  # seconds
 _UNRELIABLE_TIME = 4.0  # seconds
-
-
-def other_servers(cluster: Cluster, node: str) -> list[str]:
-    """Return the names of all other nodes and of the services."""
-    return [name for name in (*cluster.members, *SERVICES) if name != node]
 
 
 async def isolate_each(cluster: Cluster) -> None:

@@ -10,6 +10,7 @@ from autograder.maelstrom.workloads.kafka import SEND_RPC
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import crashes
 from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.calls import calls_of
 from autograder.testing import Cluster, Member, Requirement
 from labs.node import RPCError
 
@@ -23,7 +24,8 @@ async def poll_all(cluster: Cluster, node: Member, key: str) -> list[Any]:
 
 async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[int, Any]]:
     entries: list[tuple[int, Any]] = []
-    while True:
+    sent = len(calls_of(cluster, "send"))
+    while len(entries) <= sent:
         offset = entries[-1][0] + 1 if entries else 0
         reply = await call(cluster, node, {"type": "poll", "offsets": {key: offset}})
         if not (more := reply["msgs"].get(key)):
@@ -35,6 +37,11 @@ async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[in
                 involved=[node.id],
             )
         entries += more
+    raise req.OWN_OFFSET.broken(
+        f"polls of {node.id} returned {len(entries)} messages for the key {key!r}; "
+        f"expected at most the {sent} that clients had sent",
+        involved=[node.id],
+    )
 
 
 async def check_outcome(

@@ -17,13 +17,15 @@ from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.broadcast_faults import FaultScript
-from autograder.suites.gossip.log_faults import other_servers, wait_briefly
+from autograder.suites.gossip.harness import drive, set_up
+from autograder.suites.gossip.log_faults import wait_briefly
 from autograder.suites.gossip.log_polls import (
     POLL_LAG_AFTER_FAULT,
     check_lone_message,
     check_outcome,
     poll_all,
 )
+from autograder.suites.gossip.outages import other_servers
 from autograder.suites.gossip.restarts import each_crash_point, new_group
 from autograder.testing import (
     Cluster,
@@ -62,7 +64,7 @@ async def run_kafka(
             await plan(cluster)
 
     meanwhile = asyncio.ensure_future(run_scripts())
-    run = await driver.drive(cluster, Kafka(keys, rising=True), program, load)
+    run = await drive(cluster, Kafka(keys, rising=True), program, load)
     await meanwhile
     return run
 
@@ -153,7 +155,7 @@ class Script:
 
 async def start_script(cluster: Cluster, program: str, nodes: int = 1) -> Script:
     """Start nodes of a program, and return scripted clients for them."""
-    return Script(await driver.set_up(cluster, Kafka(rising=True), program, Load(nodes=nodes)))
+    return Script(await set_up(cluster, Kafka(rising=True), program, Load(nodes=nodes)))
 
 
 async def commit_at_random_nodes(script: Script) -> None:

@@ -8,12 +8,17 @@ from contextlib import asynccontextmanager
 
 from autograder.cluster.runner.deadlines import wait_at_most
 from autograder.maelstrom.latency import between_servers
+from autograder.maelstrom.services import SERVICES
 from autograder.maelstrom.validation import MAX_MESSAGES
-from autograder.suites.gossip.log_faults import other_servers
 from autograder.testing import Cluster, Event, Member, Run
 
 OUTAGE = 30.0  # seconds
 _SAME_ATTEMPT = 0.05  # seconds within which a node sends one attempt to all its peers
+
+
+def other_servers(cluster: Cluster, node: str) -> list[str]:
+    """Return the names of all other nodes and of the services."""
+    return [name for name in (*cluster.members, *SERVICES) if name != node]
 
 
 def extend_message_limit(run: Run, seconds: float = OUTAGE) -> None:

@@ -8,6 +8,7 @@ from typing import Any
 
 from autograder.maelstrom.stores import Sequential
 from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.calls import forget_calls, forget_replies
 from autograder.suites.storage.crash_simulation import files_of, power_failures, record_steps
 from autograder.testing import Cluster, Member, Services, SimulatedDisk
 
@@ -24,6 +25,7 @@ async def new_group(
     await cluster.crash(*cluster.members.values())
     await asyncio.sleep(_DRAIN)
     cluster.trace.faults_since = cluster.engine.now
+    forget_calls(cluster)
     Services(cluster, seq_kv=seq_kv)
     names = tuple(f"n{number}" for number in range(1, size + 1))
     for name in names:
@@ -44,6 +46,7 @@ async def each_crash_point(
     Each crash point is tried as a kill, and then as a power loss unless that leaves files that were
     already tried. After each restart, this yields a description of the crash point.
     """
+    began = cluster.engine.now
     with record_steps(node.disk) as steps:
         await call(cluster, node, body)
     tried = set()
@@ -55,5 +58,6 @@ async def each_crash_point(
             tried.add(files_of(disk))
             await cluster.crash(node)
             node.disk.become(disk)
+            forget_replies(cluster, began)
             await cluster.restart(node)
             yield when

@@ -26,6 +26,7 @@ from autograder.suites.gossip.broadcast_scenarios import (
     check_resends_after_restart,
     try_broadcast,
 )
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
 from autograder.testing import Cluster, Load, enforces, points, rules
 
@@ -91,6 +92,7 @@ async def test_broadcast_on_a_poor_network(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(3, 4, section="Broadcast")
+@with_generated_scenarios(NODE, nodes=4)
 async def test_broadcast_when_nodes_crash(cluster: Cluster) -> None:
     """Nodes that crash and restart eventually know every message that any node acknowledged."""
     load = Load(nodes=5, rate=20, time_limit=4.5, timeout=0.5, latency=0.05, calm=RECOVERY_TIME)

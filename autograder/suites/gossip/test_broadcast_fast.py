@@ -20,6 +20,7 @@ from autograder.suites.gossip.broadcast_scenarios import (
     check_merge_after_isolation,
     check_resends_after_restart,
 )
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.outages import OUTAGE
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
 from autograder.testing import Cluster, Load, enforces, points, rules
@@ -61,6 +62,7 @@ async def test_fast_broadcast_through_cuts(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(2, 3, 4, 7, section="Broadcast")
+@with_generated_scenarios(NODE, nodes=3, backlog=530)
 async def test_fast_broadcast_when_nodes_crash(cluster: Cluster) -> None:
     """Nodes that lost power or were killed eventually know every acknowledged message."""
     run = await run_broadcast(cluster, NODE, FAULT_LOAD, lose_power_when_acknowledged, crash_each)

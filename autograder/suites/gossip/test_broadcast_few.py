@@ -27,6 +27,7 @@ from autograder.suites.gossip.broadcast_scenarios import (
     check_resends_after_restart,
     check_survivors,
 )
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.outages import OUTAGE
 from autograder.suites.gossip.task_races import check_broadcast_as_sender_ends
 from autograder.testing import Cluster, Load, enforces, points, rules, variants
@@ -69,6 +70,7 @@ async def test_few_messages_through_cuts(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(2, 3, 4, 7, section="Broadcast")
+@with_generated_scenarios(NODE, nodes=4, backlog=530)
 async def test_few_messages_when_nodes_crash(cluster: Cluster) -> None:
     """Nodes that were paused, lost power or were killed eventually know every acknowledged message."""
     run = await run_broadcast(

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from autograder.maelstrom.driver import set_up
 from autograder.maelstrom.partitions import drop_links, links_between
 from autograder.maelstrom.services import SERVICES
 from autograder.suites.gossip.anomalies import check_counter
@@ -18,8 +17,10 @@ from autograder.suites.gossip.counter_scenarios import (
     check_read_after_restart,
     run_final_reads,
 )
+from autograder.suites.gossip.generated import with_generated_scenarios
+from autograder.suites.gossip.harness import drive, set_up
 from autograder.suites.gossip.outages import extend_message_limit, long_outage
-from autograder.testing import FAULTS, Cluster, GCounter, Load, drive, enforces, points
+from autograder.testing import FAULTS, Cluster, GCounter, Load, enforces, points
 
 PROGRAM = "gossip/counter.py:Counter"
 ROUNDS = 8
@@ -84,6 +85,7 @@ async def test_exact_after_a_lost_store(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(1, 2, section="Counters")
+@with_generated_scenarios(PROGRAM, nodes=2, backlog=130)
 async def test_exact_after_crashes(cluster: Cluster) -> None:
     """An acknowledged addition is counted even if its node loses power right afterward."""
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])

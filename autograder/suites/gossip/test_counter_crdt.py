@@ -14,8 +14,10 @@ from autograder.suites.gossip.counter_scenarios import (
     check_long_outage,
     run_final_reads,
 )
+from autograder.suites.gossip.generated import with_generated_scenarios
+from autograder.suites.gossip.harness import drive
 from autograder.suites.gossip.task_races import race_requests
-from autograder.testing import FAULTS, Cluster, GCounter, Load, drive, enforces, points
+from autograder.testing import FAULTS, Cluster, GCounter, Load, enforces, points
 
 PROGRAM = "gossip/counter_crdt.py:GrowOnlyCounter"
 FAULT_LOAD = Load(
@@ -52,6 +54,7 @@ async def test_exact_after_losses_and_copies(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(1, 2, section="Counters")
+@with_generated_scenarios(PROGRAM, nodes=3, backlog=530)
 async def test_kept_through_crashes(cluster: Cluster) -> None:
     """An acknowledged addition is counted even if its node loses power right afterward."""
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])

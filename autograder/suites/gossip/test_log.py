@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.log_faults import crash_each, lose_power_at
 from autograder.suites.gossip.log_retries import check_retried_commit
 from autograder.suites.gossip.log_scenarios import (
@@ -49,6 +50,7 @@ async def test_log_committed_offsets(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 4, section="Logs")
+@with_generated_scenarios(NODE, nodes=1)
 async def test_log_after_crashes(cluster: Cluster) -> None:
     """Acknowledged messages and commits survive crashes, and no offset is assigned twice."""
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")] * 2

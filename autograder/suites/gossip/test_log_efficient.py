@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.log_faults import (
     crash_each,
     isolate_each,
@@ -84,6 +85,7 @@ async def test_efficient_log_through_cuts(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 4, 5, section="Logs")
+@with_generated_scenarios(NODE, nodes=2, backlog=300)
 async def test_efficient_log_when_nodes_crash(cluster: Cluster) -> None:
     """After a crashed node restarts, both nodes return all acknowledged messages and commits."""
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")]

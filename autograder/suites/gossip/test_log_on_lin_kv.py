@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.log_faults import (
     crash_each,
     isolate_each,
@@ -85,6 +86,7 @@ async def test_lin_kv_log_through_cuts(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 4, 5, section="Logs")
+@with_generated_scenarios(NODE, nodes=2, backlog=130)
 async def test_lin_kv_log_when_nodes_crash(cluster: Cluster) -> None:
     """A crash, even in the middle of a send, loses no acknowledged data and blocks no other node."""
     plans = [

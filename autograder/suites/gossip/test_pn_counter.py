@@ -17,10 +17,12 @@ from autograder.suites.gossip.counter_scenarios import (
     check_long_outage,
     run_final_reads,
 )
+from autograder.suites.gossip.generated import with_generated_scenarios
+from autograder.suites.gossip.harness import drive
 from autograder.suites.gossip.lost_additions import diagnose_count
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
-from autograder.testing import FAULTS, Cluster, Load, PNCounter, drive, enforces, points
+from autograder.testing import FAULTS, Cluster, Load, PNCounter, enforces, points
 
 PROGRAM = "gossip/pn_counter.py:PNCounter"
 FAULT_LOAD = Load(
@@ -56,6 +58,7 @@ async def test_up_and_down_with_copies(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(1, 2, section="Counters")
+@with_generated_scenarios(PROGRAM, nodes=3, backlog=530)
 async def test_up_and_down_through_crashes(cluster: Cluster) -> None:
     """An acknowledged increment or decrement is counted even if its node loses power right afterward."""
     run = await drive(cluster, PNCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])

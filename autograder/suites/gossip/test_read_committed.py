@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.generated import with_generated_scenarios
+from autograder.suites.gossip.harness import drive, start_pair
 from autograder.suites.gossip.task_races import (
     check_racing_transactions,
     check_write_as_sender_ends,
@@ -21,7 +23,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     run_txn,
     wait_for_value,
 )
-from autograder.testing import Cluster, Load, TxnRwRegister, drive, enforces, points
+from autograder.testing import Cluster, Load, TxnRwRegister, enforces, points
 
 STORE = "gossip/read_committed.py:CommittedStore"
 MODEL = "read-committed"
@@ -53,7 +55,7 @@ async def test_committed_reads(cluster: Cluster) -> None:
 @enforces(7, section="Transactions")
 async def test_circular_information_flow(cluster: Cluster) -> None:
     """A transaction's write replaces the value that it read, despite clock skew and crashes."""
-    n1, n2 = [await cluster.start(STORE, name, ("n1", "n2")) for name in ("n1", "n2")]
+    n1, n2 = await start_pair(cluster, STORE)
     cluster.jump_wall_clock(n1, +3600)
     cluster.jump_wall_clock(n2, -3600)
     for value in range(1, 21):
@@ -77,8 +79,7 @@ async def test_circular_information_flow(cluster: Cluster) -> None:
 @enforces(5, 6, 7, section="Transactions")
 async def test_writes_of_what_is_there(cluster: Cluster) -> None:
     """Of two concurrent transactions on the same keys, one wins all keys, whatever their old values."""
-    for name in ("n1", "n2"):
-        await cluster.start(STORE, name, ("n1", "n2"))
+    await start_pair(cluster, STORE)
     await check_same_value_writes(cluster)
     await check_tied_writes(cluster, STORE)
 
@@ -87,7 +88,7 @@ async def test_writes_of_what_is_there(cluster: Cluster) -> None:
 @enforces(2, 7, section="Transactions")
 async def test_refused_writes(cluster: Cluster) -> None:
     """No node ever reads a write of a rejected transaction."""
-    nodes = [await cluster.start(STORE, name, ("n1", "n2")) for name in ("n1", "n2")]
+    nodes = await start_pair(cluster, STORE)
     await run_txn(cluster, "n1", ["w", 1, 1])
     await check_rejected(cluster, "n1", ["w", 1, 2], ["w", 1, 4], ["w", 2, 3], ["increment", 1, 4])
     await run_txn(cluster, "n1", ["w", 3, 5])
@@ -101,6 +102,7 @@ async def test_refused_writes(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(3, 5, section="Transactions")
+@with_generated_scenarios(STORE, nodes=3)
 async def test_crashes_of_committers(cluster: Cluster) -> None:
     """An acknowledged transaction reaches the other node, even if both nodes crash."""
     await check_durable_replication(cluster, STORE)

@@ -7,6 +7,8 @@ from contextlib import nullcontext
 
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.generated import with_generated_scenarios
+from autograder.suites.gossip.harness import drive, start_pair
 from autograder.suites.gossip.task_races import check_write_as_sender_ends
 from autograder.suites.gossip.transaction_scenarios import (
     DUPLICATION,
@@ -25,7 +27,7 @@ from autograder.suites.gossip.transaction_scenarios import (
     run_txn,
     wait_for_value,
 )
-from autograder.testing import Cluster, Load, TxnRwRegister, drive, enforces, points
+from autograder.testing import Cluster, Load, TxnRwRegister, enforces, points
 
 STORE = "gossip/read_uncommitted.py:UncommittedStore"
 MODEL = "read-uncommitted"
@@ -47,8 +49,7 @@ async def test_always_answers(cluster: Cluster) -> None:
 async def test_no_dirty_writes(cluster: Cluster) -> None:
     """If two transactions write the same keys, all those keys end up with the values of one of them."""
     nodes = ("n1", "n2")
-    for name in nodes:
-        await cluster.start(STORE, name, nodes)
+    await start_pair(cluster, STORE)
     with cluster.network.partition({"n1"}, {"n2"}):
         # This is each node's first write, so a counter alone cannot order the two.
         for node in nodes:
@@ -71,7 +72,7 @@ async def test_no_dirty_writes(cluster: Cluster) -> None:
 @enforces(2, section="Transactions")
 async def test_refused_operations(cluster: Cluster) -> None:
     """A transaction with an unknown operation is rejected and has no effect on any node."""
-    nodes = [await cluster.start(STORE, name, ("n1", "n2")) for name in ("n1", "n2")]
+    nodes = await start_pair(cluster, STORE)
     await check_rejected(cluster, "n1", ["w", 1, 2], ["w", 1, 3], ["increment", 2, 3])
     await run_txn(cluster, "n1", ["w", 3, 5])
     await wait_for_value(cluster, "n2", 3, 5)
@@ -93,6 +94,7 @@ async def test_agreement(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(3, 5, section="Transactions")
+@with_generated_scenarios(STORE, nodes=3)
 async def test_crashes_of_nodes(cluster: Cluster) -> None:
     """An acknowledged transaction reaches the other node, even if both nodes crash."""
     await check_durable_replication(cluster, STORE)

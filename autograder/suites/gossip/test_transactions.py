@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import check_history
+from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.task_races import check_racing_transactions
 from autograder.suites.gossip.transaction_scenarios import (
     KILL,
@@ -76,6 +77,7 @@ async def test_refused_transaction(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(3, 4, section="Transactions")
+@with_generated_scenarios(STORE, nodes=1)
 async def test_crashes(cluster: Cluster) -> None:
     """Acknowledged transactions survive a crash, and others are applied completely or not at all."""
     load = Load(concurrency=4, rate=100, time_limit=3, calm=1, interval=0.4, timeout=0.5)

@@ -13,9 +13,11 @@ from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import check_history
 from autograder.suites.gossip.availability import call, check_all_succeeded
+from autograder.suites.gossip.generated import with_generated_scenarios
+from autograder.suites.gossip.harness import drive
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
-from autograder.testing import FAULTS, Cluster, Load, Member, UniqueIds, drive, enforces, points
+from autograder.testing import FAULTS, Cluster, Load, Member, UniqueIds, enforces, points
 
 LARGE_GROUP = 50  # nodes
 INCARNATIONS = 24
@@ -49,6 +51,8 @@ async def test_ids_differ(cluster: Cluster) -> None:
                 f"{times} nodes of a new group of {LARGE_GROUP} returned the id {new_id!r}; "
                 "expected all ids to differ"
             )
+    # The final check catches ids that concatenate the name and a counter, as in n1, 11 and n11, 1.
+    await asyncio.gather(*(call(cluster, nodes[0], {"type": "generate"}) for _ in range(120)))
 
 
 @points(2)
@@ -64,6 +68,7 @@ async def test_ids_without_others(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(1, section="Unique ids")
+@with_generated_scenarios(PROGRAM, nodes=1, walks=2)
 async def test_ids_after_a_crash(cluster: Cluster) -> None:
     """A node never repeats an id, even from before it was killed or lost power."""
     load = Load(nodes=3, concurrency=12, rate=60, time_limit=3, interval=0.4, timeout=0.5, calm=0)

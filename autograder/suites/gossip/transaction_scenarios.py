@@ -13,6 +13,7 @@ from autograder.checkers.history import no_answer
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import crashes, requirement_for
 from autograder.suites.gossip.availability import availability, call
+from autograder.suites.gossip.harness import start_pair
 from autograder.suites.gossip.observations import describe_spread
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
@@ -135,7 +136,7 @@ async def _diagnose_missing(
 
 async def check_durable_replication(cluster: Cluster, program: str) -> None:
     """Check that acknowledged writes reach the peer despite power losses, and can be overwritten."""
-    nodes = [await cluster.start(program, name, ("n1", "n2")) for name in ("n1", "n2")]
+    nodes = await start_pair(cluster, program)
     async with long_outage(cluster, nodes[0], _PARTITION_TIME):
         for key in range(_BACKLOG):
             await call(cluster, "n1", {"type": "txn", "txn": [["w", 100 + key, key]]})

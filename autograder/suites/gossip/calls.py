@@ -1,0 +1,93 @@
+"""Every request of a client or of the test itself, and its reply, as the trace records them."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import dataclass
+from typing import Any
+from weakref import WeakKeyDictionary
+
+from autograder.checkers.explanations import at
+from autograder.maelstrom.latency import is_client
+from autograder.report.diagram_input import decode_body
+from autograder.testing import Cluster, Event
+from labs.node import RPCError
+
+Body = dict[str, Any]
+_MAX_TEXT = 100  # characters of a request in a message
+
+
+@dataclass(eq=False)
+class Call:
+    """A request, and its first reply even if the client had stopped waiting. Times are in microseconds."""
+
+    node: str
+    body: Body
+    sent: int
+    reply: Body
+    replied: int = 0
+    acknowledged: bool = False
+    rejected: bool = False  # with a definite error
+
+    def record(self, reply: Body, now: int) -> None:
+        """Store the reply and its outcome."""
+        self.reply, self.replied = reply, now
+        self.acknowledged = reply.get("type") == f"{self.body['type']}_ok"
+        code = reply.get("code") if reply.get("type") == "error" else None
+        self.rejected = isinstance(code, int) and RPCError.from_code(code, "").definite
+
+    def precedes(self, other: Call) -> bool:
+        """Return whether this request was acknowledged before another was sent."""
+        return self.replied < other.sent and self.acknowledged
+
+    def __str__(self) -> str:
+        return f"{describe(self.body)} (sent to {self.node} {at(self.sent)})"
+
+
+def describe(body: Body) -> str:
+    """Format a request like a function call, such as `send("k1", 9)`."""
+    fields = [value for name, value in body.items() if name not in ("type", "msg_id")]
+    text = json.dumps(fields, ensure_ascii=False)[1:-1]
+    return f"{body['type']}({text if len(text) <= _MAX_TEXT else text[:_MAX_TEXT] + '...'})"
+
+
+class _Reader:
+    """An incremental reader of one trace."""
+
+    def __init__(self, position: int = 0) -> None:
+        self._position = position
+        self._calls: list[Call] = []
+        self._open: dict[tuple[str, int | None], Call] = {}
+
+    def read(self, events: list[Event]) -> list[Call]:
+        for event in events[self._position :]:
+            if event.kind != "send" or (message := event.message) is None:
+                continue
+            if is_client(message.src):
+                self._calls.append(Call(message.dest, message.body, event.now, {}))
+                self._open[message.src, message.msg_id] = self._calls[-1]
+            elif call := self._open.pop((message.dest, message.in_reply_to), None):
+                call.record(decode_body(message), event.now)
+        self._position = len(events)
+        return self._calls
+
+
+_readers: WeakKeyDictionary[Cluster, _Reader] = WeakKeyDictionary()
+
+
+def calls_of(cluster: Cluster, type: str = "") -> list[Call]:
+    """Return the current group's calls of one type, or all of them, in the order of their requests."""
+    calls = _readers.setdefault(cluster, _Reader()).read(cluster.trace.events)
+    return [call for call in calls if type in ("", call.body["type"])]
+
+
+def forget_calls(cluster: Cluster) -> None:
+    """Forget all calls so far, because a new group replaces the nodes."""
+    _readers[cluster] = _Reader(len(cluster.trace.events))
+
+
+def forget_replies(cluster: Cluster, since: int) -> None:
+    """Treat the replies from a time on as never sent, because a disk was reset to an earlier state."""
+    for call in calls_of(cluster):
+        if call.replied >= since:
+            call.record({}, 0)

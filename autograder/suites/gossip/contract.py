@@ -1,0 +1,91 @@
+"""The base class of a challenge's contract, which all programs of that challenge share."""
+
+from __future__ import annotations
+
+import asyncio
+from abc import ABC, abstractmethod
+from collections.abc import Awaitable, Callable
+from random import Random
+
+from autograder.suites.gossip.calls import Body
+from autograder.testing import Cluster, Violation
+from labs.node import RPCError
+
+# Twice the handout's deadline, which the scripts enforce. A run verifies its state many times, and
+# gossip with random peers should not risk the deadline each time.
+PATIENCE = 20.0  # seconds
+
+
+class Contract(ABC):
+    """The requests that clients may send, and the checks of all replies in the trace.
+
+    Attributes:
+        timeout: The seconds for which a walk waits for a reply.
+        allows_overlap: Whether the checks can judge concurrent requests, apart from a burst.
+    """
+
+    timeout = 0.5
+    allows_overlap = True
+
+    def __init__(self, cluster: Cluster) -> None:
+        self.cluster = cluster
+
+    async def prepare(self, random: Random) -> None:  # noqa: B027 - optional
+        """Prepare new nodes for generated requests."""
+
+    def begin_scenario(self, number: int, random: Random) -> None:  # noqa: B027 - optional
+        """Choose the keys or values of a scenario."""
+
+    @abstractmethod
+    def update(self, random: Random) -> Body:
+        """Generate a request that may change the state."""
+
+    def query(self, random: Random) -> Body:
+        """Generate a request that reads the state."""
+        return {"type": "read"}
+
+    @abstractmethod
+    def burst(self, random: Random, size: int) -> list[Body]:
+        """Generate small updates, of which none hides the loss of another."""
+
+    def boundary_updates(self, node: str) -> list[Body]:
+        """Return updates for a node that cover the unusual keys and values, in case no walk drew them."""
+        return []
+
+    def may_fail(self, body: Body, error: RPCError) -> bool:
+        """Return whether a request to a running node may end with this error during a walk."""
+        return True
+
+    def check_replies(self) -> None:  # noqa: B027 - optional
+        """Check the rules that hold at all times."""
+
+    async def check_state(self, overdue: bool) -> None:  # noqa: B027 - optional
+        """Query every node, and check the rules that hold eventually.
+
+        A failure is final only if the state is `overdue`.
+        """
+
+    async def end_scenario(self) -> None:
+        """Verify a generated scenario whose faults have ended."""
+        await self.verify()
+
+    async def verify(self) -> None:
+        """Wait until a healed cluster has converged, if all its nodes are up, and check all replies."""
+        if all(node.running for node in self.cluster.members.values()):
+            await self.eventually(self.check_state)
+        self.check_replies()
+
+    async def eventually(self, check: Callable[[bool], Awaitable[None]]) -> None:
+        """Repeat a check until it passes, or fails when it is overdue."""
+        cluster = self.cluster
+        deadline, delay = cluster.now + PATIENCE, 0.25
+        while True:
+            overdue = cluster.now >= deadline
+            try:
+                return await check(overdue)
+            except (Violation, RPCError):
+                if overdue:
+                    self.check_replies()  # a wrong reply is closer to the cause
+                    raise
+            await asyncio.sleep(min(delay, max(0.001, deadline - cluster.now)))
+            delay *= 2

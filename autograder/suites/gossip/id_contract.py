@@ -1,0 +1,39 @@
+"""The contract of the id generator."""
+
+from __future__ import annotations
+
+from random import Random
+
+from autograder.checkers.explanations import at
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.calls import Body, Call, calls_of
+from autograder.suites.gossip.contract import Contract
+from labs.node import RPCError
+
+
+class IdContract(Contract):
+    """No two replies have the same id."""
+
+    def may_fail(self, body: Body, error: RPCError) -> bool:
+        return False
+
+    def update(self, random: Random) -> Body:
+        return {"type": "generate"}
+
+    def query(self, random: Random) -> Body:
+        return self.update(random)
+
+    def burst(self, random: Random, size: int) -> list[Body]:
+        return [self.update(random)] * size
+
+    def check_replies(self) -> None:
+        seen: dict[str, Call] = {}
+        for call in calls_of(self.cluster):
+            new_id = repr(call.reply.get("id"))
+            if call.acknowledged and (first := seen.setdefault(new_id, call)) is not call:
+                raise req.DISTINCT_IDS.broken(
+                    f"{call.node} returned the id {new_id:.80} {at(call.replied)}; expected a new id, "
+                    f"because {first.node} returned the same one {at(first.replied)}",
+                    involved=[call.node, first.node],
+                    moment=call.replied,
+                )

@@ -1,0 +1,119 @@
+"""The contract of the three logs."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.calls import Body, calls_of
+from autograder.suites.gossip.contract import PATIENCE, Contract
+from autograder.suites.gossip.log_polls import diagnose_missing
+from autograder.suites.gossip.log_replies import POLL, check_listings, check_messages, stored_sends
+
+# Keys that collide if a program joins them with a number, splits them or normalizes them.
+_KEYS = "k{}", "k{}0", "k{}1", "K{}", "k{}-0", "k{}_0", "k{}:0", "k{} é", "{}", "0{}", "committed"
+_MESSAGES: tuple[Any, ...] = (
+    0,
+    7,
+    False,
+    -1,
+    None,
+    "",
+    [],
+    [0, 1],
+    {"k": 1},
+    "a\nb\u2028",
+    "x" * 5000,
+)
+
+
+class LogContract(Contract):
+    """Every node returns each acknowledged message at its offset, and lists the greatest commits."""
+
+    def begin_scenario(self, number: int, random: Random) -> None:
+        others = random.sample(_KEYS[1:], random.choice((0, 1, 2, 2)))
+        self._keys = tuple(key.format(1 + number % 2) for key in (_KEYS[0], *others))
+        self._repeated = random.choice(_MESSAGES)
+
+    def update(self, random: Random) -> Body:
+        if random.random() < 0.4 and (offsets := self._some_offsets(random)):
+            return {"type": "commit_offsets", "offsets": offsets}
+        message = random.choice((self._repeated, random.randrange(100, 1000)))
+        return {"type": "send", "key": random.choice(self._keys), "msg": message}
+
+    def query(self, random: Random) -> Body:
+        keys = random.sample([*self._keys, "unused"], random.randint(1, len(self._keys) + 1))
+        if random.random() < 0.5:
+            return {"type": "list_committed_offsets", "keys": keys}
+        known = self._some_offsets(random)
+        offsets = {key: known.get(key, 0) + random.choice((0, 0, 1, 50)) for key in keys}
+        return {"type": "poll", "offsets": offsets}
+
+    def _some_offsets(self, random: Random) -> dict[str, int]:
+        """Choose an acknowledged offset, most often the latest, for most keys that have one."""
+        stored = stored_sends(self.cluster)
+        return {
+            key: random.choice(stored[key][-random.choice((1, 1, 3, len(stored[key]))) :])[0]
+            for key in random.sample(self._keys, len(self._keys))
+            if key in stored and random.random() < 0.8
+        }
+
+    def burst(self, random: Random, size: int) -> list[Body]:
+        return [{"type": "send", "key": self._keys[0], "msg": 1000 + n} for n in range(size)]
+
+    def boundary_updates(self, node: str) -> list[Body]:
+        pairs = zip(_KEYS, _MESSAGES, strict=True)
+        return [{"type": "send", "key": key.format(1), "msg": message} for key, message in pairs]
+
+    def check_replies(self) -> None:
+        check_messages(self.cluster)
+        check_listings(self.cluster)
+
+    async def end_scenario(self) -> None:
+        await self.verify()
+        await self.eventually(self._check_accepts)  # last, because a send could repair a stale copy
+
+    async def _check_accepts(self, overdue: bool) -> None:
+        for node in self.cluster.members:
+            await call(self.cluster, node, {"type": "send", "key": self._keys[0], "msg": node})
+
+    async def check_state(self, overdue: bool) -> None:
+        for node in self.cluster.members:
+            await self._check_node(node, overdue)
+
+    async def _check_node(self, node: str, overdue: bool) -> None:
+        cluster, stored = self.cluster, stored_sends(self.cluster)
+        keys = sorted({send.body["key"] for send in calls_of(cluster, "send")})
+        if not keys:
+            return
+        polled = await self._drain(node, keys)
+        await call(cluster, node, {"type": "list_committed_offsets", "keys": keys})
+        for key, sends in stored.items():
+            for offset, send in sends:
+                if (key, offset) not in polled:
+                    requirement = req.COMPLETE_POLLS
+                    if overdue:
+                        member = cluster.members[node]
+                        requirement = await diagnose_missing(cluster, member, key, send.body["msg"])
+                    raise requirement.broken(
+                        f"polls of {node} lacked offset {offset} of the key {key!r} after "
+                        f"{PATIENCE:g} s without a fault; expected the acknowledged {send}",
+                        involved=[node, send.node],
+                    )
+
+    async def _drain(self, node: str, keys: list[str]) -> set[tuple[str, int]]:
+        """Poll until there is nothing new, or more than was sent. Return the keys and offsets."""
+        positions, polled = dict.fromkeys(keys, 0), set[tuple[str, int]]()
+        asked, sent = keys, len(calls_of(self.cluster, "send"))
+        while asked and len(polled) <= sent:
+            offsets = {key: positions[key] for key in asked}
+            reply = await call(self.cluster, node, {"type": "poll", "offsets": offsets})
+            for key, entries in POLL.read(node, reply).msgs.items():
+                if entries and key in positions:
+                    polled.update((key, offset) for offset, _ in entries)
+                    positions[key] = max(positions[key], entries[-1][0] + 1)
+            advanced = [key for key in asked if positions[key] > offsets[key]]
+            asked = advanced or (keys if asked != keys else [])
+        return polled
