@@ -4,7 +4,7 @@
     GetTask                    MapTask | ReduceTask | Wait | Exit
     MapDone, ReduceDone        Noted
 
-You may change these messages, because no verdict depends on them. Any message may be lost,
+You may change these messages, because no test requires them. Any message may be lost,
 delayed or duplicated. Map and reduce tasks have separate report types, so that a delayed
 "map 3 is done" cannot be mistaken for "reduce 3 is done".
 """

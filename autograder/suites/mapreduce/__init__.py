@@ -2,6 +2,9 @@
 
 Start with `job.py`: every test creates a `Job`, starts its nodes, injects faults and checks the
 output. The applications in `apps/` run inside the student's workers.
+
+Several tests follow their scripted job with generated ones. `generated.py` varies the data, `sweeps.py`
+the moment of a single fault, and `walks.py` whole sequences of faults. Every job ends with `Job.close`.
 """
 
 MODULES = (
@@ -17,10 +20,41 @@ MODULES = (
 
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
+    "test_any_text",
+    "test_duplicated_messages",
+    "test_each_task_runs_once",
+    "test_empty_inputs",
+    "test_everybody_ends",
+    "test_everybody_ends_when_messages_are_lost",
+    "test_everybody_ends_when_some_were_absent",
+    "test_files_have_their_names",
+    "test_inputs_as_they_are",
+    "test_inverted_index",
+    "test_killed_before_renaming",
+    "test_killed_before_reporting",
+    "test_killed_before_writing",
+    "test_killed_while_idle",
+    "test_killed_while_writing_late",
     "test_large_input_in_bounded_memory",
+    "test_late_worker_gets_work",
+    "test_long_silence",
     "test_many_inputs",
     "test_many_losses",
+    "test_maps_run_in_parallel",
+    "test_more_reduces_than_keys",
+    "test_nobody_exits_early",
+    "test_output_is_never_torn",
+    "test_paused_worker",
+    "test_reduces_run_in_parallel",
+    "test_reduces_wait_for_all_maps",
     "test_second_worker_has_ten_seconds_too",
+    "test_slow_worker_finishes_late",
+    "test_task_is_kept_for_ten_seconds",
     "test_task_is_reassigned_after_ten_seconds",
     "test_tasks_that_take_longer",
+    "test_values_stand_in_the_order_of_the_inputs",
+    "test_word_search",
+    "test_worker_gives_up_without_coordinator",
+    "test_workers_crash",
+    "test_workers_share_nothing",
 )

@@ -14,6 +14,7 @@ from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Memb
 
 WRITING = frozenset({"open"})
 RENAMING = frozenset({"os.rename", "os.link", "os.symlink"})
+CHANGING = WRITING | RENAMING | {"os.remove"}
 
 _POLL_INTERVAL = 0.02  # seconds
 
@@ -29,6 +30,7 @@ class AtFileOperation:
         self, worker: Member, events: Collection[str], nth: int = 1, leave: CrashDecision = DIE
     ) -> None:
         self.reached = asyncio.Event()
+        self.operation = ""  # its description, once it is reached
         self._worker = worker.id
         self._events = events
         self._remaining = nth
@@ -38,6 +40,7 @@ class AtFileOperation:
         if touch.node == self._worker and touch.event in self._events:
             self._remaining -= 1
             if self._remaining == 0:
+                self.operation = f"{touch.event} {Path(touch.path).name}"
                 self.reached.set()
                 return self._decision
         return GO

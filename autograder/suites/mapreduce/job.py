@@ -20,6 +20,8 @@ from autograder.suites.mapreduce.diagnosis.evidence import (
 )
 from autograder.suites.mapreduce.faults import OutputWatcher
 from autograder.suites.mapreduce.inputs import Pair, count_words, word_pairs
+from autograder.suites.mapreduce.invariants import Invariants
+from autograder.suites.mapreduce.livelocks import LivelockWatcher
 from autograder.suites.mapreduce.output import (
     WrongOutput,
     check_contents,
@@ -30,12 +32,14 @@ from autograder.suites.mapreduce.output import (
     missing_outputs,
 )
 from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Cluster, Member, Message, NodeFault, rules
+from autograder.suites.support.final_checks import verify_at_end
+from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete
 GIVE_UP_LIMIT = 60.0  # seconds for a worker to exit if its coordinator is unreachable
 _RECOVERY_TIME = 90.0  # seconds for the rest of a job, once the network has healed
+_SETTLING_TIME = 20.0  # seconds for late workers to finish their tasks and exit
 _POLL_INTERVAL = 0.05  # seconds
 
 
@@ -69,6 +73,8 @@ class Job(Workers):
         self.done_at = math.inf  # when all output files were first seen
         self._expected: Mapping[str, str] | None = None  # None stands for the word counts
         self._snapshots = Snapshots(self.folder, n_reduce)
+        self.invariants = Invariants(self, self.is_complete)
+        self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete)
         self.folder.mkdir(exist_ok=True)
         for name, content in files.items():
             path = self.folder / name
@@ -91,10 +97,52 @@ class Job(Workers):
                 f"the coordinator of this test's job {number}, begun at {self.cluster.now:.1f} s"
             )
             self.cluster.trace.glossary[self.coordinator.id] = meaning
-        self.cluster.trace.watchers.append(self._snapshots)
+        self._ids.add(self.coordinator.id)
+        self.cluster.trace.watchers.append(self._observe)
+        verify_at_end(self.cluster, self.close)
         self.cluster.trace.diagnoses.append(self._find_cause)
         for _ in range(workers):
             await self.add_worker(wild, **naps)
+
+    def _observe(self, event: Event) -> None:
+        if event.node in self._ids:
+            self._snapshots(event)
+            self.invariants(event)
+            self._livelocks(event)
+
+    async def close(self) -> None:
+        """Let late workers finish, check the files once more, and stop the remaining nodes."""
+        trace = self.cluster.trace
+        if self._observe not in trace.watchers:
+            return
+        if self.cluster.engine.virtual:
+            await self.wait_until(self.is_settled, _SETTLING_TIME)
+        try:
+            if self.done_at < math.inf:
+                self.check(self._expected)
+            # Students make their files atomic in the step that introduces crashes.
+            if any(event.kind in ("crash", "pause") for event in self.evidence().events):
+                self.invariants.check_files()
+        except AssertionError:  # this job may not be the test's last one
+            trace.diagnoses[:] = [lambda error: find_cause(self.evidence(), error)]
+            raise
+        trace.watchers.remove(self._observe)
+        for member in self.running():
+            self.cluster.terminate(member, "exit", "the test is over")
+
+    def is_settled(self) -> bool:
+        """Return whether every worker has exited, is paused, or only polls a completed job."""
+        return all(worker.id in self._livelocks.undismissed for worker in self.active_workers())
+
+    def is_idling(self) -> bool:
+        """Return whether the job is settled although workers are left, whose polling costs CPU time."""
+        return bool(self.active_workers()) and self.is_settled()
+
+    def evidence(self) -> Evidence:
+        """Return the observations of this job so far."""
+        is_word_count = self.app is None and self.inputs == list(self.files)
+        pairs = word_pairs(self.files) if is_word_count else self.pairs
+        return Evidence(self, self.inputs, self.files, self.n_reduce, self._snapshots, pairs)
 
     def _find_cause(self, error: Exception) -> Exception | None:
         """Diagnose an error of this job. A test's checks concern the job that it started last."""
@@ -104,10 +152,7 @@ class Job(Workers):
         else:
             coordinators = [m for m in members.values() if m.program.path == COORDINATOR]
             is_own = coordinators[-1] is self.coordinator
-        is_word_count = self.app is None and self.inputs == list(self.files)
-        pairs = word_pairs(self.files) if is_word_count else self.pairs
-        evidence = Evidence(self, self.inputs, self.files, self.n_reduce, self._snapshots, pairs)
-        return find_cause(evidence, error) if is_own else None
+        return find_cause(self.evidence(), error) if is_own else None
 
     async def start_overlapping(self, kind: str) -> None:
         """Start three workers so that one task completes twice while another is still running.
@@ -123,11 +168,21 @@ class Job(Workers):
         await self.add_worker()
 
     def lose_final_messages(self, seconds: float) -> rules.Rule:
-        """Return a rule that drops the coordinator's messages for `seconds` after the last output."""
+        """Return a rule that drops the coordinator's messages for `seconds` after the last output.
+
+        Workers may spend that time on their last reports. The first message of each type to each
+        worker is therefore dropped even if it is later, so that the first notification is always lost.
+        """
+        dropped: set[tuple[str, str]] = set()
 
         def rule(message: Message, random: Random) -> Sequence[float]:
-            over = message.src == self.coordinator.id and not self.missing()
-            return rules.LOST if over and self.cluster.now < self.done_at + seconds else rules.PASS
+            if message.src != self.coordinator.id or self.missing():
+                return rules.PASS
+            is_first = (message.dest, message.type) not in dropped
+            dropped.add((message.dest, message.type))
+            return (
+                rules.LOST if is_first or self.cluster.now < self.done_at + seconds else rules.PASS
+            )
 
         what = f"for {seconds:g} s after the last output, the coordinator's messages are lost"
         return rules.described(what, rule)
@@ -185,6 +240,10 @@ class Job(Workers):
         """Wait until all output files exist. Missing empty ones are left to `check_empty_outputs`."""
         last = str(self.folder / f"mr-out-{self.n_reduce - 1}")  # spares most polls the other files
         await self.poll_until(lambda: os.access(last, os.F_OK) and not self.missing(), within)
+        self.check_done(within)
+
+    def check_done(self, within: float) -> None:
+        """Raise `AssertionError` if the output is incomplete after a wait of up to `within` seconds."""
         if not self.is_complete():
             when = f"within {within:g} s" if self.running() else "before all nodes had stopped"
             is_empty = not (self._expected_output() or self.coordinator.running)
@@ -213,7 +272,7 @@ class Job(Workers):
         """Wait for the job to complete, and check its output as `check` does."""
         self._expected = expected
         await self.done(within)
-        await self.poll_until(lambda: not self.coordinator.running, END_LIMIT)
+        await self.wait_until(lambda: not self.coordinator.running or self.is_idling(), END_LIMIT)
         self.check(expected)
 
     async def finish_under_random_faults(self, within: float) -> None:

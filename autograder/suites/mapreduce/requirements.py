@@ -84,6 +84,9 @@ FILES_REMAIN = Requirement(
     "Files remain in `folder`, because another task, or a second run of one, may need them.",
     "the durability of completed tasks",
 )
+KEEPS_INTERMEDIATES = Requirement(
+    COMPLETION, Kind.DEVIATION, "The files of a completed map task exist until the job is complete."
+)
 
 ATOMIC_FILES = Requirement(
     ATOMIC_OUTPUT,
@@ -165,6 +168,11 @@ WORKER_EXITS = Requirement(
     SHUTDOWN,
     Kind.PROGRESS,
     "A worker's `main` returns once the job is complete, or within 60 s if its coordinator does not reply.",
+)
+OBEYS_EXIT = Requirement(
+    SHUTDOWN,
+    Kind.DEVIATION,
+    "A worker's `main` returns when the worker is notified that the job is complete.",
 )
 
 BOUNDED_MEMORY = Requirement(

@@ -5,12 +5,18 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.inputs import many_words, texts
+from autograder.suites.mapreduce.invariants import check_exit_is_obeyed
 from autograder.suites.mapreduce.job import END_LIMIT, Job
+from autograder.suites.mapreduce.recovery import join, start_job
 from autograder.suites.support.marks import needs_crash_points
+from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, enforces, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
+_LONG_TIME = 310.0  # seconds
+_STRAGGLERS = 7
 
 
 @points(5)
@@ -25,6 +31,10 @@ async def test_nobody_exits_early(cluster: Cluster) -> None:
     job = Job(cluster, many_words(cluster, 60), folder="overlapping")
     await job.start_overlapping("reduce")
     await check_complete_at_first_exit(cluster, job)
+    job = Job(cluster, {"book": "whale"}, n_reduce=1, folder="crowded")
+    await job.start(9, map=0.2, reduce=0.3)
+    await job.done()
+    job.invariants.check_nobody_left()
 
 
 async def check_complete_at_first_exit(cluster: Cluster, job: Job) -> None:
@@ -59,6 +69,7 @@ async def test_everybody_ends(cluster: Cluster) -> None:
         await job.add_worker()
         await asyncio.sleep(JOIN_INTERVAL)
     await job.wait_for_all_exits()
+    check_exit_is_obeyed(job.evidence())
 
 
 @points(2)
@@ -77,6 +88,24 @@ async def test_everybody_ends_when_some_were_absent(cluster: Cluster) -> None:
     await job.wait_for_coordinator_exit()
     await cluster.resume(paused)
     await job.wait_for_worker_exits(since=max(cluster.now, 26))
+    await sweeps.pause_worker_until_the_end(cluster)
+    for _ in cluster.rounds(int(cluster.engine.virtual)):
+        with script(cluster):
+            await _outlast_stragglers(cluster)
+
+
+async def _outlast_stragglers(cluster: Cluster) -> None:
+    """Check that the first report ends a job whose last task runs for minutes on many workers."""
+    job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
+    log_step(cluster, f"no worker runs for {_LONG_TIME:g} s")
+    await asyncio.sleep(_LONG_TIME)
+    for number in range(1, _STRAGGLERS + 1):
+        await join(job, f"; its reduce takes {_LONG_TIME:g} s", reduce=_LONG_TIME)
+        await job.begun("reduce", number)
+        await asyncio.sleep(10)
+    await job.done(within=_LONG_TIME)
+    await job.wait_for_coordinator_exit()
+    await cluster.crash(*job.workers)
 
 
 @points(1)
@@ -89,16 +118,19 @@ async def test_everybody_ends_when_messages_are_lost(cluster: Cluster) -> None:
     await cluster.crash(job.idle())  # the coordinator may wait for this worker
     cluster.network.rule(job.lose_final_messages(2.0))
     await job.done()
+    await job.add_worker()  # the coordinator has never seen this one
     await job.wait_for_all_exits()
+    check_exit_is_obeyed(job.evidence())
 
 
 @points(2)
 @enforces(7)
 async def test_worker_gives_up_without_coordinator(cluster: Cluster) -> None:
-    """A worker, idle or busy, exits after failing to reach its coordinator for 60 s."""
+    """A worker, idle or busy, exits after failing to reach its coordinator for 15 to 60 s."""
     job = Job(cluster, texts(cluster, 1))
     await job.start(2, map=5)
     await asyncio.sleep(2)
     await cluster.crash(job.coordinator)
     await job.add_worker()
     await job.wait_for_worker_exits(since=cluster.now + 3)
+    job.invariants.check_nobody_left()

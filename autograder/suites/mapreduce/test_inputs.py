@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from autograder.suites.mapreduce import generated
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.generated import PER_TASK, Shape, run_generated_jobs
 from autograder.suites.mapreduce.inputs import (
     expected_pairs_output,
     expected_records_output,
@@ -18,16 +20,28 @@ from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
 MANY_INPUTS = 300
-PER_TASK = 10.0  # seconds allowed for each input: the handout sets no minimum speed
 LONG_VALUE = "x" * 70_000
 KEY_REPEATS = 10_000  # occurrences of one key in one input
 MEMORY_LIMIT = 40 << 20  # bytes by which a worker's memory may grow
+
+_CONTENTS = {
+    "one input and one reduce task": Shape(generated.plain(1, 9), 1),
+    "similar keys in one reduce task": Shape(generated.lookalikes, 1),
+    "12 inputs and 12 reduce tasks": Shape(generated.plain(12, 40), 12, workers=2),
+    "103 reduce tasks": Shape(generated.plain(1, 600), 103),
+}
+_ORDERS = {
+    "inputs of different sizes": Shape(generated.plain(6, 4), 2, workers=2),
+    "`files` lists an input three times": Shape(generated.repeated, 2),
+    "an input with 12,000 pairs": Shape(generated.bulky, 1),
+}
+_NAMES = {"unusual names": Shape(generated.oddly_named, 2, folder="my [mr-job] v1.")}
 
 
 @points(3)
 @enforces(1, 2)
 async def test_any_text(cluster: Cluster) -> None:
-    """Keys and values may be any strings, and a key may occur 10,000 times."""
+    """Keys and values may be any strings, a key may occur 10,000 times, and a job may have any size."""
     inputs = {f"pairs-{n}": tricky_pairs(cluster.random) for n in range(3)}
     inputs["pairs-0"] += [("long", LONG_VALUE), ("nothing", ""), *[("often", "")] * KEY_REPEATS]
     files = {name: to_json(pairs) for name, pairs in inputs.items()}
@@ -39,6 +53,7 @@ async def test_any_text(cluster: Cluster) -> None:
         expected_pairs_output(sorted(pair for pairs in inputs.values() for pair in pairs))
     )
     check_sorted(job.folder, job.n_reduce)
+    await run_generated_jobs(cluster, _CONTENTS)
 
 
 @points(1)
@@ -54,6 +69,7 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
     for worker in job.workers:  # so that map tasks finish out of order
         cluster.slow(worker, 0.2)
     await job.finish(expected_pairs_output(pair for pairs in inputs for pair in pairs))
+    await run_generated_jobs(cluster, _ORDERS, ordered=True)
 
 
 @points(2)
@@ -74,6 +90,7 @@ async def test_inputs_as_they_are(cluster: Cluster) -> None:
     job.pairs = [[(name, text.decode(errors="replace"))] for name, text in files.items()]
     await job.start(2)
     await job.finish(dict(pair for [pair] in job.pairs))
+    await run_generated_jobs(cluster, _NAMES, named=True)
 
 
 @points(1)
@@ -92,10 +109,10 @@ async def test_empty_inputs(cluster: Cluster) -> None:
 @enforces(1)
 async def test_many_inputs(cluster: Cluster) -> None:
     """One worker completes a job with 300 inputs, even if `reduce` needs a deep call stack."""
-    files = dict.fromkeys(map(str, range(MANY_INPUTS)), "sea")
+    files = {str(n): f"sea {n}" for n in range(MANY_INPUTS)}
     job = Job(cluster, files, n_reduce=1, app=make_app("deep.py:Deep"))
     await job.start(1)
-    await job.finish({"sea": str(MANY_INPUTS)}, within=MANY_INPUTS * PER_TASK)
+    await job.finish({"sea": "|".join(files)}, within=MANY_INPUTS * PER_TASK)
 
 
 @points(1)

@@ -65,6 +65,7 @@ async def test_files_have_their_names(cluster: Cluster) -> None:
         )
     await job.finish()
     job.check_names()
+    job.invariants.check_nothing_removed()
 
 
 @points(3)

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.faults import RENAMING, WRITING, tear_outputs
 from autograder.suites.mapreduce.inputs import texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, enforces, points, tear
+from autograder.testing import DIE, Cluster, enforces, points, tear
 
 
 @points(2)
@@ -84,6 +85,8 @@ async def test_killed_before_renaming(cluster: Cluster) -> None:
     await job.kill(worker, RENAMING)
     await job.add_worker()  # receives the other reduce task first
     await job.finish()
+    for fault in (DIE, sweeps.TORN_AFTER_A_LINE):
+        await sweeps.interrupt_file_operations(cluster, fault)
 
 
 @points(2)

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.support.marks import needs_crash_points
@@ -56,7 +57,7 @@ async def test_many_losses(cluster: Cluster) -> None:
 @points(1)
 @enforces(6, 7)
 async def test_long_silence(cluster: Cluster) -> None:
-    """A worker completes the job despite 7 s without its coordinator, both at startup and later."""
+    """The job completes although the coordinator is cut off for 7 s, or paused for 13 s at any point."""
     job = Job(cluster, texts(cluster, 4))
     with cluster.network.isolate("coordinator"):
         await job.start(1, map=0.5)
@@ -65,6 +66,7 @@ async def test_long_silence(cluster: Cluster) -> None:
     with cluster.network.isolate("coordinator"):
         await asyncio.sleep(OUTAGE)
     await job.finish()
+    await sweeps.pause_coordinator(cluster)
 
 
 @points(2)
@@ -91,6 +93,7 @@ async def test_duplicated_messages(cluster: Cluster) -> None:
     await cluster.crash(job.workers[0])  # before its reduce task finishes
     await job.add_replacement()
     await job.finish()
+    await sweeps.duplicate_during_tasks(cluster)
 
 
 @points(2)

@@ -6,6 +6,7 @@ import asyncio
 from itertools import count
 
 from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
@@ -13,7 +14,7 @@ from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
 from autograder.suites.mapreduce.output import join_names
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, First, enforces, points
+from autograder.testing import GO, Cluster, First, enforces, points
 
 SLOW_MAP = 127.0  # seconds
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen
@@ -24,7 +25,7 @@ REASSIGN_LIMIT = 15.0  # seconds: the timeout, plus time for an idle worker to r
 @enforces(5, 7)
 @needs_crash_points
 async def test_tasks_that_take_longer(cluster: Cluster) -> None:
-    """A map task that takes minutes on every worker completes when the first worker reports it."""
+    """A task that takes minutes on every worker completes when the first worker reports it."""
     job = Job(cluster, texts(cluster, 1), n_reduce=1)
     await job.start(2, map=SLOW_MAP)
     await job.begun("map")
@@ -34,6 +35,7 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
         async with job.cut_off(idle):
             await job.begun_on(await job.add_worker(map=SLOW_MAP))
     await job.finish(within=SLOW_MAP + 5)
+    await cluster.crash(*job.workers)
     job = Job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard")
     await job.start(0)
     sent = count(1)
@@ -133,7 +135,7 @@ async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
 @enforces(5, 7)
 @needs_crash_points
 async def test_paused_worker(cluster: Cluster) -> None:
-    """A worker that was paused for twenty seconds resumes and completes the job."""
+    """A worker that was paused at any point, for longer than the task timeout, resumes and does no harm."""
     job = Job(cluster, texts(cluster, 2))
     await job.start(1, map=0.5)
     await job.begun("map", 2)
@@ -144,6 +146,7 @@ async def test_paused_worker(cluster: Cluster) -> None:
     await asyncio.sleep(max(0, 21 - cluster.now))
     await cluster.resume(job.workers[0])
     await job.finish()
+    await sweeps.pause_worker_at_messages(cluster)
 
 
 @points(3)
@@ -176,3 +179,4 @@ async def test_output_is_never_torn(cluster: Cluster) -> None:
     await job.begun("reduce", 2)
     await job.add_worker(reduce=0.025)
     await job.finish()
+    await sweeps.interrupt_file_operations(cluster, GO)

@@ -6,7 +6,7 @@ import asyncio
 import math
 import re
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -37,6 +37,7 @@ class Workers:
         self.is_mounted = False  # whether new workers see `folder` as a file system of its own
         self.workers: list[Member] = []
         self.coordinator: Member
+        self._ids: set[str] = set()  # of the job's nodes, including one that is starting
 
     def use_logged_app(self, program: str, **settings: Any) -> None:
         """Make new workers run an application whose arguments are logged for diagnoses."""
@@ -56,9 +57,23 @@ class Workers:
             "app": app,
             "folder": str(self.folder),
         }
-        worker = await self.cluster.start(WORKER, self._name("w", 1), **options)
+        self._ids.add(id := self.next_worker_id())
+        worker = await self.cluster.start(WORKER, id, **options)
         self.workers.append(worker)
         return worker
+
+    def next_worker_id(self) -> str:
+        """Return the ID that `add_worker` will use."""
+        return self._name("w", 1)
+
+    def active_workers(self) -> list[Member]:
+        """Return the workers that are running and not paused."""
+        return [worker for worker in self.workers if worker.running and not worker.paused]
+
+    async def wait_until(self, condition: Callable[[], bool], within: float) -> None:
+        """Wait for a condition on calls and exits, or for the time limit, whichever comes first."""
+        with suppress(AssertionError):
+            await self.cluster.until(condition, within)
 
     async def add_replacement(self, **naps: float) -> Member:
         """Start a worker in nine seconds, just before a crashed worker's task can be reassigned."""

@@ -4,15 +4,16 @@ DEPTH = 780  # the default limit is 1,000
 
 
 class Deep:
-    """A MapReduce application that counts identical inputs, with a deeply recursive `reduce`."""
+    """A MapReduce application that joins the values of a key, with a deeply recursive `reduce`."""
 
     def map(self, filename: str, contents: str) -> list[tuple[str, str]]:
-        """Emit the contents as a key."""
-        return [(contents, "1")]
+        """Emit the first word as a key, and the rest as its value."""
+        key, _, value = contents.partition(" ")
+        return [(key, value)]
 
     def reduce(self, key: str, values: list[str]) -> str:
-        """Count the inputs with these contents."""
-        return str(count(values, DEPTH))
+        """Join the values with `|`."""
+        return "|".join(values[: count(values, DEPTH)])
 
 
 def count(values: list[str], depth: int) -> int:

@@ -24,3 +24,24 @@ class Pairs:
         """Join the values, using `len` and indexing because applications may rely on a list."""
         listed = [values[n] for n in range(len(values))]
         return "|".join(sorted(listed) if self._sort else listed)
+
+
+class Traced(Pairs):
+    """A `Pairs` whose output shows a call of `map` or `reduce` that was skipped, cached or added.
+
+    If `named` is set, the output also lists the file names.
+    """
+
+    def __init__(self, sort: bool, named: bool) -> None:
+        super().__init__(sort)
+        self._named = named
+
+    def map(self, filename: str, contents: str) -> Iterator[tuple[str, str]]:
+        """Emit the pairs of the input, and then its name if required."""
+        yield from super().map(filename, contents)
+        if self._named:
+            yield "file names", filename
+
+    def reduce(self, key: str, values: list[str]) -> str:
+        """Join the values, and append their number and the end of the key."""
+        return f"{super().reduce(key, values)}|{len(values)} for {key[-8:]}"

@@ -1,0 +1,132 @@
+"""Generated jobs, whose output must equal that of `sequential.py`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping
+from random import Random
+from typing import NamedTuple
+
+from autograder.checkers.labels import counted
+from autograder.cluster import seeds
+from autograder.suites.mapreduce.apps.pairs import Traced
+from autograder.suites.mapreduce.inputs import WORDS, Pair, tricky_pairs
+from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.output import check_sorted
+from autograder.suites.mapreduce.workers import APPS, make_app
+from autograder.suites.support.scripts import log_step, script
+from autograder.testing import Cluster, cases
+
+PER_TASK = 10.0  # seconds allowed for each task: the handout sets no minimum speed
+_MAX_LOGGED = 100_000  # characters of input; a node's output is limited
+
+Inputs = list[tuple[str, list[Pair]]]  # the entries of `files`, each with the pairs in its file
+
+
+class Shape(NamedTuple):
+    """A kind of job: the generator of its inputs, and its numbers of reduce tasks and workers."""
+
+    inputs: Callable[[Random], Inputs]
+    n_reduce: int
+    workers: int = 1
+    folder: str = "job"
+
+
+def plain(number: int, keys: int) -> Callable[[Random], Inputs]:
+    """Return a generator of inputs that differ in size, and of which two are equal and one is empty."""
+
+    def generate(random: Random) -> Inputs:
+        sizes = (random.randint(keys, 3 * keys) for _ in range(number))
+        contents = [
+            [(f"k{random.randrange(keys)}", random.choice(WORDS)) for _ in range(size)]
+            for size in sizes
+        ]
+        if number > 3:
+            empty, copy, original = random.sample(range(number - 1), 3)
+            contents[empty], contents[copy] = [], contents[original]
+        names = (f"input-{n}" for n in random.sample(range(number), number))
+        return list(zip(names, contents, strict=True))
+
+    return generate
+
+
+def repeated(random: Random) -> Inputs:
+    """Generate a list of inputs in which one occurs three times, twice of them in a row."""
+    one, other = plain(2, 3)(random)
+    return [one, one, other, one]
+
+
+def lookalikes(random: Random) -> Inputs:
+    """Generate keys that a careless encoding would merge, or a careless comparison would reorder."""
+    keys = [key for key, _ in tricky_pairs(random)] + ["2", "10", "a", "a!", "a\0", "B"]
+    keys += ["k" * 1100 + word for word in WORDS[:5]]
+    keys += ["plumless", "buckeroo", "bcd", "cae"]  # equal in CRC-32, and in Adler-32
+    orders = (random.sample(keys, len(keys)) for _ in range(2))
+    return [
+        (f"input-{n}", [(key, random.choice(keys)) for key in order])
+        for n, order in enumerate(orders)
+    ]
+
+
+def bulky(random: Random) -> Inputs:
+    """Generate an input of over 1 MiB between two small ones, with a frequent key and many rare ones."""
+    first, middle, last = plain(3, 3)(random)
+    keys = ("k0" if n % 2 else f"k{n // 2 % 5000}" for n in range(12_000))
+    return [first, (middle[0], [(key, random.randbytes(45).hex()) for key in keys]), last]
+
+
+def oddly_named(random: Random) -> Inputs:
+    """Generate inputs whose names resemble each other, temporary files or the files of a job."""
+    names = ["a/part", "b/part", "part.txt", "part.csv", "a/../b/up", " a, b", "-", "7", "n" * 120]
+    names += [".hidden", "notes.tmp", "tmp-notes", "notes.gz", "old/mr-0-0", "old/mr-out-0", "~"]
+    contents = (pairs for _, pairs in plain(len(names), 2)(random))
+    return list(zip(random.sample(names, len(names)), contents, strict=True))
+
+
+def sequential_output(app: Traced, emitted: list[list[Pair]]) -> dict[str, str]:
+    """Reduce the pairs of each input as `sequential.py` does, which a suite may not import."""
+    groups: dict[str, list[str]] = {}
+    for key, value in (pair for pairs in emitted for pair in pairs):
+        groups.setdefault(key, []).append(value)
+    return {key: app.reduce(key, groups[key]) for key in sorted(groups)}
+
+
+async def run_generated_jobs(
+    cluster: Cluster, shapes: Mapping[str, Shape], ordered: bool = False, named: bool = False
+) -> None:
+    """Run one job of each shape, and check its output.
+
+    Args:
+        cluster: The cluster.
+        shapes: The kinds of job, by label.
+        ordered: Whether the output depends on the order of a key's values.
+        named: Whether the output depends on the file names that `map` receives.
+    """
+    for shape in cases(cluster, shapes):
+        with script(cluster):
+            job = await _run_job(cluster, shape, {"sort": not ordered, "named": named})
+            if not (ordered or named):  # so that unsorted lines fail only one of these tests
+                check_sorted(job.folder, job.n_reduce)
+            await job.close()
+
+
+async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) -> Job:
+    inputs = shape.inputs(seeds.stream(cluster.seed, "inputs", *cluster.trace.labels))
+    files = {name: json.dumps(pairs, separators=(",\n", ":")) for name, pairs in inputs}
+    job = Job(cluster, files, shape.n_reduce, folder=f"{shape.folder}{len(cluster.members)}")
+    job.inputs, app = [name for name, _ in inputs], Traced(**settings)
+    job.pairs = [list(app.map(name, files[name])) for name in job.inputs]
+    if sum(map(len, files.values())) > _MAX_LOGGED:
+        job.app = make_app("pairs.py:Traced", **settings)
+    else:
+        job.use_logged_app(str(APPS / "pairs.py:Traced"), **settings)
+    workers = counted(shape.workers, "worker")
+    log_step(
+        cluster, f"a job starts with {workers}, n_reduce={job.n_reduce} and files={job.inputs}"
+    )
+    limit = 60 + PER_TASK * (len(inputs) + job.n_reduce)
+    cluster.allow(cluster.now + 2 * limit)
+    await job.start(shape.workers)
+    await job.finish(sequential_output(app, job.pairs), within=limit)
+    job.invariants.check_files()
+    return job

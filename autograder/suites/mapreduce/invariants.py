@@ -1,0 +1,134 @@
+"""The rules about files and exits that a job can break even though its output ends up correct."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable
+from contextlib import suppress
+
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.diagnosis.evidence import (
+    Evidence,
+    FileChange,
+    exit_time,
+    file_changes,
+)
+from autograder.suites.mapreduce.faults import WRITING
+from autograder.suites.mapreduce.workers import Workers
+from autograder.testing import Event, Requirement, Violation
+
+_REMOVING = ("os.remove", "os.rename")
+# Times in seconds.
+_PROMPT_REPLY = 0.005  # a slower reply may have missed its worker's timeout
+_GIVE_UP_MARGIN = 1.0  # for a worker that counts attempts instead of seconds
+_EXIT_LIMIT = 5.0  # for a worker that has been notified
+
+
+class Invariants:
+    """A trace watcher for one job, which records suspicious events for its checks."""
+
+    def __init__(self, job: Workers, is_complete: Callable[[], bool]) -> None:
+        self._job, self._is_complete = job, is_complete
+        self._opened: list[tuple[FileChange, int]] = []  # under final names, with their sizes then
+        self._removed: list[FileChange] = []  # before the job was complete
+        self._lost: list[FileChange] = []  # removed although they were still needed
+        self._exits: list[Event] = []  # before the job was complete
+
+    def __call__(self, event: Event) -> None:
+        if event.kind == "exit" and not self._is_complete():
+            self._exits.append(event)
+        elif event.kind == "file" and (change := file_changes([event])[0]).is_final:
+            self._record(change)
+
+    def _record(self, change: FileChange) -> None:
+        job, name = self._job, change.path.name
+        if os.path.normpath(job.cluster.folder / change.path.parent) != str(job.folder):
+            return  # a temporary directory may use the final names
+        size = self._size(name)
+        if change.operation in WRITING:
+            self._opened.append((change, size or 0))
+        if change.operation not in _REMOVING or not size:
+            return
+        # The coordinator's exit proves that it considers the reduce tasks complete, and a call of
+        # `reduce` proves the same for the map tasks.
+        if name.startswith("mr-out-"):
+            if not job.coordinator.running:
+                self._lost.append(change)
+        elif job.runs("reduce") and not self._is_complete():
+            self._removed.append(change)
+            if self._size(f"mr-out-{name.rpartition('-')[2]}") is None:
+                self._lost.append(change)
+
+    def _size(self, name: str) -> int | None:
+        with suppress(OSError):
+            return (self._job.folder / name).stat().st_size
+        return None
+
+    def check_files(self) -> None:
+        """Raise `AssertionError` if a reader could have found a needed file incomplete or missing."""
+        for change, before in self._opened:
+            if before < (size := self._size(name := change.path.name) or 0):
+                action = f"began writing to {name}, which had only {before} of its {size} bytes"
+                raise _blame(change, req.ATOMIC_FILES, action)
+        for change in self._lost:
+            raise _blame(change, req.FILES_REMAIN, _removal(change))
+
+    def check_nothing_removed(self) -> None:
+        """Raise `AssertionError` if an intermediate file was removed during the reduce phase."""
+        for change in self._removed:
+            raise _blame(change, req.KEEPS_INTERMEDIATES, _removal(change))
+
+    def check_nobody_left(self) -> None:
+        """Raise `AssertionError` if a node left the unfinished job, unless it was allowed to give up."""
+        for event in self._exits:
+            sentence = (
+                f"{event.node} exited at {event.now / 1e6:.1f} s, before the job was complete"
+            )
+            if event.node != self._job.coordinator.id:
+                silence = (event.now - self._last_contact(event.node)) / 1e6
+                if silence >= req.EARLIEST_GIVE_UP - _GIVE_UP_MARGIN:
+                    continue
+                sentence += f", after at most {silence:.1f} s without a reply"
+            raise req.STAYS.broken(sentence, involved=(event.node, self._job.coordinator.id))
+
+    def _last_contact(self, worker: str) -> int:
+        """Return when a worker last got a prompt reply, or else when it started, in microseconds."""
+        start, *events = (e for e in self._job.cluster.trace.events if e.node == worker)
+        last, sent = start.now, dict[int | None, int]()
+        for event in events:
+            if (message := event.message) is None:
+                continue
+            if event.kind == "send" and message.msg_id is not None:
+                sent[message.msg_id] = event.now
+            elif event.kind == "deliver" and message.in_reply_to in sent:
+                is_prompt = event.now - sent[message.in_reply_to] < _PROMPT_REPLY * 1e6
+                last = event.now if is_prompt else last
+        return last
+
+
+def check_exit_is_obeyed(run: Evidence) -> None:
+    """Raise `AssertionError` if a worker of a completed job kept running after a prompt `Exit`.
+
+    A coordinator need not notify its workers, so only the provided messages can show that it did.
+    """
+    asked = {(s.worker, s.message.msg_id): s.now for s in run.steps if s.sends("get_task")}
+    for step in (step for step in run.steps if step.delivers("exit")):
+        if step.now - asked[step.worker, step.message.in_reply_to] < _PROMPT_REPLY:
+            delay = min(exit_time(run.job.worker(step.worker)), run.job.cluster.now) - step.now
+            req.OBEYS_EXIT.check(
+                delay <= _EXIT_LIMIT,
+                f"{step.worker} received Exit at {step.now:.3f} s, and kept running for {delay:.1f} s",
+                at_fault=step.worker,
+                files=req.WORKER_FILES,
+                moment=round(step.now * 1e6),
+            )
+
+
+def _removal(change: FileChange) -> str:
+    verb = "deleted" if change.operation == "os.remove" else "renamed"
+    return f"{verb} {change.path.name}, a file of a completed task"
+
+
+def _blame(change: FileChange, requirement: Requirement, action: str) -> Violation:
+    sentence = change.mistake(requirement, action).sentence
+    return requirement.broken(sentence, at_fault=change.node, moment=round(change.now * 1e6))

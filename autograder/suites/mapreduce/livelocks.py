@@ -1,0 +1,104 @@
+"""Early detection of jobs that exchange messages without making progress.
+
+A round trip takes under a millisecond, so such a job would run for about 100,000 rounds before its
+deadline. Only the types of the provided messages are recognized.
+"""
+
+from __future__ import annotations
+
+import math
+from collections import Counter, defaultdict, deque
+from collections.abc import Callable
+
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, Task, read_step
+from autograder.suites.mapreduce.workers import Workers
+from autograder.testing import Event, Member, Message
+
+_REPEATS = 20  # that make a livelock
+# Times in seconds.
+_BURST_TIME = 0.05  # for that many polls by a worker that does not sleep
+_SLOWNESS = 0.1  # per step, for a worker that polls without sleeping
+_REACTION = 1.0  # for a coordinator to notice that the job is complete
+_STALL = 22.0  # rule 5 allows 15, but a timeout that is merely long should fail only a few tests
+
+
+class LivelockWatcher:
+    """A trace watcher for one job, which fails a run that repeats a task or withholds all tasks."""
+
+    def __init__(self, job: Workers, n_reduce: int, is_complete: Callable[[], bool]) -> None:
+        self.undismissed: set[str] = set()  # workers that get Wait after the last report
+        self._unreported = set(range(n_reduce))
+        self._job, self._is_complete = job, is_complete
+        self._polls: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_REPEATS))
+        self._runs = Counter[tuple[str, Task]]()
+        self._has_worked: set[str] = set()  # since their latest assignment
+        self._requests: dict[str, int | None] = {}  # the ID of each worker's open GetTask
+        self._slowed: list[Member] = []
+        self._waiting_since: dict[str, float] = {}
+
+    def __call__(self, event: Event) -> None:
+        message = event.message
+        if event.kind == "drop" or message is None or message.type not in ("get_task", "wait"):
+            self._waiting_since.clear()
+        if event.kind == "drop" or (message and message.type in ASSIGNMENTS):
+            while (
+                self._slowed
+            ):  # so that the slowdown counts toward none of the handout's deadlines
+                self._job.cluster.slow(self._slowed.pop(), 0)
+        if event.kind == "file":
+            self._has_worked.add(event.node)
+        elif event.kind == "send" and message and message.type == "get_task":
+            self._requests[event.node] = message.msg_id
+        elif event.kind == "deliver" and message:
+            self._on_delivery(event, message)
+
+    def _on_delivery(self, event: Event, message: Message) -> None:
+        if message.type == "reduce_done" and (step := read_step(event)):
+            self._unreported.discard(step.task.number)
+        if (event.node, message.in_reply_to) not in self._requests.items():
+            return  # a worker ignores late and duplicated replies
+        del self._requests[event.node]
+        worker = self._job.worker(event.node)
+        if message.type in ASSIGNMENTS:
+            self._check_repetition(worker, event)
+        elif message.type in ("wait", "exit") and not worker.paused:
+            self._throttle(worker)
+            self._check_stall(worker)
+
+    def _throttle(self, worker: Member) -> None:
+        """Slow down a worker that polls without sleeping, which the handout allows."""
+        polls = self._polls[worker.id]
+        polls.append(self._job.cluster.now)
+        if len(polls) == _REPEATS and polls[-1] - polls[0] < _BURST_TIME and not worker.slowness:
+            self._slowed.append(worker)
+            self._job.cluster.slow(worker, _SLOWNESS)
+
+    def _check_repetition(self, worker: Member, event: Event) -> None:
+        if worker.id not in self._has_worked or (step := read_step(event)) is None:
+            return
+        self._has_worked.remove(worker.id)
+        self._runs[worker.id, step.task] += 1
+        if self._runs[worker.id, step.task] > _REPEATS:
+            sentence = f"{worker.id} ran {step.task} {_REPEATS} times, and received it again"
+            involved = worker.id, self._job.coordinator.id
+            self._job.cluster.engine.fail(req.RUNS_ONCE.broken(sentence, involved=involved))
+
+    def _check_stall(self, worker: Member) -> None:
+        job, now = self._job, self._job.cluster.now
+        since = self._waiting_since.setdefault(worker.id, now)
+        if now > since + _REACTION and not self._unreported:
+            self.undismissed.add(worker.id)
+            job.cluster.notify()
+        if now < since + _STALL:
+            return
+        self._waiting_since.clear()
+        calls = (c for c in job.runs() if c.end < math.inf or job.worker(c.node).running)
+        if not self._is_complete() and all(
+            c.end < since or job.worker(c.node).paused for c in calls
+        ):
+            sentence = (
+                f"{worker.id} received only Wait from {since:.1f} s to {now:.1f} s, "
+                "although the job was incomplete and no task was running"
+            )
+            job.cluster.engine.fail(req.PROGRESSES.broken(sentence, involved=(job.coordinator.id,)))

@@ -1,0 +1,159 @@
+"""Sweeps, which repeat a small job and interrupt a node at each message or file operation in turn.
+
+They would take minutes in real time, so they run only in virtual time.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Iterable
+from contextlib import asynccontextmanager
+
+from autograder.suites.mapreduce.faults import CHANGING, WRITING, AtFileOperation, tear_outputs
+from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.recovery import (
+    duplicate,
+    join,
+    old_reports,
+    old_requests,
+    recover,
+    start_job,
+)
+from autograder.suites.mapreduce.schedule import check_schedule
+from autograder.suites.support.pauses import PausePoint, pause_points
+from autograder.suites.support.scripts import log_step, script
+from autograder.testing import DIE, GO, Cluster, CrashDecision, tear
+
+_WORDS = ("ant", "bee", "cat", "cod", "dog", "eel", "elk", "fox", "hen", "owl", "ram", "yak")
+TORN_AFTER_A_LINE = tear(len("ant\t1\n"))  # such an output file looks complete
+# Times in seconds.
+_OVERDUE = 10.5  # a replacement that joined earlier would only poll
+_SILENCE = 13.0  # a worker may give up only after fifteen
+_HANDOVER = 5.0  # for an idle worker to receive an overdue task
+_LIMIT = 60.0  # for a node to reach a point
+
+
+async def pause_worker_until_the_end(cluster: Cluster) -> None:
+    """Pause a worker at each message, until another has finished the job and its coordinator has exited."""
+    for point in _points(cluster, 12):
+        job = await _start(cluster, n_map=1, n_reduce=2)
+        async with _paused(job, point, job.next_worker_id()):
+            await asyncio.sleep(_OVERDUE)
+            await join(job)
+            await job.done()
+            job.done_at = cluster.now + _HANDOVER  # the paused worker may hold the last report
+            await job.wait_for_coordinator_exit()
+            cluster.on_file(tear_outputs(job.workers[0], 1))
+        await job.wait_for_worker_exits(since=cluster.now + _HANDOVER)
+        await job.close()
+
+
+async def pause_worker_at_messages(cluster: Cluster) -> None:
+    """Pause a worker at each message, until its replacement has been killed during a reduce task."""
+    for point in _points(cluster, 12):
+        job = await _start(cluster, n_map=2, n_reduce=2)
+        async with _paused(job, point, job.next_worker_id()):
+            await _replace_until_reducing(job)
+            if (other := job.workers[-1]).running:
+                log_step(cluster, f"{other.id} is killed")
+                await cluster.crash(other)
+                await asyncio.sleep(_OVERDUE)
+        await recover(job)
+        await job.close()
+
+
+async def pause_coordinator(cluster: Cluster) -> None:
+    """Pause the coordinator at each message for longer than the task timeout."""
+    for point in _points(cluster, 8):
+        job = await _start(cluster, n_map=1, n_reduce=2)
+        async with _paused(job, point, job.coordinator.id):
+            await asyncio.sleep(_SILENCE)
+        await recover(job)
+        await job.close()
+
+
+async def duplicate_during_tasks(cluster: Cluster) -> None:
+    """Duplicate a worker's reports during each later task, whose timeout must not change."""
+    calls = ("map", 2), ("reduce", 1), ("reduce", len(_WORDS))
+    for index in _rounds(cluster, len(calls)):
+        kind, nth = calls[index]
+        with script(cluster):
+            job = await _start(cluster, n_map=2, n_reduce=2)
+            worker = await join(job, **{f"{kind} #{nth}": _LIMIT})
+            call = await job.begun(kind, nth)
+            log_step(cluster, f"{worker.id} is killed at {cluster.now:.1f} s, during {call.task}")
+            await cluster.crash(worker)
+            await asyncio.sleep(8)
+            await duplicate(job, old_reports(job))
+            await join(job)
+            await recover(job)
+            await duplicate(job, old_requests(job))
+            await job.close()
+            check_schedule(job)
+
+
+async def interrupt_file_operations(cluster: Cluster, fault: CrashDecision) -> None:
+    """Kill a worker at each of its file operations, or pause it there if `fault` is `GO`."""
+    for index in _rounds(cluster, 4 if fault.size else 8):
+        with script(cluster):
+            await _interrupt_file_operation(cluster, index + 1, fault)
+
+
+async def _interrupt_file_operation(cluster: Cluster, nth: int, fault: CrashDecision) -> None:
+    job = await _start(cluster, n_map=1, n_reduce=2)
+    worker = await join(job)
+    cluster.on_file(
+        point := AtFileOperation(worker, WRITING if fault.size else CHANGING, nth, fault)
+    )
+    reached = asyncio.create_task(point.reached.wait())
+    done = asyncio.create_task(job.poll_until(lambda: not job.missing(), _LIMIT))
+    await asyncio.wait([reached, done], return_when=asyncio.FIRST_COMPLETED)
+    reached.cancel()
+    done.cancel()
+    if point.reached.is_set():
+        verb = {GO: "paused before", DIE: "killed before"}.get(fault, "killed while writing, after")
+        log_step(cluster, f"{worker.id} is {verb} {point.operation}")
+        if not fault.kill:
+            await cluster.pause(worker)
+        await _replace_until_reducing(job)
+        if not fault.kill:
+            log_step(cluster, f"{worker.id} resumes")
+    await recover(job)
+    await job.close()
+
+
+def _rounds(cluster: Cluster, number: int) -> Iterable[int]:
+    return cluster.rounds(number if cluster.engine.virtual else 0)
+
+
+def _points(cluster: Cluster, limit: int) -> Iterable[PausePoint]:
+    return pause_points(cluster, limit) if cluster.engine.virtual else ()
+
+
+async def _start(cluster: Cluster, n_map: int, n_reduce: int) -> Job:
+    files = {f"book-{n}.txt": " ".join(_WORDS[n:]) for n in range(n_map)}
+    return await start_job(cluster, files, n_reduce)
+
+
+@asynccontextmanager
+async def _paused(job: Job, point: PausePoint, node: str) -> AsyncIterator[None]:
+    """Start the job's first worker, and pause a node at a point for the duration of a block."""
+
+    async def work() -> None:
+        worker = await join(job)
+        await job.wait_until(lambda: not worker.running, _LIMIT)
+
+    working = asyncio.create_task(work())
+    async with point.paused(node, during=working, within=_LIMIT):
+        yield
+    working.cancel()
+
+
+async def _replace_until_reducing(job: Job) -> None:
+    await asyncio.sleep(_OVERDUE)
+    other = await join(job, **{"reduce #1": 0.3})
+
+    def is_reducing() -> bool:
+        return any(call.node == other.id for call in job.runs("reduce"))
+
+    await job.wait_until(lambda: is_reducing() or job.is_settled(), _LIMIT)
