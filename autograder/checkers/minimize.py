@@ -20,9 +20,7 @@ DEFAULT_EFFORT = 100_000  # the total number of operations that minimization may
 _SMALL_SUBHISTORY = 50  # in a larger subhistory, relaxed operations may take effect repeatedly
 # the initial number of operations on each side of the point where the search failed
 _INITIAL_WINDOW = 8
-_MAX_BYTES = (
-    24 << 20
-)  # for the states of one search, which may be far larger than any in the history
+_MAX_BYTES = 24 << 20  # for the states of one search, which may outgrow those of the history
 _SAMPLE_INTERVAL = 16  # the most states that a search visits between two estimates of its memory
 
 

@@ -21,15 +21,23 @@ class NodeFault(ClusterError):
         node: The ID of the node.
         traceback: The node's traceback or last output, if there is any.
         infinite_loop: Whether the node exceeded a limit on CPU time.
+        is_stuck: Whether it did that, blocked without end or never became idle.
     """
 
     def __init__(
-        self, node: str, text: str, traceback: str = "", *, infinite_loop: bool = False
+        self,
+        node: str,
+        text: str,
+        traceback: str = "",
+        *,
+        infinite_loop: bool = False,
+        is_stuck: bool = False,
     ) -> None:
         super().__init__(f"{node}: {text}")
         self.node = node
         self.traceback = traceback
         self.infinite_loop = infinite_loop
+        self.is_stuck = is_stuck or infinite_loop
 
 
 class HarnessFault(ClusterError):

@@ -32,6 +32,7 @@ from labs.node.hosts.control import (
     Sleep,
 )
 from labs.node.hosts.failed_tasks import MAX_FAILED
+from labs.node.hosts.virtual_loop import NEVER_WAITS
 
 MAX_GAP = 5  # turns of a node's event loop; `gather` and `wait_for` start a task within that many
 _STEP_COST = 20  # the maximum duration of a step, in microseconds
@@ -298,7 +299,8 @@ class Scheduler:
             self._cluster.notify()
         for note in notes:
             if note.kind == "fault":
-                self._engine.fail(NodeFault(member.id, note.text, note.traceback))
+                stuck = NEVER_WAITS in note.text  # a node reports an exception as text
+                self._engine.fail(NodeFault(member.id, note.text, note.traceback, is_stuck=stuck))
 
 
 def _describe_death(fate: ExitStatus) -> str:

@@ -92,7 +92,8 @@ def _rank(test: TestVerdict) -> tuple[bool, bool, int]:
 
 def gravity(test: TestVerdict) -> tuple[int, ...]:
     """Return the sort key of a group's first test. A problem that needs no fault is more basic."""
-    return *_rank(test), not _names_program(test), bool(test.failure and test.failure.faults)
+    needs_faults = bool(test.failure and (test.failure.faults or test.failure.script))
+    return *_rank(test), not _names_program(test), needs_faults
 
 
 def _names_program(test: TestVerdict) -> bool:
@@ -104,7 +105,8 @@ def preference(test: TestVerdict) -> tuple[int, ...]:
     if test.failure is None or test.failure.stub:
         return _rank(test)
     is_hidden = not test.command  # students cannot repeat it
-    return *_rank(test), is_hidden, not _names_program(test), len(test.failure.faults), test.events
+    complications = 0 if test.smaller else len(test.failure.faults) + len(test.failure.script)
+    return *_rank(test), is_hidden, not _names_program(test), complications, test.events
 
 
 def is_stub(test: TestVerdict) -> bool:

@@ -62,6 +62,22 @@ def test_walks_find_a_rare_sequence_and_minimize_it(seed):
     assert cause_fields(smallest.outcome.failure)["steps"] == "push (3 times)"
 
 
+def test_the_search_skips_the_variants_that_passed():
+    earlier_runs = []
+
+    async def scripted(cluster):
+        earlier_runs.append(cluster.seed)
+
+    @variants(scenario={"scripted": scripted, "generated": walks})
+    async def test(cluster, scenario):
+        await scenario(cluster)
+
+    with closing(Runner(Settings(SOLUTIONS, GIVEN, "inline"))) as runner:
+        found = Shrinker(runner, 1).smaller(test, runner.run_once(test, 1)).outcome
+    assert (found.failure.script, found.seed, found.variant) == (("push",) * 3, 1, 1)
+    assert earlier_runs == [1, 1]  # the failed run, and the confirmation of the plan
+
+
 def test_a_long_script_keeps_its_beginning_and_its_end():
     failure = Failure(Kind.SAFETY, script=tuple(f"put {n}" for n in range(1, 101)))
     rows = cause_fields(failure)["steps"].splitlines()

@@ -262,7 +262,7 @@ class SteppedHandle(NodeHandle):
                         self._fetch_output()
                     text, trace = describe_stuck(problem, stack, Roots(start.root, start.given))
                     raise NodeFault(
-                        start.id, text, trace, infinite_loop=watch.exceeded_cpu_limit
+                        start.id, text, trace, infinite_loop=watch.exceeded_cpu_limit, is_stuck=True
                     ) from None
 
     def _fetch_output(self) -> None:

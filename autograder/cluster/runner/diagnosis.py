@@ -40,6 +40,7 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
     evidence = error.evidence if isinstance(error, Violation) else ()
     is_stall = failure.kind is Kind.PROGRESS
     faults = recent_faults(cluster.trace, cluster.engine.now, evidence, is_stall)
+    script = tuple(line(step, _MAX_STEP) for step in cluster.trace.script)
     involved = (failure.at_fault, *failure.involved, *(operation.client for operation in evidence))
     return replace(
         failure,
@@ -47,9 +48,7 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
         suspects=() if failure.at_fault else _suspects(cluster, failure.files, {*involved}),
         faults=() if failure.stub else faults,
         warning=_first_warning(cluster),
-        script=()
-        if failure.stub
-        else tuple(line(step, _MAX_STEP) for step in cluster.trace.script),
+        script=() if failure.stub else script,
         cases=tuple(cluster.trace.labels),
         subjects=tuple(line(subject, _MAX_SUBJECT) for subject in failure.subjects),
     )

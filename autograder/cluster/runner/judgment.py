@@ -46,6 +46,7 @@ class Judgment(NamedTuple):
     warning: str = ""
     check_failed: bool = False
     failure: Failure | None = None
+    is_stuck: bool = False
 
 
 def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]) -> Judgment:
@@ -100,6 +101,7 @@ def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:
         infinite_loop=isinstance(error, NodeFault) and error.infinite_loop,
         check_failed=isinstance(error, AssertionError),
         failure=failure,
+        is_stuck=isinstance(error, NodeFault) and error.is_stuck,
     )
 
 

@@ -47,7 +47,6 @@ EVENT_LIMIT = 2_000_000
 _SLOW_FAILURE = 2.0  # real seconds
 _LONG_FAILURE = 50_000  # events, which take about as long
 _LONG_UNSAFE = 10_000  # events; after a safety failure, another seed can only give a shorter report
-_STUCK = ("this loop never waits", "s outside the event loop")  # in the hosts' messages
 
 
 CLOCKS = {  # the clocks that each host supports, default first
@@ -125,6 +124,7 @@ class Outcome:
         used_fallback: Whether the test's fallback ran.
         states: The nodes' state after each step, if the run was replayed to record it.
         failure: The rule that a failed run broke, and the node at fault.
+        is_stuck: Whether a node looped or blocked without end, which takes seconds to detect.
     """
 
     seed: int
@@ -147,6 +147,7 @@ class Outcome:
     used_fallback: bool = field(default=False, repr=False, compare=False)
     states: States | None = field(default=None, repr=False, compare=False)
     failure: Failure | None = field(default=None, repr=False, compare=False)
+    is_stuck: bool = field(default=False, repr=False, compare=False)
 
     @property
     def digest(self) -> str:
@@ -157,11 +158,6 @@ class Outcome:
     def is_unsafe(self) -> bool:
         """Whether the run broke a safety rule."""
         return self.failure is not None and self.failure.kind is Kind.SAFETY
-
-    @property
-    def is_stuck(self) -> bool:
-        """Whether a node looped or blocked without end, which takes seconds to detect in every run."""
-        return self.infinite_loop or any(text in self.seen.partition("\n")[0] for text in _STUCK)
 
     def without_trace(self) -> Outcome:
         """Return a copy without the trace, history and evidence, to save memory."""
@@ -244,9 +240,17 @@ class Runner:
 
     def replay(self, test: Test, outcome: Outcome, plan: Plan | None, log: StateLog) -> Outcome:
         """Repeat the last cluster of a run, and record the nodes' state in `log`."""
+        chance = None if plan is None else FaultReplay(outcome.seed, plan)
+        return self.repeat_variant(test, outcome, chance, log)
+
+    def repeat_variant(
+        self, test: Test, outcome: Outcome, chance: FaultReplay | None, log: StateLog | None = None
+    ) -> Outcome:
+        """Repeat the last cluster of a run, without the variants that passed before it."""
         test = (outcome.used_fallback and fallback_of(test)) or test
         seed = _variant_seed(outcome.seed, outcome.variant)
-        chance = None if plan is None else FaultReplay(seed, plan)
+        if chance is not None:
+            chance.reset(seed)
         return self._run_variant(variants_of(test)[outcome.variant], seed, None, chance, log)
 
     def _run_once(
@@ -318,6 +322,7 @@ class Runner:
             warning=judgment.warning,
             check_failed=judgment.check_failed,
             failure=judgment.failure,
+            is_stuck=judgment.is_stuck,
         )
 
     def cluster(

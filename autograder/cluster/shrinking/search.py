@@ -81,7 +81,8 @@ class Search:
                 finest = parts[kind] >= len(kind(best.plan))
                 changed |= best is not before or not finest
                 parts[kind] *= 2 if best is before and not finest else 1
-        return best if best.size <= _MAX_SIZE_RATIO * first.size else None
+        has_fewer_steps = len(best.outcome.trace.script) < len(first.outcome.trace.script)
+        return best if has_fewer_steps or best.size <= _MAX_SIZE_RATIO * first.size else None
 
     def _drop_chunks(self, best: Candidate, kind: PartSelector, parts: int) -> Candidate:
         """Try to remove rounds or faults from the plan of `best`, and return the smallest failing run.

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.runs import Outcome, Runner, Test
+from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.search import Candidate, Search, cost_of, rounds
 from autograder.verdict import Verdict
 
@@ -29,16 +32,17 @@ class Shrinker:
         """Return a minimized run for a failure, or None if there is none or the limit is reached."""
         if not self.would_search(failed):
             return None
-        first = self.attempt(test, failed, None)
+        attempt = partial(self.attempt, test, failed, skips_variants=failed.variant > 0)
+        first = attempt(None)
         if not first.plan.fates and not rounds(first.plan):
             return None
         self.searches_left -= 1
-        smallest = Search(
-            lambda plan: first if plan is None else self.attempt(test, failed, plan),
-            failed,
-            self._seconds,
-        ).run()
-        return smallest if smallest and len(str(smallest.plan)) <= MAX_PLAN_LENGTH else None
+        found = Search(lambda plan: attempt(plan) if plan else first, failed, self._seconds).run()
+        if found is None or len(str(found.plan)) > MAX_PLAN_LENGTH:
+            return None
+        if failed.variant:  # the printed command applies the plan to the earlier variants too
+            found = self.attempt(test, failed, found.plan)
+        return found if same_failure(found.outcome, failed) else None
 
     def would_search(self, failed: Outcome) -> bool:
         """Return whether a search is left, and a run is a failure that is neither small nor too slow."""
@@ -49,11 +53,16 @@ class Shrinker:
             return False
         return bool(self.searches_left) and repeats and is_long and cost_of(failed) < self._seconds
 
-    def attempt(self, test: Test, failed: Outcome, plan: Plan | None) -> Candidate:
+    def attempt(
+        self, test: Test, failed: Outcome, plan: Plan | None, skips_variants: bool = False
+    ) -> Candidate:
         """Rerun the test with the same seed and only the faults and rounds in the plan."""
         chance = FaultReplay(failed.seed, plan)
         try:
-            outcome = self._runner.run_again(test, failed.seed, chance)
+            if skips_variants:
+                outcome = self._runner.repeat_variant(test, failed, chance)
+            else:
+                outcome = self._runner.run_again(test, failed.seed, chance)
         except (ClusterError, OSError) as reason:  # must not affect the existing verdict
             outcome = Outcome(failed.seed, Verdict.UNKNOWN, str(reason), 0, 0.0, 0.0)
         return Candidate(outcome, chance.recorded_plan(), chance.counted)

@@ -19,6 +19,10 @@ TURNS_PER_STEP = 1_000
 NO_SOCKETS = "a node cannot open sockets. Use self.call() or self.send() instead"
 NO_PROCESSES = "a node cannot start processes. Do the work in the node itself"
 NO_THREADS = "a node cannot start threads. Use self.spawn(coroutine) instead"
+NEVER_WAITS = (
+    "this loop never waits, so time cannot advance. Add await asyncio.sleep(0.01), "
+    "or wait for an asyncio.Event"
+)
 MAX_BUSY_STEPS = 500  # consecutive steps without becoming idle before a program fails
 MIN_CANCELED_TO_PURGE = 100  # fewer canceled timers do not justify rebuilding the heap
 POLL = 1_000  # microseconds between the steps of a program that never becomes idle
@@ -87,10 +91,7 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
         """Raise `UsageError` if the program never becomes idle, since time would barely advance."""
         self._busy_steps += 1
         if self.is_stuck:
-            problem = UsageError(
-                "this loop never waits, so time cannot advance. Add await asyncio.sleep(0.01), "
-                "or wait for an asyncio.Event"
-            )
+            problem = UsageError(NEVER_WAITS)
             task = getattr(getattr(self._ready[0], "_callback"), "__self__", None)  # noqa: B009
             if isinstance(task, asyncio.Task):
                 task.get_coro().throw(problem)  # so that the traceback shows the loop
