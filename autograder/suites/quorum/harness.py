@@ -136,6 +136,8 @@ class Pending(PendingOperation):
     def _returned_early(self, predicate: str) -> Violation:
         """Cite the monitor's finding, or else the phase that the operation must have cut short."""
         phase = req.WRITES_BACK if self._progress.value is None else req.HIGHER_TIMESTAMP
+        if self._progress.lacks_write_quorum:
+            phase = req.FULL_WRITE_BACK
         return self._progress.violation or self._broke(phase, predicate)
 
     async def result(self, seconds: float = RECOVERY_LIMIT, when: str = "") -> Any:

@@ -38,6 +38,7 @@ class Progress:
         replies: The lowest entry that each replica has reported.
         acknowledged: For each entry, the number of acknowledgments from each replica.
         violation: The failure for the rule that it broke by returning, if any.
+        lacks_write_quorum: Whether a get returned a value that it knew on fewer than W replicas.
     """
 
     session: Session
@@ -48,6 +49,7 @@ class Progress:
     acknowledged: dict[Entry, Counter[str]] = field(default_factory=dict)
     violation: Violation | None = None
     began: int = 0
+    lacks_write_quorum: bool = False
 
     def __str__(self) -> str:
         call = ("get", self.key) if self.value is None else ("put", self.key, self.value)
@@ -257,6 +259,7 @@ class Monitor:
             return
         timestamp, known = min(fitting), self._known[get.session.member.id, get.key]
         holders = [id for id in self._replicas if known.get(id, ZERO) >= timestamp]
+        get.lacks_write_quorum = len(holders) < self._w
         # Every read quorum includes one of N - R + 1 replicas, so that many are safe even if W is more.
         if len(holders) <= len(self._replicas) - self._r:
             observed = f"{returned} when {only(holders)} had reported or acknowledged its timestamp"

@@ -67,6 +67,11 @@ NEWEST_REPLY = Requirement(
     "A get returns the value with the highest timestamp among its replies.",
     "linearizability",
 )
+FULL_WRITE_BACK = Requirement(
+    WRITE_BACK,
+    Kind.DEVIATION,
+    "A get waits until W replicas have its value, even if fewer would overlap with every read quorum.",
+)
 WRITES_BACK = Requirement(
     WRITE_BACK,
     Kind.SAFETY,

@@ -6,8 +6,9 @@ import asyncio
 from collections.abc import Callable
 
 from autograder.suites.quorum.conditions import Spread, add_shared_clerk, run_cases
+from autograder.suites.quorum.fakes import Entry
 from autograder.suites.quorum.harness import FAST, Clerk, Pending, Sizes, Store, sizes, start_clerks
-from autograder.suites.quorum.monitor import WRITE_BACK
+from autograder.suites.quorum.monitor import WRITE_BACK, only
 from autograder.testing import Cluster, cases, enforces, points, rules, variants
 
 RESTORED = "w"  # the key whose new value has been put before
@@ -20,6 +21,8 @@ UPDATES = {
     "a put restores a value that some replicas still have": (RESTORED, "old", "new"),
 }
 SIZES = sizes((3, 2, 2), (5, 2, 4))
+# Here R + W > N + 1, so W differs from N - R + 1, and from half of N or a majority.
+_LARGE_QUORUMS = sizes((4, 3, 3), (2, 2, 2), (5, 4, 4))
 SPREADS: dict[str, Callable[[Sizes], Spread]] = {
     "one replica has the newer entry": lambda size: Spread(1, 0),
     "W - 1 replicas have the newer entry": lambda size: Spread(size.w - 1, 0),
@@ -81,10 +84,30 @@ async def test_write_back_after_the_writer_crashed(cluster: Cluster, size: Sizes
 
 @points(5)
 @enforces(3, 4, 7)
-@variants(size=SIZES)
+@variants(size=SIZES | _LARGE_QUORUMS)
 async def test_get_waits_for_its_write_back(cluster: Cluster, size: Sizes) -> None:
     """No get returns a value that fewer than W replicas have, even if its clerk has seen it before."""
     store = await start_clerks(cluster, size)
+    await (_get_repeatedly if size in SIZES.values() else _get_from_each_spread)(store)
+
+
+async def _get_from_each_spread(store: Store) -> None:
+    [reader], (_, r, w) = store.clerks, store.size
+    spreads = {f"the newer entry is on {only(store.ids[:n])}": n for n in range(1, w)}
+    for number in cases(store.cluster, spreads):
+        key, few = f"x{number}", store.ids[: w - 1]
+        store.seed(key, dict.fromkeys(store.ids, Entry((1, "writer-p"), "old")))
+        store.seed(key, dict.fromkeys(store.ids[:number], Entry((2, "writer-p"), "new")))
+        with store.only(store.ids[:r], "query"), store.only(few, "store"):
+            get = reader.begin("get", key)
+            although = f"{only(few)} could receive a Store of 'new'"
+            await get.must_wait(although, f"W = {w} replicas to have that value", FAST)
+        await get.result(when="once all replicas are reachable")
+    store.check(WRITE_BACK)
+
+
+async def _get_repeatedly(store: Store) -> None:
+    cluster, size = store.cluster, store.size
     [writer], (impatient, *readers, _) = store.clerks, await add_shared_clerk(store)
     few = store.ids[: size.w - 1]
     await writer.put("x", "old")
