@@ -12,7 +12,7 @@ import pytest
 from autograder.catalog import GIVEN
 from autograder.suites.twopc import test_transactions
 from autograder.suites.twopc.ledger import GROUPS, group_of_key
-from autograder.suites.twopc.monitor import Monitor
+from autograder.suites.twopc.monitor import Decision, Monitor
 from autograder.testing import Verdict, run_test, suite_of
 from labs.twopc.config import Config
 from tests.mutants import mutants
@@ -68,10 +68,7 @@ def test_a_failure_names_the_first_wrong_event(mutant, test, seen, tmp_path) -> 
 
 
 @pytest.mark.slow
-def test_a_leaked_lock_is_named_instead_of_the_timeout_that_it_causes(
-    tmp_path, monkeypatch
-) -> None:
-    monkeypatch.setattr(test_transactions, "_BANK_LIMIT", 10.0)  # the retries are costly
+def test_a_leaked_lock_is_named_instead_of_the_timeout_that_it_causes(tmp_path) -> None:
     recipe = mutants.read(mutants.HERE / "twopc" / "read_only_abort_is_not_sent.toml")
     root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
     test = test_transactions.test_bank
@@ -86,6 +83,22 @@ def test_a_harmless_deviation_passes_another_test(mutant, tmp_path) -> None:
     root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
     outcome = run_test(suite_of("twopc")["test_one_no_aborts"], root, host="inline")
     assert outcome.verdict is Verdict.PASS
+
+
+def test_a_decision_keeps_its_released_form() -> None:
+    assert str(Decision(True, "TC1", "A")) == "TC1 sent Commit to A"
+    assert str(Decision(False, server="TC2", group="")) == "TC2 replied aborted to the client"
+
+
+@pytest.mark.parametrize(
+    ("mutant", "seen"), [("lazy", "20 times in a row"), ("every_reply_is_late", "no client sent")]
+)
+def test_a_stalled_bank_fails_early(mutant, seen, tmp_path) -> None:
+    recipe = mutants.read(mutants.HERE / "twopc" / f"{mutant}.toml")
+    root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
+    outcome = run_test(test_transactions.test_bank, root, host="inline")
+    assert seen in outcome.seen
+    assert outcome.virtual_seconds < 60
 
 
 def test_the_suite_places_keys_as_the_provided_config_does() -> None:

@@ -55,7 +55,8 @@ def find_cause(cluster: Cluster, monitor: Monitor, error: Exception) -> Violatio
             details=focus(transaction),
             moment=event.now,
         )
-    for deviation in monitor.deviations.values():  # a correct group may reject such a request
+    # A correct server may reject a request that deviates.
+    for deviation in filter(None, (monitor.clerk_deviation, *monitor.deviations.values())):
         if record.rule == req.PROGRESS and (cause := record_of(deviation)):
             return Violation(mistake_then_symptom(str(deviation), error)).with_record(cause)
     return None

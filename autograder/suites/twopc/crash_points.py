@@ -193,6 +193,24 @@ async def crash_everywhere(
     await asyncio.sleep(RELEASE_LIMIT)
 
 
+async def silence_after_restart(peers: ScriptedPeers, *, client_retries: bool) -> None:
+    """Crash the coordinator once all groups are prepared, and keep one of them from voting again.
+
+    A recovery that repeats phase 1 may then stop early, but every group still needs the decision.
+    """
+    label = "the coordinator restarts before the last vote arrives, and {} cannot vote again"
+    for silent in cases(peers.cluster, {label.format(group): group for group in "AZ"}):
+        leader = await peers.coordinator.wait_for_leader()
+        sent = peers.send(transaction := peers.new(shape=Shape("", "ABZ")))
+        await _fail_at(peers, leader, transaction, CrashPoint(_is_last_vote), crashes=True)
+        sent.cancel()
+        with lose(peers.cluster, silent, "prepare"):
+            await peers.coordinator.restart_all()
+            if client_retries:
+                await peers.send_once(transaction)
+            await peers.monitor.must_release("the restart", REPLY_LIMIT + RELEASE_LIMIT)
+
+
 async def strand_by_reelection(peers: ScriptedPeers, shape: Shape, down: str) -> None:
     """Let a leader lose a decision with its term, and require that it recovers in its next term."""
     for failure in cases(peers.cluster, REELECTION | _LATE_REELECTION):

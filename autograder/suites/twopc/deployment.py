@@ -16,6 +16,7 @@ from autograder.suites.support.own_layers import uses_own_layers
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.causes import find_cause, find_exit
+from autograder.suites.twopc.deviations import Deviations
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, list_keys
 from autograder.suites.twopc.monitor import Monitor
@@ -57,6 +58,8 @@ class Deployment:
         self.monitor = Monitor(cluster)
         if isinstance(coordinator, OwnGroup):
             self.monitor.slack = _OWN_SLACK
+        elif isinstance(coordinator, SteeredGroup):
+            Deviations(cluster, self.monitor, coordinator)
         for group in groups.values():
             ParticipantMonitor(cluster, self.monitor.ledger, group)
         cluster.trace.diagnoses.append(partial(find_cause, cluster, self.monitor))

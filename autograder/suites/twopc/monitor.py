@@ -8,7 +8,6 @@ isolation anomaly, and it would pass a store that aborts everything or never rel
 from __future__ import annotations
 
 from contextlib import suppress
-from enum import IntEnum
 from typing import NamedTuple
 
 from autograder.checkers.history import short
@@ -30,7 +29,6 @@ from autograder.suites.twopc.ledger import (
 )
 from autograder.testing import Cluster, Event, Message, Requirement, Violation
 
-_ROUND = 0.001  # seconds within which messages count as sent together
 RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (rule 8)
 SLACK = 0.3  # seconds added to each limit, for the network and the log
 # seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
@@ -42,6 +40,7 @@ class Decision(NamedTuple):
     """A message that reveals a decision to a group, or to the client if `group` is ""."""
 
     commit: bool
+    server: str
     group: str
 
     @property
@@ -50,13 +49,10 @@ class Decision(NamedTuple):
         word = "committed" if self.commit else "aborted"
         return f"{word} at {self.group}" if self.group else f"was reported as {word}"
 
-
-class Stage(IntEnum):
-    """A part of the protocol. One test checks each part for harmless deviations."""
-
-    COMMIT = 0
-    ABORT = 1
-    RECOVERY = 2
+    def __str__(self) -> str:
+        if self.group:
+            return f"{self.server} sent {'Commit' if self.commit else 'Abort'} to {self.group}"
+        return f"{self.server} replied {'committed' if self.commit else 'aborted'} to the client"
 
 
 _Problem = tuple[Requirement, str]
@@ -72,17 +68,20 @@ class Monitor:
     Attributes:
         ledger: The transactions so far.
         decisions: The first message that revealed each transaction's decision.
-        deviations: The first harmless deviation in each stage.
+        deviations: The coordinator's first harmless deviation in each transaction, for `deviations.py`.
+        deviation_cases: The labels of the test cases at the first of those deviations.
+        clerk_deviation: The first harmless deviation of a clerk.
         slack: The seconds that `must_release` adds to its limit.
     """
 
     def __init__(self, cluster: Cluster, *, clerks_only: bool = False) -> None:
         self.ledger = Ledger(cluster.trace.glossary)
         self.decisions: dict[Transaction, Decision] = {}
-        self.deviations: dict[Stage, Violation] = {}
+        self.deviations: dict[Transaction, Violation] = {}
+        self.deviation_cases: list[str] = []
+        self.clerk_deviation: Violation | None = None
         self.slack = SLACK
         self._cluster = cluster
-        self._first_sent: dict[tuple[Transaction, str], float] = {}  # by the type of message
         self._refused: dict[Transaction, int] = {}  # the time at which a no vote arrived
         self._clerks_only = clerks_only
         self._requested: set[Transaction] = set()
@@ -95,11 +94,6 @@ class Monitor:
     def note_interruption(self) -> None:
         """Record that the coordinator has lost its leader, so it may abort the transactions so far."""
         self._interrupted |= self._requested
-
-    def check_deviations(self, stage: Stage) -> None:
-        """Raise a stage's deviation, unless the test of an earlier stage reports one."""
-        if min(self.deviations, default=None) is stage:
-            raise self.deviations[stage]
 
     def steps(self, transaction: Transaction) -> str:
         """Return a line for a failure message, with the coordinator's steps for a transaction."""
@@ -211,23 +205,18 @@ class Monitor:
             else moment,
         )
 
-    def _note_deviation(self, message: Message, sighting: Sighting, problem: _Problem) -> None:
-        stage = Stage.ABORT if message.type == "abort" else Stage.COMMIT
-        if sighting.transaction in self._interrupted:
-            stage = Stage.RECOVERY
-        self.deviations.setdefault(stage, self._violation(message, sighting, *problem))
-
     def _problem(self, message: Message, sighting: Sighting) -> _Problem | None:
         """Return the requirement that a message breaks and the failure message, if it breaks one."""
         transaction, _, body = sighting
         if message.type == "transact":
-            if body.number <= 0:
+            if body.number <= 0 and not self.clerk_deviation:
                 sentence = f"a clerk sent {transaction} with the number {body.number}"
-                self._note_deviation(message, sighting, (req.POSITIVE_NUMBER, sentence))
+                broken = req.POSITIVE_NUMBER
+                self.clerk_deviation = self._violation(message, sighting, broken, sentence)
             return self._transact_problem(transaction, body)
         is_awaited = transaction.number == self._latest.get(transaction.client)
         if message.type == "transact_ok" and is_awaited and not self._clerks_only:
-            return self._decision_problem(transaction, Decision(body.committed, ""))
+            return self._decision_problem(transaction, Decision(body.committed, message.src, ""))
         is_to_group = message.type in ("prepare", *DECISIONS)
         return self._request_problem(message, sighting) if is_to_group else None
 
@@ -239,8 +228,6 @@ class Monitor:
                 f"{sent} with the client {short(body.client)} and the number {body.number}; "
                 "expected the ID of a Transact that it has received"
             )
-        now = self._cluster.now
-        is_repeat = now - self._first_sent.setdefault((transaction, message.type), now) > _ROUND
         if problem := _share_problem(sent, sighting, message.type):
             # A needless vote or check can abort the transaction, so neither is harmless.
             only_adds_writes = problem[0] is req.ONLY_SHARE and all(
@@ -248,14 +235,14 @@ class Monitor:
             )
             if message.type == "prepare" and not only_adds_writes:
                 return problem
-            if is_repeat and not (self.deviations or transaction in self._interrupted):
-                return problem  # it needs a retry, so the test of its stage would miss it
-            self._note_deviation(message, sighting, problem)
+            if not self.deviations:
+                self.deviation_cases = [*self._cluster.trace.labels]
+            self.deviations.setdefault(transaction, self._violation(message, sighting, *problem))
         if problem or message.type == "prepare":
             return None
         if message.src == self._leader:
             self._resumed.add((transaction, group))
-        decision = Decision(message.type == "commit", group)
+        decision = Decision(message.type == "commit", message.src, group)
         return self._decision_problem(transaction, decision)
 
     def _transact_problem(self, transaction: Transaction, body: Body) -> _Problem | None:

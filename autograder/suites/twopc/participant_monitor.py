@@ -27,6 +27,7 @@ from autograder.testing import Cluster, Event, Message, Requirement, Violation
 from labs.node import TransactionConflict
 
 _REQUESTS = "get", "prepare", *DECISIONS
+_MAX_REFUSALS = 20  # of an unlocked key in a row, because a few gets may race with the decision
 _ACROSS_FAULTS = " This holds across restarts, snapshots and changes of leader too (rule 5)."
 
 
@@ -74,6 +75,7 @@ class ParticipantMonitor:
         self._late: dict[str, int] = {}  # by key, the time of a yes vote after its decision
         # For each write lock that has rejected a `Get`, the number of elections until then.
         self._enforced: dict[tuple[Transaction, str], int] = {}
+        self._refusals: Counter[str] = Counter()  # by key
         cluster.trace.watchers.append(self._on_event)
 
     def violation(
@@ -169,6 +171,8 @@ class ParticipantMonitor:
             if decode_body(reply).get("code") == TransactionConflict.code:
                 for holder in arrival.prepared:
                     self._enforced[holder, body_of(arrival.request).key] = self._elections.total()
+                if arrival.led and arrival.request.type == "get":
+                    return self._leaked_lock(server, body_of(arrival.request).key)
             return None
         request, sighting = arrival.request, self._ledger.about(arrival.request)
         if not (arrival.led or self._leads(server) or self._elections[server] > arrival.elections):
@@ -193,6 +197,7 @@ class ParticipantMonitor:
     def _get_problem(
         self, server: str, key: str, prepared: Iterable[Transaction]
     ) -> Violation | None:
+        del self._refusals[key]
         for holder in prepared:
             if holder in self._prepared and key in holder.writes:
                 return self.violation(
@@ -204,6 +209,21 @@ class ParticipantMonitor:
                     "had no decision",
                 )
         return None
+
+    def _leaked_lock(self, server: str, key: str) -> Violation | None:
+        """Count a rejected `Get`, so that clerks don't retry a leaked lock until their time limit."""
+        writers = (each for each in self._ledger.transactions.values() if key in each.writes)
+        is_locked = any(each.waiting for each in writers)
+        self._refusals[key] = 0 if is_locked else self._refusals[key] + 1
+        if self._refusals[key] < _MAX_REFUSALS:
+            return None
+        return self.violation(
+            req.READABLE,
+            server,
+            key,
+            f"{server} replied to Get for {short(key)} with TransactionConflict {_MAX_REFUSALS} times "
+            "in a row; expected a value, because no writer of that key awaits its decision",
+        )
 
     def _missing_lock(self, holder: Transaction, key: str) -> Requirement:
         """Distinguish a lock that was lost from one that may never have worked."""

@@ -14,6 +14,7 @@ from autograder.suites.support.endpoints import attach_client, error_body, send_
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.causes import find_exit
+from autograder.suites.twopc.deviations import Deviations
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.ledger import DECISIONS, GROUPS, Body, Transaction, focus
 from autograder.suites.twopc.monitor import SLACK, Monitor
@@ -59,6 +60,7 @@ class ScriptedPeers:
         self.cluster = cluster
         self.coordinator = coordinator
         self.monitor = Monitor(cluster)
+        self.deviations = Deviations(cluster, self.monitor, coordinator, self._refuse_at_b)
         cluster.trace.diagnoses.append(partial(find_exit, cluster))
         self.errors: dict[str, int] = {}
         self.leader = 1
@@ -219,6 +221,9 @@ class ScriptedPeers:
         return harness.field_of(reply, "committed", bool)
 
     # ---- as the participants ---------------------------------------------------------------------
+
+    def _refuse_at_b(self, transaction: Transaction) -> None:
+        self._votes[transaction, "B"] = False
 
     def _on_request(self, message: Message) -> None:
         sighting = self.monitor.ledger.about(message)

@@ -16,7 +16,7 @@ from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.exchanges import at_clerk
 from autograder.suites.twopc.harness import lose, start_clerks
 from autograder.suites.twopc.ledger import COORDINATOR, GROUPS, group_of_key, group_of_server
-from autograder.suites.twopc.monitor import SLACK, Monitor, Stage
+from autograder.suites.twopc.monitor import SLACK, Monitor
 from autograder.testing import (
     Cluster,
     Event,
@@ -260,7 +260,6 @@ async def test_get_and_commit(cluster: Cluster) -> None:
             await _returns(servers.get(clerk, key), "get")
         servers.leader = servers.leader % _REPLICAS + 1
     await _returns(servers.commit(clerk, {}, {}), "commit")
-    servers.monitor.check_deviations(Stage.COMMIT)
 
 
 @points(1)
@@ -306,9 +305,11 @@ async def test_commit_is_retried(cluster: Cluster) -> None:
 @points(1)
 @enforces(9)
 async def test_clerk_names_are_unique(cluster: Cluster) -> None:
-    """Transactions have different IDs, even if their clerks share a node or the node restarts."""
+    """Transactions have different IDs with positive numbers, even if clerks share a node or restart."""
     servers, clerks = _Servers(cluster), await start_clerks(cluster, 4)
     for life in ("before", "after"):
         for clerk in clerks:
             await _returns(servers.commit(clerk, {}, {"alice": f"{clerk} {life}"}), "commit")
         await cluster.restart(clerks[0].member)
+    if servers.monitor.clerk_deviation:
+        raise servers.monitor.clerk_deviation

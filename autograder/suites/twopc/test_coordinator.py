@@ -10,9 +10,10 @@ from functools import partial
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.requests import DEPOSED
 from autograder.suites.twopc import requirements as req
+from autograder.suites.twopc.deviations import Stage
 from autograder.suites.twopc.harness import in_time, keeps_sending, lose, wait_an_hour
 from autograder.suites.twopc.ledger import DECISIONS, Transaction, focus
-from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK, Stage
+from autograder.suites.twopc.monitor import RELEASE_LIMIT, SLACK
 from autograder.suites.twopc.scripted_peers import (
     OUTCOMES,
     PROMPT,
@@ -67,7 +68,7 @@ async def test_unanimous_yes_commits(cluster: Cluster) -> None:
         await peers.run(peers.new(checks=checks, writes=writes, after=first))
     twins = [peers.with_id(*id, {}, _EVERYWHERE) for id in (("d1", 11), ("d11", 1))]
     await asyncio.gather(*map(peers.run, twins))  # without a separator, their IDs would be equal
-    peers.monitor.check_deviations(Stage.COMMIT)
+    await peers.deviations.report(Stage.COMMIT)
 
 
 @points(2)
@@ -108,7 +109,7 @@ async def test_missing_vote_aborts(cluster: Cluster) -> None:
                 await peers.monitor.must_release("Transact", REPLY_LIMIT + RELEASE_LIMIT, silent)
             await asyncio.sleep(1.2)
         await peers.monitor.must_release("every group became reachable again")
-    peers.monitor.check_deviations(Stage.ABORT)
+    await peers.deviations.report(Stage.ABORT)
 
 
 @points(1)

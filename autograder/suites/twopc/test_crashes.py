@@ -9,12 +9,18 @@ from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc import scripted_coordinator, scripted_peers
 from autograder.suites.twopc.backlog import recover_backlog, restart_from_snapshot, restart_twice
-from autograder.suites.twopc.crash_points import RESTART, crash_everywhere, vote_during_recovery
+from autograder.suites.twopc.crash_points import (
+    RESTART,
+    crash_everywhere,
+    silence_after_restart,
+    vote_during_recovery,
+)
 from autograder.suites.twopc.deployment import deploy
+from autograder.suites.twopc.deviations import Stage
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.harness import INVARIANTS, lose
 from autograder.suites.twopc.ledger import DECISIONS, Transaction
-from autograder.suites.twopc.monitor import RELEASE_LIMIT, Stage
+from autograder.suites.twopc.monitor import RELEASE_LIMIT
 from autograder.suites.twopc.scenarios import (
     READ_LIMIT,
     inject_random_fault,
@@ -38,6 +44,7 @@ async def test_recovery(cluster: Cluster) -> None:
     peers = await scripted_peers.start(cluster)
     await crash_everywhere(peers, RESTART, client_retries=True)
     await vote_during_recovery(peers)
+    await silence_after_restart(peers, client_retries=True)
 
 
 @points(4)
@@ -52,6 +59,7 @@ async def test_recovery_without_client(cluster: Cluster) -> None:
         "the coordinator restarts after an hour, and again during recovery",
         "A",
     )
+    await silence_after_restart(peers, client_retries=False)
 
 
 @points(3)
@@ -62,7 +70,7 @@ async def test_coordinator_snapshots(cluster: Cluster) -> None:
     await recover_backlog(
         peers, restart_from_snapshot, "the coordinator restarts from a snapshot", "Z"
     )
-    peers.monitor.check_deviations(Stage.RECOVERY)
+    await peers.deviations.report(Stage.RECOVERY)
 
 
 @points(3)

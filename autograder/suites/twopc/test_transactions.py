@@ -20,6 +20,10 @@ ResultT = TypeVar("ResultT")
 
 _ACCOUNTS = ["alice", "bob", "zoe"]
 _BANK_LIMIT = 600.0  # seconds for all of a client's transfers, including their retries
+# Seconds between two transactions. The rules allow 7 for an outcome, 5 for its release and 3 for each of
+# three gets, and the bank pauses for 2.
+_STALL_LIMIT = 25.0
+_CHECK_INTERVAL = 3.0  # seconds
 
 
 @points(1)
@@ -180,13 +184,22 @@ async def test_bank(cluster: Cluster) -> None:
 
 
 async def _complete(store: Deployment, work: Awaitable[ResultT], what: str) -> ResultT:
-    """Await work that retries conflicts. If it times out, first check for a lock that was leaked."""
-    try:
-        async with asyncio.timeout(_BANK_LIMIT):
-            return await work
-    except TimeoutError:
-        await store.monitor.must_release(f"the clients' limit of {_BANK_LIMIT:g} s")
-        raise req.ENDS.broken(f"timed out after {_BANK_LIMIT:g} s; expected: {what}") from None
+    """Await work that retries conflicts, but fail early if a lock has leaked."""
+    task, end = asyncio.ensure_future(work), store.cluster.now + _BANK_LIMIT
+    count, since = 0, store.cluster.now  # of transactions, and the time since which it is the same
+    while store.cluster.now < end:
+        await asyncio.wait([task], timeout=_CHECK_INTERVAL)
+        if task.done():
+            return task.result()
+        if count < len(store.monitor.ledger.transactions):
+            count, since = len(store.monitor.ledger.transactions), store.cluster.now
+        elif store.cluster.now - since >= _STALL_LIMIT + store.monitor.slack:
+            raise req.ENDS.broken(
+                f"no client sent a new Transact for {store.cluster.now - since:.0f} s, although "
+                f"there is no fault and no group awaits a decision; expected: {what}"
+            )
+        await store.monitor.must_release(f"a check at {store.cluster.now:.0f} s")
+    raise req.ENDS.broken(f"timed out after {_BANK_LIMIT:g} s; expected: {what}")
 
 
 test_lone_client_commits_on_own_layers = on_own_layers(test_lone_client_commits)
