@@ -1388,6 +1388,8 @@ NAMES: dict[str, str] = {
         ELECTION=autograder.suites.raft.timing:ELECTION_LIMIT LOOK=_POLL_INTERVAL
         LUCK=autograder.suites.raft.timing:LOSSY_ELECTION_LIMIT Look=ServerStatus
         REQUESTS=REQUEST_TYPES""",
+    "suites.raft.load_scenarios": """
+        must_keep_contact=autograder.suites.raft._released:must_keep_contact""",
     "suites.raft.stage": """
         ANSWER=autograder.suites.raft.timing:REPLY_LIMIT
         ANSWERS=autograder.suites.raft.scripted_peers:_REPLY_TYPES

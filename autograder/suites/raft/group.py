@@ -14,7 +14,7 @@ from autograder.suites.raft import wire
 from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.invariants import Figure3
 from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
-from autograder.testing import Cluster, Member, Message, SessionLost, Violation
+from autograder.testing import Cluster, Member, Message, Requirement, SessionLost, Violation
 
 ResultT = TypeVar("ResultT")
 MEMBER = f"{Path(__file__).parent}/apps/member.py:Member"
@@ -33,6 +33,13 @@ class ServerStatus(NamedTuple):
 
     def __str__(self) -> str:
         return f"term={self.term}, leads={self.leads}"
+
+
+def unexpected_status(status: ServerStatus, term: int) -> Requirement:
+    """Classify a change of status in a server that should have kept its term and its role."""
+    if status.term < term:
+        return req.TERM_NEVER_DECREASES
+    return req.LEADS_BY_MAJORITY if status.leads else req.KEEPS_LEADING
 
 
 class Group:

@@ -197,10 +197,8 @@ class Harness(ScriptedPeers):
             for e in requests
             if e.src == "n1" and isinstance(e.request, AppendEntries)
         }
-        if (
-            last[::-1] > self.log.last[::-1] and last[1] in led
-        ):  # `log` lacks its entries as a leader
-            return req.ACCEPTS_ENTRIES, ""
+        if last[::-1] > self.log.last[::-1] and last[1] in led:
+            return req.ACCEPTS_ENTRIES, ""  # `log` lacks its entries as a leader
         return self._wrong_log(last, self.log.last[0], lost), shown
 
     async def extend(self, *commands: Any, commit: int = 0) -> int:
@@ -389,6 +387,9 @@ class Harness(ScriptedPeers):
         if await self.has_entry(own) and (last[0] < own[0] or await self.has_entry(last) is False):
             unmet, moment = req.CLAIMS_WHOLE_LOG if is_behind else req.CLAIMS_OWN_LOG, asked
             proof = f"\nn1 then accepted a heartbeat with {wire.describe_previous(own)}."
+            if is_behind and (await self.vote("n3", self.next_term(), last)).vote_granted:
+                unmet = req.ELECTION_RESTRICTION
+                proof += f" It also voted for n3, whose log ends with {describe_entry(last)}."
         return unmet.broken(
             f"{event or 'n1'} sent RequestVote with lastLogIndex={last[0]}, lastLogTerm={last[1]}; "
             f"expected its log to end with {' or '.join(map(describe_entry, allowed))}{proof}",
@@ -484,13 +485,6 @@ class Harness(ScriptedPeers):
     def reports(self) -> list[list[Any]]:
         """Return the recorded `apply` and `restore` calls on the state machine since the server started."""
         return self._reports
-
-
-def unexpected_status(status: ServerStatus, term: int) -> Requirement:
-    """Classify a change of status in a server that should have kept its term and its role."""
-    if status.term < term:
-        return req.TERM_NEVER_DECREASES
-    return req.LEADS_BY_MAJORITY if status.leads else req.KEEPS_LEADING
 
 
 async def start(cluster: Cluster, number: int = 3, every: int = 0) -> Harness:

@@ -16,7 +16,8 @@ from autograder.checkers.history import short
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
-from autograder.suites.raft.exchanges import exchanges, last_replies
+from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies
+from autograder.suites.raft.livelock import LivelockDetector
 from autograder.suites.raft.wire import (
     Appended,
     AppendEntries,
@@ -48,10 +49,11 @@ _REPORT_DECODER = msgspec.json.Decoder(list[Any])
 
 
 class _SentRequest(NamedTuple):
-    """A request and its destination."""
+    """A request, its destination, and the time in microseconds at which it was sent."""
 
     dest: str
     body: Request
+    sent: int = 0
 
 
 class Figure3:
@@ -82,6 +84,8 @@ class Figure3:
         self._voters: dict[tuple[int, str], set[str]] = {}  # by term and candidate
         # By index, the first server that applied no command there, and the next entry that it applied.
         self._skipped: dict[int, tuple[str, Place]] = {}
+        self._peers: Collection[str] = ()  # the scripted servers
+        self._livelock = LivelockDetector()
         cluster.trace.watchers.append(self._on_event)
 
     @property
@@ -96,12 +100,10 @@ class Figure3:
         """
         if (record := record_of(symptom)) is None:
             return None
-        for event in (
-            self._cluster.trace.events if record.details.get("action") == "applied" else ()
-        ):
-            if event.kind == "told" and (report := _REPORT_DECODER.decode(event.detail))[3:] == [
-                None
-            ]:
+        is_about_apply = record.details.get("action") == "applied"
+        for event in self._cluster.trace.events if is_about_apply else ():
+            report = _REPORT_DECODER.decode(event.detail) if event.kind == "told" else []
+            if report[3:] == [None]:
                 return req.SKIPS_NO_OPS.broken(
                     f"{event.node} called `apply` with the command None for entry {report[1]}",
                     at_fault=event.node,
@@ -128,7 +130,12 @@ class Figure3:
             if event.kind == "send" and event.node in self.machines and event.message is not None:
                 if (body := wire.read(event.message)) is not None:
                     self._on_send(event.message, body)
+                else:
+                    self._livelock.note_work(event)
+            elif event.kind == "ask":
+                self._livelock.note_work(event)
             elif event.kind == "told" and event.node in self.machines:
+                self._livelock.note_work(event)
                 self._on_report(event.node, _REPORT_DECODER.decode(event.detail))
             elif event.kind == "start" and event.node in self.machines:
                 self.machines[event.node] = Machine()
@@ -141,14 +148,18 @@ class Figure3:
     # ---- messages --------------------------------------------------------------------------------
 
     def _on_send(self, message: Message, body: Request | Reply) -> None:
+        now = self._cluster.engine.now
         if isinstance(body, Request):
-            self._requests[message.src, message.msg_id] = _SentRequest(message.dest, body)
+            self._requests[message.src, message.msg_id] = _SentRequest(message.dest, body, now)
             if not isinstance(body, RequestVote):
                 self._on_leader_request(message.src, body)
             return
         asked = self._requests.get((message.dest, message.in_reply_to))
         if asked is not None and asked.dest == message.src:
             self._on_reply(message.src, asked.body, body)
+            if message.dest not in self._peers:
+                call = Exchange(message.dest, message.src, asked.body, asked.sent, now, body, now)
+                self._livelock.check(call)
             if isinstance(body, Vote) and body.vote_granted:
                 self._voters.setdefault((asked.body.term, message.dest), set()).add(message.src)
 
@@ -390,9 +401,8 @@ class ScriptedFigure3(Figure3):
         if self._term > self._scripted_term:
             super()._check_committed(server, index, term)
             return
-        if (index, term) in self._entries and 2 * len(self._holders.get((index, term), ())) > len(
-            self.machines
-        ):
+        holders = self._holders.get((index, term), ())
+        if (index, term) in self._entries and 2 * len(holders) > len(self.machines):
             return
         applied = self.applied[index][1]
         inputs = (e for e in reversed(self._cluster.trace.events) if e.kind in ("ask", "deliver"))

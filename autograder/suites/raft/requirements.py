@@ -56,10 +56,13 @@ GRANTS_VOTE = Requirement(
     ELECTIONS,
     Kind.PROGRESS,
     "A server has a new vote in each term. It grants that vote to the first candidate whose log "
-    "is at least as up-to-date: by last term, and then by last index (§5.4.1).",
+    "is at least as up-to-date: by last term, and then by last index (§5.4.1). Otherwise a majority "
+    "may never elect a leader.",
 )
 _LAST_ENTRY = "RequestVote carries the index and term of the last entry in the candidate's log."
-CLAIMS_WHOLE_LOG = Requirement(ELECTIONS, Kind.PROGRESS, _LAST_ENTRY)
+CLAIMS_WHOLE_LOG = Requirement(
+    ELECTIONS, Kind.PROGRESS, f"{_LAST_ENTRY} Otherwise a majority may never elect a leader."
+)
 VOTER_WAITS = Requirement(
     ELECTIONS,
     Kind.PROGRESS,

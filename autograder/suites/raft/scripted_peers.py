@@ -304,6 +304,10 @@ class ScriptedPeers:
         """Wait for `seconds`, and return each peer's longest gap between the leader's requests."""
         began = self.cluster.now
         await asyncio.sleep(seconds)
+        return self.longest_gaps_since(began)
+
+    def longest_gaps_since(self, began: float) -> dict[str, float]:
+        """Return each peer's longest gap between the leader's requests since a time."""
         return {peer: self._longest_gap(peer, began)[0] for peer in self.peers}
 
     def _longest_gap(self, peer: str, began: float) -> tuple[float, float]:
@@ -317,9 +321,8 @@ class ScriptedPeers:
         for peer in peers or self.peers:
             longest, start = self._longest_gap(peer, began)
             if longest >= MAX_HEARTBEAT_GAP + REACTION_TIME:
-                last = [e for e in exchanges(self.cluster, "n1", peer) if e.sent <= start * 1e6][
-                    -1:
-                ]
+                calls = exchanges(self.cluster, "n1", peer)
+                last = [each for each in calls if each.sent <= start * 1e6][-1:]
                 raise req.KEEPS_CONTACT.broken(
                     f"n1 was elected, and then sent {peer} no heartbeat for {longest:.3f} s; expected a "
                     f"message every {MAX_HEARTBEAT_GAP:g} s"

@@ -5,7 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness, unexpected_status
+from autograder.suites.raft.group import unexpected_status
+from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
 from autograder.suites.raft.scripted_peers import SENDS, ReceivedRequest, agree, refuse
 from autograder.suites.raft.starting_states import Step

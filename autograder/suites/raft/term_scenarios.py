@@ -7,7 +7,8 @@ from collections.abc import Awaitable, Callable, Mapping
 
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
-from autograder.suites.raft.harness import Harness, unexpected_status
+from autograder.suites.raft.group import unexpected_status
+from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.scripted_peers import SENDS, ReceivedRequest, accepted, agreed, refuse
 from autograder.suites.raft.timing import (
     HEARTBEAT_INTERVAL,

@@ -44,19 +44,17 @@ def entries(first: int, last: int, term: int = 1) -> tuple[Entry, ...]:
 @points(2)
 @enforces(7)
 async def test_log_stays_small(cluster: Cluster) -> None:
-    """§7: `log_size` counts the entries, and `compact` removes them from memory and from the disk."""
+    """§7: `log_size` counts bytes, and `compact` removes entries from memory and from the disk."""
     interval, number = 100, 1_500
     harness = await start(cluster, every=interval)
     await harness.must_accept("n2", 1, *[Entry(1, f"{0:010}")] * interval, after=(0, 0))
-    size = await cluster.ask(harness.server, "log_size", type=int)
-    if size < interval:
-        raise req.LOG_SIZE.broken(
-            f"n1 has {interval} entries and no snapshot, and log_size is {size}; expected at least "
-            f"{interval}"
-        )
-    for n in range(0, number, interval):
-        new = [Entry(1, f"{n:010}")] * interval
-        await harness.must_accept("n2", 1, *new, after=(n, min(n, 1)), commit=n + interval)
+    await _must_count_bytes(harness, interval, f"{interval} entries and no snapshot")
+    large = Entry(1, cluster.random.randbytes(20_000).hex())  # compression can only halve it
+    await harness.must_accept("n2", 1, large, after=(interval, 1))
+    await _must_count_bytes(harness, 15_000, "a command of 40,000 characters in its log")
+    for n in range(0, number, interval):  # the next leader overwrites those entries
+        new = [Entry(2, f"{n:010}")] * interval
+        await harness.must_accept("n2", 2, *new, after=(n, min(n, 2)), commit=n + interval)
     await harness.settle()
     event = f"n1 has applied {len(harness.commands)} of {number} entries, with a snapshot every {interval}"
     size = await cluster.ask(harness.server, "log_size", type=int)
@@ -84,6 +82,14 @@ async def test_log_stays_small(cluster: Cluster) -> None:
             f"log_size was {size}, and after a restart it is {again}; expected under {_MAX_LOG_SIZE}"
         )
     await _compact_as_the_leader(harness, 2 * interval)
+
+
+async def _must_count_bytes(harness: Harness, least: int, log: str) -> None:
+    size = await harness.cluster.ask(harness.server, "log_size", type=int)
+    if size < least:
+        raise req.LOG_SIZE.broken(
+            f"n1 has {log}, and log_size is {size}; expected at least {least} bytes"
+        )
 
 
 async def _compact_as_the_leader(harness: Harness, number: int) -> None:

@@ -8,6 +8,7 @@ from contextlib import suppress
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.leader_scenarios import must_converge
+from autograder.suites.raft.scripted_peers import silence
 from autograder.suites.raft.starting_states import Step
 from autograder.suites.raft.timing import MAX_ELECTION_TIMEOUT
 from autograder.suites.raft.wire import AppendEntries, Entry, describe_entry
@@ -23,14 +24,36 @@ async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
         term = harness.next_term()
         vote = await harness.vote(peer, term, last)
     if not vote.vote_granted:
+        moment = harness.cluster.engine.now
+        await _check_log_and_comparison(harness)
         raise req.GRANTS_VOTE.broken(
             f"n1 replied {vote} to the first candidate of term {term}, whose log ends with "
             f"{describe_entry(last)}; expected it to grant the vote, as the log that n1 acknowledged "
             f"ends with {describe_entry(harness.log.last)} (§5.4.1)",
             involved=[peer],
             details={"index": harness.log.last[0]},
+            moment=moment,
         )
     return term
+
+
+async def _check_log_and_comparison(harness: Harness) -> None:
+    """Look for an unsafe cause of a refused vote: a wrong log, or a comparison that errs both ways."""
+    own = reported = harness.log.last
+    if not own[0]:
+        return
+    harness.responder = silence
+    with suppress(AssertionError):  # the server starts no election
+        reported = await harness.last_entry()
+    led = {each.body.term for each in harness.requests(AppendEntries)}
+    if reported != own and reported[1] not in led:  # `log` may lack its entries as a leader
+        raise await harness.wrong_last_entry(reported, [own])
+    for last in _less_up_to_date(*own):
+        await must_refuse(harness, harness.next_term(), last)
+
+
+def _less_up_to_date(index: int, term: int) -> list[tuple[int, int]]:
+    return [(index - 1, term), (index + 5, term - 1), (index, term - 1), (0, 0)]
 
 
 async def must_refuse(harness: Harness, term: int, last: tuple[int, int]) -> None:
@@ -183,7 +206,7 @@ async def _compare_logs(harness: Harness) -> None:
     for last in (own, (index + 1, term), (harness.log.commit + 1, term + 1)):
         await must_grant(harness, "n3", last)
     new = 0
-    for last in ((index - 1, term), (index + 5, term - 1), (index, term - 1), (0, 0)):
+    for last in _less_up_to_date(*own):
         new = harness.next_term()
         for _ in range(2):  # the second time, the term is no longer new
             await must_refuse(harness, new, last)

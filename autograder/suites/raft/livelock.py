@@ -1,0 +1,69 @@
+"""The detection of a leader that repeats one exchange without a pause.
+
+Such a leader sends thousands of requests per second, so waiting for a test's time limit would be slow.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+from autograder.suites.raft import requirements as req
+from autograder.suites.raft.exchanges import Exchange
+from autograder.suites.raft.wire import Appended, AppendEntries, RequestVote
+from autograder.testing import Event
+
+# This is about 20 times the rate that rule 2 allows, so heartbeats that are merely too frequent fail only
+# the tests of that rule.
+_REPEATS, _PERIOD = 60, 150_000  # round trips, and microseconds
+_REJECTIONS = 55  # fewer, because the rejection explains a cycle that has both kinds of reply
+
+
+class LivelockDetector:
+    """A count of the round trips in which a leader sends the same request and gets the same reply."""
+
+    def __init__(self) -> None:
+        # The times of the replies, by leader and then by the contents of the exchange.
+        self._replies: defaultdict[str, dict[object, list[int]]] = defaultdict(dict)
+        self._busy: set[str] = set()  # the servers that have applied nothing since a `submit`
+
+    def note_work(self, event: Event) -> None:
+        """Restart a server's counts when its service acts, because each call may cause a heartbeat."""
+        if event.kind == "told":
+            self._busy.discard(event.node)
+        elif event.detail.startswith("submit("):
+            self._busy.add(event.node)
+        if not event.detail.startswith("look("):
+            self._replies.pop(event.node, None)
+
+    def check(self, call: Exchange) -> None:
+        """Count an exchange whose reply was just sent, and raise a `Violation` if it repeats too fast."""
+        request, reply = call.request, call.reply
+        if isinstance(request, RequestVote) or reply is None:
+            return
+        is_rejected = isinstance(reply, Appended) and not reply.success
+        previous = None
+        if isinstance(request, AppendEntries):
+            previous = request.prev_log_index
+            if not is_rejected and request.leader_commit < request.last[0]:
+                return  # rule 2 limits only an idle leader
+        contents = call.dest, request.term, previous, request.last, reply
+        times = self._replies[call.src].setdefault(contents, [])
+        if times and call.sent <= times[-1]:
+            return  # the leader had not seen the previous reply
+        times.append(call.replied)
+        repeats = _REJECTIONS if is_rejected else _REPEATS
+        if len(times) < repeats or (elapsed := times[-1] - times[-repeats]) > _PERIOD:
+            return
+        unmet, expected = req.IDLE_RATE, "a pause, or a request with new entries"
+        if reply.term > request.term:
+            unmet, expected = req.ADOPTS_TERM, f"{call.src} to step down"
+        elif is_rejected:
+            unmet, expected = req.REPAIRS, "them to find an index at which their logs match"
+        elif call.src in self._busy:
+            unmet, expected = req.COMMITS, "a request with the command that was submitted"
+        raise unmet.broken(
+            f"{call.src} sent {call.dest} the same request {repeats} times in {elapsed / 1e3:.0f} ms, "
+            f"and each time {call.dest} {call}; expected {expected}",
+            involved=[call.src, call.dest],
+            details={"index": request.last[0] if previous is None else previous},
+        )
