@@ -205,6 +205,7 @@ def test_a_student_sees_the_points_that_the_course_gives(tmp_path):
     lab = settings.assignment("replicated")
     assert sum(test.points for test in list_tests(lab)) == 104
     assert [test.name for test in list_tests(lab, optional=True) if not test.counts] == [
+        "test_tasks_share_a_clerk",
         UNAIDED,
         TWIN,
     ]
@@ -233,7 +234,10 @@ def test_the_settings_of_optional_tests_reach_practice_runs(tmp_path):
     settings = read_settings(tmp_path / "course.toml")
     files = student_files(settings, LABS["replicated"]).items()
     write(tmp_path / "labs/replicated", {str(name): data.decode() for name, data in files})
-    expected = {"replicated": ["test_snapshot_stays_small", "test_mine"], NAME: [TWIN]}
+    expected = {
+        "replicated": ["test_snapshot_stays_small", "test_tasks_share_a_clerk", "test_mine"],
+        NAME: [TWIN],
+    }
     for name, optional in expected.items():
         practice = for_practice(assignment_named(name), tmp_path / "labs").lab
         for lab in (practice, settings.as_scored(settings.assignment(name))):
