@@ -12,9 +12,11 @@ MODULES = (
 
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
+    "test_canceled_calls",
     "test_clerk_changes_no_text",
     "test_keys_are_independent",
     "test_large_values",
     "test_memory_of_many_clients",
+    "test_memory_of_missing_keys",
     "test_two_hundred_losses",
 )

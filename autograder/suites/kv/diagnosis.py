@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from functools import cache
 
 from msgspec.structs import replace
@@ -93,10 +93,23 @@ def explain_result_type(cluster: Cluster, server: str, error: Exception) -> Exce
     return broken.broken(f"{error}\n{attempts}", pending, at_fault=client)
 
 
+def by_task(history: Iterable[Operation]) -> Iterator[Operation]:
+    """Yield the operations, with a new client name for each that overlaps another of its clerk.
+
+    A clerk may run several operations at once, but a client of the checker may not.
+    """
+    busy_until: dict[str, int | None] = {}
+    for index, operation in enumerate(history):
+        end = busy_until.get(operation.client, 0)
+        if end is None or operation.invoked < end:
+            yield replace(operation, client=f"{operation.client} (call {index + 1})")
+        else:
+            busy_until[operation.client] = operation.returned
+            yield operation
+
+
 def _is_inaccurate(wire: Wire) -> bool:
-    # A clerk may run several operations at once, but a client of the checker may not.
-    history = [replace(each, client=str(n)) for n, each in enumerate(wire.cluster.history)]
-    return check(history, VersionedStore).verdict is Verdict.FAIL
+    return check(by_task(wire.cluster.history), VersionedStore).verdict is Verdict.FAIL
 
 
 def _long_pause(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:

@@ -8,9 +8,11 @@ from pathlib import Path
 
 from autograder.checkers import VersionedStore
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.diagnosis import explain_result_type, find_mistake
+from autograder.suites.kv.diagnosis import by_task, explain_result_type, find_mistake
+from autograder.suites.kv.livelock import LivelockMonitor
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
 from autograder.suites.support.versioned_clerk import (
     MAX_REQUEST_RATE,
@@ -25,8 +27,13 @@ RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the 
 OUTAGE = 20.0  # seconds for which the server is unreachable
 # The outcomes of a retried put that receives PutOk. Only `test_lost_request` rejects a needless Maybe.
 RETRIED = Result.APPLIED, Result.MAYBE
+# The outcomes of a put that is sent once with a wrong version. Only `test_doubt_ends_with_its_put`
+# rejects a clerk that always raises Maybe for it.
+STALE = Result.REJECTED, Result.MAYBE
+_FINAL_READS = 10  # keys
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"
+TIDY = f"{Path(__file__).parent / 'apps' / 'servers.py'}:KVServer"
 CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
 
 
@@ -43,6 +50,8 @@ class Store:
         self.clerks = clerks
         explain_failures(cluster, server.id, find_mistake)
         cluster.trace.diagnoses.append(partial(explain_result_type, cluster, server.id))
+        cluster.trace.watchers.append(LivelockMonitor(cluster))
+        verify_at_end(cluster, self._verify)
 
     @property
     def server(self) -> Member:
@@ -53,7 +62,17 @@ class Store:
     def check(self) -> None:
         """Check that the history is linearizable."""
         with req.LINEARIZABLE.checking():
-            assert_linearizable(self.cluster.history, VersionedStore)
+            assert_linearizable(by_task(self.cluster.history), VersionedStore)
+
+    async def _verify(self) -> None:
+        """Let late requests arrive, read the last keys from the student's server, and check it all."""
+        if isinstance(self.endpoint, Member):
+            await asyncio.sleep(MAX_RETRY_INTERVAL if self.cluster.engine.virtual else 0)
+            reader = Clerk(self.cluster, FakeClerk(self.cluster, "reader", self.endpoint))
+            keys = dict.fromkeys(each.args[0] for each in self.cluster.history)
+            for key in [*keys][-_FINAL_READS:]:
+                await reader.get(key)
+        self.check()
 
     def requests(self, *types: str) -> int:
         """Count the requests of these types that have been sent."""
@@ -105,9 +124,9 @@ async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:
     return await start_clerks(cluster, clerks, processes, await cluster.start(SERVER))
 
 
-async def start_server(cluster: Cluster, clerks: int = 1) -> Store:
+async def start_server(cluster: Cluster, clerks: int = 1, program: str = SERVER) -> Store:
     """Start the student's server with fake clerks."""
-    server = await cluster.start(SERVER)
+    server = await cluster.start(program)
     fakes = [FakeClerk(cluster, f"c{n + 1}", server) for n in range(clerks)]
     return Store(cluster, server, [Clerk(cluster, fake) for fake in fakes])
 

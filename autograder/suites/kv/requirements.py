@@ -177,6 +177,11 @@ NO_MAYBE_WITHOUT_RETRY = Requirement(
 NO_OTHER_ERROR = Requirement(
     MAYBE, Kind.DEVIATION, "If a retry receives PreconditionFailed, the put raises Maybe."
 )
+RIGHT_ERROR = Requirement(
+    MAYBE,
+    Kind.DEVIATION,
+    "An operation reports the server's reply, except that a rejected retry of a put raises Maybe.",
+)
 SAME_REQUEST = Requirement(
     OUTCOMES,
     Kind.SAFETY,

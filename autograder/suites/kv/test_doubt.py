@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import product
 from random import Random
 from typing import Any
@@ -11,8 +12,20 @@ from typing import Any
 from autograder.checkers import MAYBE
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.attempts import Attempt, ScriptedAttempts, expected_outcome
-from autograder.suites.kv.harness import CALLER, RECOVERY_LIMIT, start_clerks
+from autograder.suites.kv.harness import (
+    CALLER,
+    CLERK,
+    RECOVERY_LIMIT,
+    RETRIED,
+    STALE,
+    Store,
+    start_clerks,
+)
+from autograder.suites.kv.walks import CONTRACT, WITH_REFUSALS, BusyWalk, walk_clerks
+from autograder.suites.support.clerk_contract import Breach
+from autograder.suites.support.clerk_walk import CANCELABLE
 from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Clerk, Result
 from autograder.testing import (
     Cluster,
@@ -21,13 +34,14 @@ from autograder.testing import (
     enforces,
     is_reply,
     is_request,
+    optional,
     points,
     rules,
     within,
 )
 from labs.node import RPCError
 
-SMALL_DELAY = 0.002  # seconds added to each message, so that some put is always in flight
+SMALL_DELAY = 0.002  # seconds within which a message arrives
 LATE = 1.2  # seconds; longer than the first timeout that the handout recommends
 FAILED_ATTEMPTS = (Attempt.UNAVAILABLE, Attempt.REQUEST_LOST, Attempt.REPLY_LOST)
 
@@ -70,7 +84,6 @@ async def test_overtaken_put(cluster: Cluster) -> None:
         )
         await asyncio.sleep(SMALL_DELAY)
     await put
-    store.check()
 
 
 class OvertakenByRetry:
@@ -102,21 +115,19 @@ async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
     """A retried put of a missing key raises `KeyDoesNotExist` or `Maybe`, and doesn't create the key."""
     store = await start_clerks(cluster)
     [clerk] = store.clerks
-    await clerk.must_put("x", "a", 1, Result.MISSING)
     for fits in (is_request, is_reply):
         with cluster.network.rule(First(2, fits)):
             await clerk.must_put("x", "a", 1, Result.MISSING, Result.MAYBE)
         await clerk.must_miss("x")
     await clerk.must_put("x", "a", 0)
-    store.check()
 
 
 @points(3)
 @enforces(2, 3, 4)
 async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     """Each put of a clerk has its own outcome, even if another put is equal to it or was retried."""
-    store = await start_clerks(cluster)
-    [clerk] = store.clerks
+    store = await start_clerks(cluster, clerks=2, processes=1)
+    clerk = store.clerks[0]
     with cluster.network.rule(First(2, is_reply)):
         await clerk.must_put("x", "a", 0, Result.MAYBE)
     await clerk.must_put("x", "b", 0, Result.REJECTED)
@@ -125,10 +136,6 @@ async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     for version in (2, -1):
         await clerk.must_put("x", "b", version, Result.REJECTED)
         await clerk.must_put("y", "b", version, Result.MISSING)
-    await clerk.must_put("z", "c", 0)
-    store.check()
-    concurrent = (clerk.must_put("x", "b", version, Result.REJECTED) for version in range(2, 5))
-    await asyncio.gather(*concurrent)
     twins = await asyncio.gather(clerk.put("w", "same", 0), clerk.put("w", "same", 0))
     if {*twins} != {Result.APPLIED, Result.REJECTED}:
         raise req.DOCUMENTED_OUTCOME.broken(
@@ -137,20 +144,7 @@ async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
             "expected one to succeed and the other to raise PreconditionFailed",
             [clerk.session.last],
         )
-    with cluster.network.rule(First(4, is_request), what="the next 4 requests are lost"):
-        await asyncio.gather(
-            clerk.must_put("x", "b", 2, Result.REJECTED, Result.MAYBE),
-            clerk.must_get("x", "a", 1),
-            clerk.must_get("z", "c", 1),
-            clerk.must_put("z", "d", 2, Result.REJECTED, Result.MAYBE),
-        )
-    cluster.network.rule(rules.delay(SMALL_DELAY, SMALL_DELAY))
-    with cluster.network.rule(lost := First(1, is_reply), what="the next reply is lost"):
-        retried = asyncio.create_task(clerk.must_put("x", "b", 1, Result.MAYBE))
-        await within(RECOVERY_LIMIT, lost.reached.wait(), "the server replies to a put")
-        while not retried.done():
-            await clerk.must_put("x", "c", 0, Result.REJECTED)
-        await retried
+    await walk_clerks(store, 24, {Breach.MAYBE_WITHOUT_RETRY, Breach.WRONG_REJECTION})
 
 
 @points(3)
@@ -160,13 +154,16 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
     store = await start_clerks(cluster, clerks=3, processes=1)
     one, two, three = store.clerks
     await three.must_put("y", "a", 0)
+    three.tolerates_maybe = await three.must_put("y", "b", 0, *STALE) is Result.MAYBE
     cluster.network.rule(First(4, is_put_of_x), what="the next 4 puts of x are lost")
     puts = [asyncio.create_task(clerk.put("x", clerk.id, 0)) for clerk in (one, two)]
-    while not all(put.done() for put in puts):
+    for n in range(30):
+        if all(put.done() for put in puts):
+            break
         await three.must_put("y", "b", 0, Result.REJECTED)
         await three.must_get("y", "a", 1)
-        await asyncio.sleep(0.02)
-    results = sorted(put.result().value for put in puts)
+        await asyncio.sleep(0.02 * 1.1**n)
+    results = sorted(result.value for result in await asyncio.gather(*puts))
     expected = sorted(result.value for result in (Result.APPLIED, Result.MAYBE))
     req.DOCUMENTED_OUTCOME.check(
         results == expected
@@ -174,7 +171,6 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
         f"of two puts with the same version, one {' and one '.join(results)}; "
         "expected one to succeed and the other to raise Maybe",
     )
-    store.check()
 
 
 @points(2)
@@ -190,19 +186,35 @@ async def test_clerks_of_different_servers(cluster: Cluster) -> None:
 @points(2)
 @enforces(3, 4)
 async def test_busy_server(cluster: Cluster) -> None:
-    """After `Unavailable`, a clerk retries within five seconds or raises an accurate error."""
+    """After `Unavailable`, a clerk raises an accurate error or retries, neither too late nor too often."""
     server = FakeStore(cluster)
     store = await start_clerks(cluster, server=server)
     [clerk] = store.clerks
     await clerk.must_put("x", "a", 0)
-    for n, script in enumerate(
-        (*product(FAILED_ATTEMPTS, repeat=1), *product(FAILED_ATTEMPTS, repeat=2))
-    ):
+    scripts = [(Attempt.UNAVAILABLE,), *product(FAILED_ATTEMPTS, repeat=2)]
+    for n in cluster.rounds(len(scripts)):
+        script = scripts[n]
         clerk.timeout = len(script) * MAX_RETRY_INTERVAL + 1
         await check_attempts(
             cluster, clerk, ScriptedAttempts(server, script), "put", f"{n}", "a", 0
         )
         await check_attempts(cluster, clerk, ScriptedAttempts(server, script), "get", "x")
+    also = {Breach.LONG_PAUSE, Breach.HIGH_RATE}
+    with cluster.network.rule(First(1, is_request)):
+        if await clerk.must_put("y", "a", 0, *RETRIED) is Result.APPLIED:
+            also.add(Breach.MAYBE_AFTER_SUCCESS)  # otherwise `test_lost_request` reports it
+    await walk_clerks(store, 10, also, WITH_REFUSALS, BusyWalk)
+
+
+@optional
+@enforces(3, 4)
+@needs_virtual_time
+async def test_canceled_calls(cluster: Cluster) -> None:
+    """If the application cancels a call, the clerk's later operations still have accurate outcomes."""
+    server = FakeStore(cluster)
+    [session] = await cluster.clients(1, CANCELABLE, clerk=CLERK, server=server.id)
+    store = Store(cluster, server, [Clerk(cluster, session)])
+    await walk_clerks(store, 12, contract=replace(CONTRACT, cancels=True))
 
 
 async def check_attempts(

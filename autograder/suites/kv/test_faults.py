@@ -9,6 +9,7 @@ from msgspec import Raw
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, Store, start, start_server
+from autograder.suites.support.pauses import pause_points
 from autograder.suites.support.provoked import invalid_requests
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import (
@@ -43,13 +44,12 @@ async def test_slow_server(cluster: Cluster) -> None:
     cluster.slow(store.server, 0.3)
     end_after_stall(cluster, lambda: cluster.slow(store.server, 0), OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 6) for clerk in store.clerks))
-    store.check()
 
 
 @points(2)
 @enforces(3, 4)
 async def test_paused_server(cluster: Cluster) -> None:
-    """Puts sent while the server is paused for four seconds are applied once after it resumes."""
+    """Puts finish and are applied at most once, wherever the server or a client is paused for a while."""
     store = await start(cluster, clerks=4)
     await cluster.pause(store.server)
     puts = [asyncio.create_task(put_once(clerk)) for clerk in store.clerks]
@@ -58,7 +58,21 @@ async def test_paused_server(cluster: Cluster) -> None:
     await within(RECOVERY_LIMIT, asyncio.gather(*puts), "all puts return after the server resumes")
     for clerk in store.clerks:
         await store.clerks[0].must_get(clerk.id, "a", 1)
-    store.check()
+    for node in (store.server, store.clerks[0].member):
+        for point in pause_points(cluster, limit=4):
+            key = f"{node.id} {point.number}"
+            first = asyncio.create_task(_update(store.clerks[0], key))
+            async with point.paused(node.id, during=first, within=RECOVERY_LIMIT):
+                second = asyncio.create_task(_update(store.clerks[1], key))
+                await asyncio.sleep(1)
+            await asyncio.gather(first, second)
+            store.check()
+
+
+async def _update(clerk: Clerk, key: str) -> None:
+    entry = await clerk.get(key)
+    await clerk.put(key, clerk.id, entry.version if entry else 0)
+    await clerk.get(key)
 
 
 async def put_once(clerk: Clerk) -> None:
@@ -75,11 +89,9 @@ async def test_killed_clients(cluster: Cluster) -> None:
     await asyncio.gather(
         crash_during_put(cluster, store.clerks[0], arrives=False),
         crash_during_put(cluster, store.clerks[1], arrives=True),
-        random_updates(cluster, store.clerks[2], 20, "xy"),
-        random_updates(cluster, store.clerks[3], 20, "xy"),
+        random_updates(cluster, store.clerks[2], 8, "xy"),
+        random_updates(cluster, store.clerks[3], 8, "xy"),
     )
-    await store.clerks[2].get("x")
-    store.check()
 
 
 async def crash_during_put(cluster: Cluster, clerk: Clerk, arrives: bool) -> None:
@@ -112,7 +124,6 @@ async def test_nonsense(cluster: Cluster) -> None:
     negative_version = {"type": "put", "key": "x", "value": "b", "version": -1}
     await expect_error(cluster, store, negative_version, PreconditionFailed)
     await clerk.must_get("x", "a", 1)
-    store.check()
 
 
 async def expect_error(

@@ -6,6 +6,8 @@ import asyncio
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
+from autograder.suites.kv.walks import walk_clerks
+from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
 from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
@@ -25,7 +27,6 @@ async def test_lost_request(cluster: Cluster) -> None:
         with cluster.network.rule(First(losses, is_request)):
             await clerk.must_put("x", f"after {losses}", version)
         await clerk.must_get("x", f"after {losses}", version + 1)
-    store.check()
 
 
 @points(4)
@@ -38,7 +39,6 @@ async def test_lost_reply(cluster: Cluster) -> None:
         with cluster.network.rule(First(losses, is_reply)):
             await clerk.must_put("x", f"after {losses}", version, Result.MAYBE)
         await clerk.must_get("x", f"after {losses}", version + 1)
-    store.check()
 
 
 @points(2)
@@ -51,7 +51,6 @@ async def test_lost_request_and_reply(cluster: Cluster) -> None:
     cluster.network.rule(First(1, is_reply))
     await clerk.must_put("x", "a", 0, Result.MAYBE)
     await clerk.must_get("x", "a", 1)
-    store.check()
 
 
 @points(3)
@@ -66,7 +65,6 @@ async def test_lost_get(cluster: Cluster) -> None:
         await clerk.must_put("x", str(version), version)
         with cluster.network.rule(First(2, fits)):
             await clerk.must_get("x", str(version), version + 1)
-    store.check()
 
 
 @points(4)
@@ -98,7 +96,7 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
             f"a clerk waited {pause:.1f} s between two {name} requests; "
             f"the limit is {MAX_RETRY_INTERVAL:g} s",
         )
-    store.check()
+    await walk_clerks(store, 10, {Breach.LONG_PAUSE})
 
 
 @points(2)
@@ -122,4 +120,3 @@ async def test_silent_server_is_not_hammered(cluster: Cluster) -> None:
     cut.remove()
     both = asyncio.gather(get, put)
     await within(RECOVERY_LIMIT, both, "both operations return after the partition heals")
-    store.check()

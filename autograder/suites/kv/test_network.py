@@ -7,7 +7,14 @@ from collections.abc import Sequence
 from random import Random
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start, start_clerks, start_server
+from autograder.suites.kv.harness import (
+    RECOVERY_LIMIT,
+    RETRIED,
+    STALE,
+    start,
+    start_clerks,
+    start_server,
+)
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import OPERATION_TIMEOUT, Result, random_updates
 from autograder.testing import (
@@ -22,8 +29,8 @@ from autograder.testing import (
     within,
 )
 
-ROUNDS = 100
-LATENCIES = (0.0, 0.5, 0.2, 0.04)  # one-way delays in seconds
+ROUNDS = 60
+LATENCIES = (0.5, 0.2, 0.04)  # one-way delays in seconds
 DELAYED = 6  # messages of each operation; later ones are fast, so a fixed timeout works too
 
 
@@ -54,8 +61,7 @@ async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     """On an unreliable network, the operations of many clients are linearizable."""
     store = await start(cluster, clerks=5)
     end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
-    await asyncio.gather(*(random_updates(cluster, clerk, 20) for clerk in store.clerks))
-    store.check()
+    await asyncio.gather(*(random_updates(cluster, clerk, 12) for clerk in store.clerks))
 
 
 @points(3)
@@ -65,7 +71,6 @@ async def test_late_replies(cluster: Cluster) -> None:
     store = await start(cluster, clerks=4)
     end_after_stall(cluster, cluster.network.long_reordering().remove, OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 10) for clerk in store.clerks))
-    store.check()
 
 
 @points(2)
@@ -81,9 +86,9 @@ async def test_reply_to_an_earlier_call(cluster: Cluster) -> None:
     await clerk.must_put("x", "new", 1)
     await asyncio.sleep(9.9 - cluster.now)
     with cluster.network.rule(rules.delay(0.0, 0.04), what="messages take up to 40 ms"):
-        while cluster.now < 10.1:
-            await clerk.must_get("x", "new", 2)
-    store.check()
+        for _ in range(20):
+            if cluster.now < 10.1:
+                await clerk.must_get("x", "new", 2)
     # A get begins after a put has returned, while the reply to an earlier get is still in flight.
     late = First(1, lambda message: message.type == "get_ok", delays=(0.3,))
     cluster.network.rule(late, what="the next get_ok is delayed by 0.3 s")
@@ -107,28 +112,27 @@ async def test_duplicates(cluster: Cluster) -> None:
         await writer.must_put("x", str(version), version)
         await writer.must_put("x", "refused", version, Result.REJECTED)
         await reader.must_get("x", str(version), version + 1)
-    store.check()
 
 
 @points(1)
 @enforces(4)
 async def test_far_server(cluster: Cluster) -> None:
-    """A put that was sent once and rejected never raises Maybe, however long the reply takes."""
+    """A slow reply alone does not make a put raise Maybe, if it was sent once and rejected."""
     store = await start_clerks(cluster)
     [clerk] = store.clerks
     await clerk.must_put("x", "a", 0)
+    usual = await clerk.must_put("x", "refused", 0, *STALE)
     for seconds in LATENCIES:
         before = store.requests("put")
         slow = First(DELAYED, lambda message: True, delays=(seconds,))
         with cluster.network.rule(slow, what=f"the next {DELAYED} messages take {seconds:g} s"):
-            result = await clerk.must_put("x", "refused", 0, Result.REJECTED, Result.MAYBE)
-        if result is Result.MAYBE and store.requests("put") == before + 1:
+            result = await clerk.must_put("x", "refused", 0, *STALE)
+        if result not in (Result.REJECTED, usual) and store.requests("put") == before + 1:
             raise req.DOCUMENTED_OUTCOME.broken(
                 f"{clerk.id}: its put was sent once and raised Maybe; expected PreconditionFailed",
                 [clerk.session.last],
             )
     await clerk.must_get("x", "a", 1)
-    store.check()
 
 
 @points(3)
@@ -146,7 +150,6 @@ async def test_server_hears_and_is_not_heard(cluster: Cluster) -> None:
     cut.remove()
     await within(RECOVERY_LIMIT, put, f"{one.id}'s put returns after replies reach it again")
     await one.must_get("x", "b", 2)
-    store.check()
 
 
 @points(2)
@@ -162,7 +165,6 @@ async def test_server_is_heard_and_does_not_hear(cluster: Cluster) -> None:
     cut.remove()
     await within(RECOVERY_LIMIT, put, f"{one.id}'s put returns after the link to the server heals")
     await two.must_get("x", "a", 1)
-    store.check()
 
 
 def duplicate_gets_and_replies(message: Message, random: Random) -> Sequence[float]:

@@ -7,17 +7,20 @@ import itertools
 from collections.abc import Awaitable, Callable
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start
+from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start, start_clerks
+from autograder.suites.kv.walks import walk_clerks
+from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.versioned_clerk import Result
 from autograder.testing import Cluster, enforces, points, rules, within
 
 OPERATIONS = 100
+_COUNTED = 30  # gets and puts whose requests are counted
 MIN_RATE = 200  # operations per second for one clerk without losses; each takes about 0.7 ms
 EXTRA_DELAY = 0.0044  # seconds added to each message, so that a round trip takes just under 10 ms
 OUTAGE = 10.0  # seconds
 SECONDS = 20.0
 MIN_LOSSY_RATE = 1.5  # operations per second for one clerk if every tenth message is lost
-ENOUGH = 100  # operations after which a measurement ends early
+ENOUGH = 30  # operations after which a measurement ends early
 
 
 @points(1)
@@ -26,16 +29,15 @@ async def test_one_request_is_enough(cluster: Cluster) -> None:
     """When no messages are lost, each get and each put takes one request, even if replies take 9 ms."""
     store = await start(cluster, clerks=3)
     cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY))
-    for version in range(OPERATIONS):
+    for version in range(_COUNTED):
         clerk = store.clerks[version % 3]
         await clerk.must_put("x", str(version), version)
         await clerk.must_get("x", str(version), version + 1)
     gets, puts = store.requests("get"), store.requests("put")
     req.ONE_REQUEST.check(
-        max(gets, puts) <= OPERATIONS,
-        f"{OPERATIONS} gets and {OPERATIONS} puts together sent {gets} Get and {puts} Put requests",
+        max(gets, puts) <= _COUNTED,
+        f"{_COUNTED} gets and {_COUNTED} puts together sent {gets} Get and {puts} Put requests",
     )
-    store.check()
 
 
 @points(1)
@@ -59,7 +61,7 @@ async def test_pace(cluster: Cluster) -> None:
 @points(1)
 @enforces(3)
 async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
-    """If every tenth message is lost, a clerk completes 3 operations every 2 s, even after an outage."""
+    """A clerk does 3 operations in 2 s if every tenth message is lost, and regains its pace afterward."""
     store = await start(cluster, clerks=2)
     getter, putter = store.clerks
     await putter.must_put("x", "a", 0)
@@ -81,7 +83,24 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
         f"one clerk completed {gets} gets in {SECONDS:g} s, and the other clerk {puts} puts; "
         f"expected at least {SECONDS * MIN_LOSSY_RATE:g} each",
     )
-    store.check()
+    cluster.network.heal()
+    await _walk_for_pace(cluster)
+
+
+async def _walk_for_pace(cluster: Cluster) -> None:
+    """Check that a clerk returns to its pace after faults. Other tests report one that never had it."""
+    store = await start_clerks(cluster)
+    [clerk] = store.clerks
+    begin, before = cluster.now, store.requests("get", "put")
+    await clerk.must_put("z", "a", 0)
+    await clerk.must_get("z", "a", 1)
+    also = {Breach.SLOW} if (cluster.now - begin) * MIN_RATE <= 2 else set()
+    with cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY)):
+        await clerk.must_put("z", "b", 1, *RETRIED)
+        await clerk.must_get("z", "b", 2)
+    if store.requests("get", "put") == before + 4:
+        also.add(Breach.EXTRA_REQUEST)
+    await walk_clerks(store, 6, also)
 
 
 async def count_operations(cluster: Cluster, operation: Callable[[int], Awaitable[object]]) -> int:

@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Awaitable, Callable
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start_clerks, start_server
+from autograder.suites.kv.harness import (
+    RECOVERY_LIMIT,
+    RETRIED,
+    TIDY,
+    Store,
+    start_clerks,
+    start_server,
+)
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
+from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, First, enforces, is_request, points
+from autograder.testing import Cluster, First, enforces, is_request, optional, points
 
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),
@@ -16,31 +25,11 @@ SIMILAR_KEYS = (
     *(f"key{mark}{what}" for mark in "/:._-| " for what in ("value", "version")),
     *(f"{what}{mark}key" for mark in "/:._-| " for what in ("value", "version")),
 )
-TEXTS = (
-    *(
-        "",
-        " ",
-        "\n",
-        "\r\n",
-        "\t",
-        "\0",
-        "\x1b",
-        "\x7f",
-        "\u2028",
-        "\ufeff",
-        "\\",
-        "\\n",
-        "\\u0000",
-    ),
-    *("|", "a|b", "a,b", "a b", "a:1", "a=1;", "1", "007", "1.0", "1e3", "true"),
-    *('"', "'", '{"type": "get"}', "[]", "null", "0", "None", "%s", "{}", "../x", "a/b", "a\0b"),
-    *("id", "call", "__class__", "__dict__"),  # names of attributes that a server object may have
-    *("\xe9", "e\u0301", "\xdf", "\u05d0", "\u4e2d", "\U0001f600", "\U0010ffff", "\ud7ff"),
-)
 MIB = 1 << 20
 CLIENTS, KEYS = 4_000, 200
 CLERKS = 100
 MANY_KEYS = 1_100  # enough to overflow a cache of 1,000 keys
+_MANY_VERSIONS = 1_030  # of one key
 HOUR = 3_600.0  # seconds
 DELIVERY_TIME = 0.001  # seconds until a put has reached the server
 # After these rounds, the server's heap is large enough for a round's concurrent requests and
@@ -49,6 +38,7 @@ WARM_UP_ROUNDS = 4
 VALUE_SIZE = 1_000  # bytes
 REJECTED_PUTS = 17  # puts with an old version in each round
 MAX_GROWTH = 128_000  # bytes: 40 per client after the warm-up; correct servers need at most 46,000
+_LARGE, _LARGE_ROUNDS = "-" * 100_000, 24
 
 
 @points(3)
@@ -61,22 +51,24 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
     keys = [*SIMILAR_KEYS, *(f"{n:03}" for n in range(MANY_KEYS))]
     puts = {key: 1 + n % 3 if n < CLERKS else 1 for n, key in enumerate(keys)}
     # These collide if a server concatenates a key and its version.
-    puts |= {"key": 11, "key1": 1, "1key": 1}
+    puts |= {"key": 11, "key1": 1, "1key": 1, "ke": _MANY_VERSIONS}
 
     async def put_all(n: int, clerk: Clerk) -> None:
-        for version in range(max(puts.values())):
+        for version in range(max(puts[key] for key in keys[n::CLERKS])):
             for key in keys[n::CLERKS]:
                 if version < puts[key]:
                     await clerk.must_put(key, f"{key} {version}", version)
 
     async def get_all(n: int, clerk: Clerk) -> None:
         for key in (keys[n], keys[-1 - n]):
+            if n % 5 == 1:  # so that a put is the first request after the wait
+                await clerk.must_put(key, f"{key} {puts[key]}", puts[key])
+                puts[key] += 1
             await clerk.must_get(key, f"{key} {puts[key] - 1}", puts[key])
 
     await asyncio.gather(*map(put_all, range(CLERKS), store.clerks))
     await asyncio.sleep(HOUR)
     await asyncio.gather(*map(get_all, range(CLERKS), reversed(store.clerks)))
-    store.check()
 
 
 @points(2)
@@ -96,7 +88,6 @@ async def test_any_text(cluster: Cluster) -> None:
         await one.must_put(key, "the same", 1)
     await one.must_put(TEXTS[0], "another", 2)
     await two.must_get(TEXTS[1], "the same", 2)
-    store.check()
 
 
 @points(3)
@@ -112,7 +103,6 @@ async def test_clerk_changes_no_text(cluster: Cluster) -> None:
     with cluster.network.rule(First(1, is_request), what="the next request is lost"):
         await one.must_put("large", "\n" * MIB, 0, *RETRIED)
     await two.must_get("large", "\n" * MIB, 1)
-    store.check()
 
 
 @points(2)
@@ -129,11 +119,11 @@ async def test_large_values(cluster: Cluster) -> None:
         await two.get("large")
         await put
         await two.must_get("large", value, version + 1)
+    await one.must_put("large", "small", version + 1)
     keys = [f"{end:k>{MIB}}" for end in "ab"]
     for key in keys:
         await one.must_put(key, key[-1], 0)
     await two.must_get(keys[0], "a", 1)
-    store.check()
 
 
 @points(3)
@@ -141,7 +131,7 @@ async def test_large_values(cluster: Cluster) -> None:
 @needs_processes
 async def test_memory_of_many_clients(cluster: Cluster) -> None:
     """The server stores only each key's latest value, and nothing about clients or rejected puts."""
-    store = await start_server(cluster, clerks=CLIENTS)
+    store = await start_server(cluster, clerks=CLIENTS, program=TIDY)
     before = 0
     for version, first in enumerate(range(0, CLIENTS, KEYS)):
         if version == WARM_UP_ROUNDS:
@@ -163,4 +153,52 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
         f"{VALUE_SIZE:,} bytes each ({puts * VALUE_SIZE / 1e3:.0f} kB in all) overwrote the same "
         f"{KEYS} keys; they came from {puts:,} clients, and {rounds * REJECTED_PUTS:,} other puts "
         f"were rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
+    )
+    clerk = store.clerks[0]
+    await clerk.must_put(_LARGE, "a", 0)
+
+    async def overwrite(n: int) -> None:
+        key, value = f"large {n}", f"{n}{_LARGE}"
+        await clerk.must_put(key, value, 0)
+        await clerk.must_get(key, value, 1)
+        await clerk.must_put(key, "a", 1)
+        await clerk.must_put(key, value, 0, Result.REJECTED)
+        await clerk.must_put(key, value, 3, Result.REJECTED)
+        await clerk.must_get(_LARGE, "a", 1)
+
+    steps = (
+        "put and read a long value, replaced it with 'a', sent rejected puts and read a long key"
+    )
+    await _limit_growth(store, overwrite, steps)
+
+
+@optional
+@enforces(6)
+@needs_processes
+async def test_memory_of_missing_keys(cluster: Cluster) -> None:
+    """The server stores nothing for a key that does not exist, not even a lock."""
+    store = await start_server(cluster, program=TIDY)
+    [clerk] = store.clerks
+
+    async def miss(n: int) -> None:
+        await clerk.must_put(f"{n}{_LARGE}", "a", 1, Result.MISSING, Result.REJECTED)
+        await clerk.must_miss(f"{n}{_LARGE}")
+
+    await _limit_growth(store, miss, "sent a rejected put and a get for a long, missing key")
+
+
+async def _limit_growth(store: Store, step: Callable[[int], Awaitable[None]], what: str) -> None:
+    """Repeat a step with a long string, and check that the server keeps under half of the strings."""
+    cluster, before, limit = store.cluster, 0, _LARGE_ROUNDS * len(_LARGE) // 2
+    for n in range(WARM_UP_ROUNDS + _LARGE_ROUNDS):
+        if n == WARM_UP_ROUNDS:
+            before = cluster.memory(store.server)
+        await step(n)
+        await cluster.ask(store.server, "collect_garbage_for_the_test")
+    grown = cluster.memory(store.server) - before
+    req.BOUNDED_MEMORY.check(
+        grown <= limit,
+        f"the server's memory grew by {grown / 1e3:.0f} kB while a client, {_LARGE_ROUNDS} times, "
+        f"{what}; each long string had {len(_LARGE) / 1e3:.0f} kB, and the limit is "
+        f"{limit / 1e3:.0f} kB",
     )

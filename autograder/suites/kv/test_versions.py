@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_server
+from autograder.suites.kv.walks import walk_server
 from autograder.suites.support import races
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import GAPS, Cluster, First, cases, enforces, is_reply, points, within
@@ -22,7 +22,6 @@ async def test_put_and_get(cluster: Cluster) -> None:
     for version, value in enumerate(("a", "b", "b", "")):
         await clerk.must_put("x", value, version)
         await clerk.must_get("x", value, version + 1)
-    store.check()
 
 
 @points(4)
@@ -38,7 +37,6 @@ async def test_refused_put_changes_nothing(cluster: Cluster) -> None:
             for value in ("c", stored, "a"):
                 await clerk.must_put("x", value, version, Result.REJECTED)
             await clerk.must_get("x", stored, current + 1)
-    store.check()
 
 
 @points(3)
@@ -52,7 +50,6 @@ async def test_missing_key(cluster: Cluster) -> None:
         await clerk.must_miss("x")
     await clerk.must_put("x", "a", 0)
     await clerk.must_get("x", "a", 1)
-    store.check()
 
 
 @points(3)
@@ -66,7 +63,6 @@ async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
         await writer.must_put("x", f"by {writer.id}", version)
         for clerk in store.clerks:
             await clerk.must_get("x", f"by {writer.id}", version + 1)
-    store.check()
     one, two = store.clerks[:2]
     late = First(1, is_reply, delays=(LATE,))
     cluster.network.rule(late, what="the next reply is delayed")
@@ -92,17 +88,11 @@ async def test_clients_race_on_one_key(cluster: Cluster) -> None:
         await races.race(cluster, store.server, gap, one.put(key, "last", 2), reader.get(key))
         await reader.get(key)
         store.check()
-    done = sum(await asyncio.gather(*(race(cluster, clerk, "x", 1.0) for clerk in store.clerks)))
-    entry = await store.clerks[0].get("x")
-    store.check()
-    if entry is None:
-        raise req.MISSING_KEY.broken(
-            f"get('x') raised KeyDoesNotExist after {done} successful puts; expected a value"
-        )
-    req.CURRENT_ENTRY.check(
-        entry.version == done,
-        f"the version is {entry.version} after {done} successful puts; expected version {done}",
-    )
+    for _ in cluster.rounds(1):
+        await asyncio.gather(*(race(cluster, clerk, "x", 0.1) for clerk in store.clerks))
+        await reader.get("x")
+        store.check()
+    await walk_server(store, 24)
 
 
 async def race(cluster: Cluster, clerk: Clerk, key: str, seconds: float) -> int:

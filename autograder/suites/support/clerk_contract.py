@@ -38,6 +38,7 @@ class Breach(enum.Enum):
     WRONG_READ = "a get returned something that the key did not hold during the call"
     WRONG_OUTCOME = "a write reported an outcome that it had not received"
     CHANGED_REQUEST = "the clerk sent a write that no caller had asked for"
+    OTHER_REQUEST = "a call retried another call's request; cited only to explain another breach"
     # Only where the server does not deduplicate:
     MISSING_MAYBE = "a put reported a rejection although another attempt was in doubt"
     FALSE_REFUSAL = "a put raised another definite error although an attempt was in doubt"
@@ -137,6 +138,7 @@ class ClerkCall:
         attempts: The equal requests that its process sent during the call, from any task.
         twins: The equal calls of its process that may have sent some of those requests.
         used_ids: The client names and numbers that were in use before the call.
+        sent: The requests from its own task, whatever their content.
     """
 
     clerk: Session
@@ -148,6 +150,7 @@ class ClerkCall:
     attempts: list[Attempt] = field(default_factory=list)
     outcome: Outcome | None = None
     is_canceled: bool = False
+    sent: list[Command] = field(default_factory=list)
 
     @property
     def replies(self) -> list[Outcome]:

@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Sequence
+from itertools import permutations
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
+from autograder.cluster.runner.violation import mistake_then_symptom
 from autograder.suites.support.clerk_contract import (
     Attempt,
     Breach,
@@ -24,6 +26,7 @@ from labs.node import MalformedRequest, RPCError
 
 _SLACK = 0.1  # seconds that a clerk may need to send a retry
 _FEW = 3  # concurrent calls; with more, a clerk may make their attempts take turns
+_RECENT = 20  # calls
 # A clerk is in a livelock after this many replies without a fault or the end of a call.
 _MAX_RESULTS, _MAX_REFUSALS = 20, 1_000
 
@@ -125,9 +128,21 @@ class ScriptedStore:
     def _failure(self, breach: Breach, predicate: str, call: ClerkCall) -> Violation:
         operation, clerk = self.cluster.history[call.index], call.clerk.id
         sentence = f"{operation_name(clerk, *call.command)} {predicate}\n{call.describe_attempts()}"
+        if Breach.OTHER_REQUEST in self.contract.requirements and (mix_up := self._find_mix_up()):
+            breach, sentence = Breach.OTHER_REQUEST, mistake_then_symptom(mix_up, sentence)
         return self.contract.requirements[breach].broken(
             sentence, [operation], at_fault=clerk, moment=operation.returned
         )
+
+    def _find_mix_up(self) -> str:
+        """Describe a recent call that sent its own request at first, and another call's at last."""
+        for call, other in permutations((each for each in self._calls[-_RECENT:] if each.sent), 2):
+            is_own = call.sent[0] == call.command and other.sent[0] == other.command
+            is_lookup = other.command == ("get", call.command[1])  # a put may read its own key
+            if is_own and call.sent[-1] == other.command != call.command and not is_lookup:
+                name = operation_name(call.clerk.id, *call.command)
+                return f"{name} retried with {format_call(*other.command)}, another call's request."
+        return ""
 
     def _note_progress(self) -> None:
         self._progress, self._results, self._refusals = self.cluster.now, 0, 0
@@ -155,18 +170,20 @@ class ScriptedStore:
         command = tuple(body.get(name) for name in self.model.fields[: 2 if is_get else None])
         equal = self._equal_calls(message.src, command)
         self.requests += 1
+        origin = next((each for each in self.pending if each.index == message.operation), None)
+        if origin:
+            origin.sent.append(command)
         if not (equal or (is_get and isinstance(command[1], str))):
-            sender = next((each for each in self.pending if each.index == message.operation), None)
             if self._calls:
                 problem = f"sent {format_call(*command)}; expected the caller's arguments"
-                self.report(Breach.CHANGED_REQUEST, problem, sender)
+                self.report(Breach.CHANGED_REQUEST, problem, origin)
             return
         attempt, fate = Attempt(command, now), Fate()
         if self.contract.deduplicates and not is_get and isinstance(body.get("number"), int):
             attempt.id = str(body.get("client")), body["number"]
             self._ids.add(attempt.id)
         if calls := [call for call in equal if call in self.pending]:
-            sender = next((call for call in calls if call.index == message.operation), calls[0])
+            sender = origin if origin and origin in calls else calls[0]
             self._check_pause(sender, now)
             for call in calls:
                 call.attempts.append(attempt)

@@ -1,0 +1,46 @@
+"""A monitor that ends a run early if a clerk keeps retrying although the server replies at once."""
+
+from __future__ import annotations
+
+from autograder.suites.support.pending import operation_name
+from autograder.suites.support.requests import UNAVAILABLE
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.testing import Cluster, Event
+
+_PROMPT = 10_000  # microseconds for which a clerk must wait for a reply
+_LIMIT = 25  # prompt replies to one operation, of which the first should have ended it
+
+
+class LivelockMonitor:
+    """A trace watcher that counts the prompt replies to each operation since any operation began."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._sent: dict[tuple[str, int | None], tuple[int, int]] = {}  # the time and the operation
+        self._replies: dict[tuple[int, int], int] = {}
+
+    def __call__(self, event: Event) -> None:
+        if (message := event.message) is None:
+            return
+        if event.kind == "send" and message.operation is not None:
+            self._sent[message.src, message.msg_id] = event.now, message.operation
+        elif sent := event.kind == "deliver" and self._sent.get(
+            (message.dest, message.in_reply_to)
+        ):
+            is_refusal = message.type == "error" and message.body.get("code") == UNAVAILABLE
+            if event.now - sent[0] < _PROMPT and not is_refusal:
+                self._count(sent[1])
+
+    def _count(self, index: int) -> None:
+        history = self._cluster.history
+        key = index, len(history)
+        count = self._replies[key] = self._replies.get(key, 0) + 1
+        if count % _LIMIT or not 0 <= index < len(history) or history[index].returned is not None:
+            return
+        stuck = history[index]
+        # A task that this operation has started may send the requests of concurrent ones too.
+        ends = (each.returned for each in history if each.node == stuck.node)
+        if count >= _LIMIT + sum(end is None or end > stuck.invoked for end in ends):
+            name = operation_name(stuck.client, stuck.name, *stuck.args)
+            problem = f"{name} was still waiting after {count} replies; expected it to return"
+            self._cluster.engine.fail(OperationFailed(Symptom.OVERDUE, problem, [stuck]))
