@@ -74,11 +74,12 @@ async def _with_final_checks(
 ) -> None:
     """Run a test, and then its harness's final checks if the test belongs to a suite.
 
-    A chapter or a user's test may use a harness in ways that those checks do not expect.
+    A chapter, a user's test or the explorer may use a harness in ways that those checks do not expect.
     """
     await test(cluster)
     function = test.func if isinstance(test, partial) else test
-    if str(function.__module__).startswith("autograder.suites."):
+    module = str(function.__module__)
+    if module.startswith("autograder.suites.") and not module.endswith(".explore"):
         for check in cluster.trace.final_checks:
             await check()
 

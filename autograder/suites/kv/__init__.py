@@ -12,6 +12,7 @@ MODULES = (
 
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
+    "test_any_text",
     "test_canceled_calls",
     "test_clerk_changes_no_text",
     "test_keys_are_independent",

@@ -17,6 +17,7 @@ from autograder.suites.kv.server_audit import (
     is_documented,
     server_mistake,
 )
+from autograder.suites.support.requests import RequestFailed
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, most_serious
 from autograder.testing import Cluster, NodeFault, Requirement, Verdict
@@ -51,6 +52,8 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
 def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | None:
     """Check both programs after a failure that cites no rule. `history` has no fake clerks."""
     symptom = error.symptom if isinstance(error, OperationFailed) else None
+    if isinstance(error, RequestFailed):  # in a walk of the server
+        symptom = Symptom.NO_REPLY if error.outcome is None else Symptom.WRONG_VALUE
     clerks = {operation.client for operation in history}
     suspects = [operation for operation in evidence_of(error) if operation.client in clerks]
     delay = _DELAYS.get(symptom) if symptom else None

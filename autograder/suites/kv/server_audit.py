@@ -78,17 +78,19 @@ def _misnamed_rejections(wire: Wire) -> Iterator[int]:
 
 def _first_mistake(wire: Wire, excused: set[int]) -> Mistake | None:
     applied: dict[str, list[Call]] = defaultdict(list)
+    explained: set[str] = set()  # keys whose replies are right in another order
     rejected: dict[str, list[str]] = defaultdict(list)
     for call, reply in wire.replies:
         request, puts = call.body, applied[call.body.key]
-        if not is_documented(request, reply):
+        if request.key in explained or not is_documented(request, reply):
             continue
         if reply != _correct_reply(request, puts) and not (
             reply.code and call.message.number in excused
         ):
             finding = check(_server_history(wire, request.key, excused), VersionedStore)
             if finding.verdict is not Verdict.FAIL:
-                return None
+                explained.add(request.key)
+                continue
             others = [p.body.value for key in applied if key != request.key for p in applied[key]]
             return _explain(wire, call, reply, _Past(puts, rejected[request.key], others))
         if reply.type == "put_ok":

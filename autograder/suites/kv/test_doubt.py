@@ -21,7 +21,13 @@ from autograder.suites.kv.harness import (
     Store,
     start_clerks,
 )
-from autograder.suites.kv.walks import CONTRACT, WITH_REFUSALS, BusyWalk, walk_clerks
+from autograder.suites.kv.walks import (
+    CONTRACT,
+    WITH_REFUSALS,
+    BusyWalk,
+    ConcurrentWalk,
+    walk_clerks,
+)
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.clerk_walk import CANCELABLE
 from autograder.suites.support.fake_store import FakeStore
@@ -43,6 +49,7 @@ from labs.node import RPCError
 
 SMALL_DELAY = 0.002  # seconds within which a message arrives
 LATE = 1.2  # seconds; longer than the first timeout that the handout recommends
+_SLOW_RETRIES = 600.0  # seconds for ten attempts, even if the backoff has no limit
 FAILED_ATTEMPTS = (Attempt.UNAVAILABLE, Attempt.REQUEST_LOST, Attempt.REPLY_LOST)
 
 
@@ -144,7 +151,8 @@ async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
             "expected one to succeed and the other to raise PreconditionFailed",
             [clerk.session.last],
         )
-    await walk_clerks(store, 24, {Breach.MAYBE_WITHOUT_RETRY, Breach.WRONG_REJECTION})
+    also = Breach.MAYBE_WITHOUT_RETRY, Breach.WRONG_REJECTION
+    await walk_clerks(store, 24, also, walk=ConcurrentWalk)
 
 
 @points(3)
@@ -190,7 +198,16 @@ async def test_busy_server(cluster: Cluster) -> None:
     server = FakeStore(cluster)
     store = await start_clerks(cluster, server=server)
     [clerk] = store.clerks
-    await clerk.must_put("x", "a", 0)
+    also = {Breach.HIGH_RATE, Breach.LONG_PAUSE, Breach.MAYBE_AFTER_SUCCESS}
+    # Other tests report a clerk that deviates in these ways even without `Unavailable`.
+    clerk.timeout = _SLOW_RETRIES
+    with cluster.network.rule(First(9, is_request)):
+        if await clerk.must_put("x", "a", 0, *RETRIED) is Result.MAYBE:
+            also.remove(Breach.MAYBE_AFTER_SUCCESS)
+    with cluster.network.rule(First(9, is_request)):
+        await clerk.must_get("x", "a", 1)
+    if max(map(store.longest_pause, ("get", "put"))) > MAX_RETRY_INTERVAL + 0.1:
+        also.remove(Breach.LONG_PAUSE)
     scripts = [(Attempt.UNAVAILABLE,), *product(FAILED_ATTEMPTS, repeat=2)]
     for n in cluster.rounds(len(scripts)):
         script = scripts[n]
@@ -199,10 +216,6 @@ async def test_busy_server(cluster: Cluster) -> None:
             cluster, clerk, ScriptedAttempts(server, script), "put", f"{n}", "a", 0
         )
         await check_attempts(cluster, clerk, ScriptedAttempts(server, script), "get", "x")
-    also = {Breach.LONG_PAUSE, Breach.HIGH_RATE}
-    with cluster.network.rule(First(1, is_request)):
-        if await clerk.must_put("y", "a", 0, *RETRIED) is Result.APPLIED:
-            also.add(Breach.MAYBE_AFTER_SUCCESS)  # otherwise `test_lost_request` reports it
     await walk_clerks(store, 10, also, WITH_REFUSALS, BusyWalk)
 
 

@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
-from autograder.suites.kv.walks import walk_clerks
+from autograder.suites.kv.walks import CrowdedWalk, walk_clerks
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
@@ -96,7 +96,7 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
             f"a clerk waited {pause:.1f} s between two {name} requests; "
             f"the limit is {MAX_RETRY_INTERVAL:g} s",
         )
-    await walk_clerks(store, 10, {Breach.LONG_PAUSE})
+    await walk_clerks(store, 10, {Breach.LONG_PAUSE}, walk=CrowdedWalk)
 
 
 @points(2)

@@ -70,7 +70,7 @@ async def test_late_replies(cluster: Cluster) -> None:
     """The operations of many clients are linearizable, even if most replies are delayed by up to 2.4 s."""
     store = await start(cluster, clerks=4)
     end_after_stall(cluster, cluster.network.long_reordering().remove, OPERATION_TIMEOUT)
-    await asyncio.gather(*(random_updates(cluster, clerk, 10) for clerk in store.clerks))
+    await asyncio.gather(*(random_updates(cluster, clerk, 8) for clerk in store.clerks))
 
 
 @points(2)

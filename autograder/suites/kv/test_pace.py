@@ -7,14 +7,14 @@ import itertools
 from collections.abc import Awaitable, Callable
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, start, start_clerks
+from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, STALE, start, start_clerks
 from autograder.suites.kv.walks import walk_clerks
 from autograder.suites.support.clerk_contract import Breach
-from autograder.suites.support.versioned_clerk import Result
+from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, enforces, points, rules, within
 
 OPERATIONS = 100
-_COUNTED = 30  # gets and puts whose requests are counted
+_COUNTED = 40  # gets and puts whose requests are counted
 MIN_RATE = 200  # operations per second for one clerk without losses; each takes about 0.7 ms
 EXTRA_DELAY = 0.0044  # seconds added to each message, so that a round trip takes just under 10 ms
 OUTAGE = 10.0  # seconds
@@ -27,10 +27,11 @@ ENOUGH = 30  # operations after which a measurement ends early
 @enforces(3)
 async def test_one_request_is_enough(cluster: Cluster) -> None:
     """When no messages are lost, each get and each put takes one request, even if replies take 9 ms."""
-    store = await start(cluster, clerks=3)
-    cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY))
+    store = await start(cluster)
+    [clerk] = store.clerks
     for version in range(_COUNTED):
-        clerk = store.clerks[version % 3]
+        if version == _COUNTED - 10:  # by now, an adaptive timeout is short
+            cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY))
         await clerk.must_put("x", str(version), version)
         await clerk.must_get("x", str(version), version + 1)
     gets, puts = store.requests("get"), store.requests("put")
@@ -56,6 +57,21 @@ async def test_pace(cluster: Cluster) -> None:
         f"{2 * OPERATIONS} operations took {taken:.2f} s with no message lost; "
         f"the limit is {2 * OPERATIONS / MIN_RATE:g} s",
     )
+    begin = cluster.now
+    for _ in range(10):
+        await _fail_three_ways(clerk, "x")
+    taken, limit = cluster.now - begin, 30 / MIN_RATE + 0.01  # a short series varies more
+    req.PACE.check(
+        taken <= limit,
+        f"20 rejected puts and 10 gets of a missing key took {taken:.2f} s with no message lost; "
+        f"the limit is {limit:g} s",
+    )
+
+
+async def _fail_three_ways(clerk: Clerk, existing: str) -> None:
+    for key, version in ((existing, 0), ("missing", 1)):
+        await clerk.must_put(key, "a", version, *STALE, Result.MISSING)
+    await clerk.must_miss("missing")
 
 
 @points(1)
@@ -91,14 +107,16 @@ async def _walk_for_pace(cluster: Cluster) -> None:
     """Check that a clerk returns to its pace after faults. Other tests report one that never had it."""
     store = await start_clerks(cluster)
     [clerk] = store.clerks
-    begin, before = cluster.now, store.requests("get", "put")
+    begin = cluster.now
     await clerk.must_put("z", "a", 0)
     await clerk.must_get("z", "a", 1)
-    also = {Breach.SLOW} if (cluster.now - begin) * MIN_RATE <= 2 else set()
+    await _fail_three_ways(clerk, "z")
+    also = {Breach.SLOW} if (cluster.now - begin) * MIN_RATE <= 5 else set()
+    before = store.requests("get", "put")
     with cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY)):
         await clerk.must_put("z", "b", 1, *RETRIED)
         await clerk.must_get("z", "b", 2)
-    if store.requests("get", "put") == before + 4:
+    if store.requests("get", "put") == before + 2:
         also.add(Breach.EXTRA_REQUEST)
     await walk_clerks(store, 6, also)
 

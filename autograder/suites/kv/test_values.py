@@ -14,6 +14,7 @@ from autograder.suites.kv.harness import (
     start_clerks,
     start_server,
 )
+from autograder.suites.support import races
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.versioned_clerk import Clerk, Result
@@ -28,7 +29,7 @@ SIMILAR_KEYS = (
 MIB = 1 << 20
 CLIENTS, KEYS = 4_000, 200
 CLERKS = 100
-MANY_KEYS = 1_100  # enough to overflow a cache of 1,000 keys
+MANY_KEYS = 4_200  # enough to overflow a cache of 4,096 keys
 _MANY_VERSIONS = 1_030  # of one key
 HOUR = 3_600.0  # seconds
 DELIVERY_TIME = 0.001  # seconds until a put has reached the server
@@ -53,11 +54,9 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
     # These collide if a server concatenates a key and its version.
     puts |= {"key": 11, "key1": 1, "1key": 1, "ke": _MANY_VERSIONS}
 
-    async def put_all(n: int, clerk: Clerk) -> None:
-        for version in range(max(puts[key] for key in keys[n::CLERKS])):
-            for key in keys[n::CLERKS]:
-                if version < puts[key]:
-                    await clerk.must_put(key, f"{key} {version}", version)
+    async def put_all(key: str, clerk: Clerk) -> None:
+        for version in range(puts[key]):
+            await clerk.must_put(key, f"{key} {version}", version)
 
     async def get_all(n: int, clerk: Clerk) -> None:
         for key in (keys[n], keys[-1 - n]):
@@ -66,7 +65,12 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
                 puts[key] += 1
             await clerk.must_get(key, f"{key} {puts[key] - 1}", puts[key])
 
-    await asyncio.gather(*map(put_all, range(CLERKS), store.clerks))
+    await asyncio.gather(*map(put_all, keys, store.clerks))
+    for first in range(CLERKS, len(keys), CLERKS):
+        async with cluster.one_step(store.server):
+            batch = asyncio.gather(*map(put_all, keys[first:], store.clerks))
+            await asyncio.sleep(DELIVERY_TIME)
+        await batch
     await asyncio.sleep(HOUR)
     await asyncio.gather(*map(get_all, range(CLERKS), reversed(store.clerks)))
 
@@ -103,6 +107,8 @@ async def test_clerk_changes_no_text(cluster: Cluster) -> None:
     with cluster.network.rule(First(1, is_request), what="the next request is lost"):
         await one.must_put("large", "\n" * MIB, 0, *RETRIED)
     await two.must_get("large", "\n" * MIB, 1)
+    await one.must_put("k" * MIB, "v" * MIB, 0, *RETRIED)
+    await two.must_get("k" * MIB, "v" * MIB, 1)
 
 
 @points(2)
@@ -119,11 +125,12 @@ async def test_large_values(cluster: Cluster) -> None:
         await two.get("large")
         await put
         await two.must_get("large", value, version + 1)
-    await one.must_put("large", "small", version + 1)
-    keys = [f"{end:k>{MIB}}" for end in "ab"]
+    puts = one.put("large", "a" * MIB, 5), two.put("large", "small", 5)
+    await races.race(cluster, store.server, 0, *puts)
+    await one.must_put("large", "", 6)
+    keys = ["k" * MIB, f"{'a':k>{MIB}}", f"{'a':k^{MIB}}"]
     for key in keys:
-        await one.must_put(key, key[-1], 0)
-    await two.must_get(keys[0], "a", 1)
+        await one.must_put(key, key if key is keys[0] else "a", 0)
 
 
 @points(3)

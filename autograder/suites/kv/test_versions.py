@@ -86,6 +86,8 @@ async def test_clients_race_on_one_key(cluster: Cluster) -> None:
             puts = (clerk.put(key, f"{clerk.id} {version}", version) for clerk in (one, two))
             await races.race(cluster, store.server, gap, *puts)
         await races.race(cluster, store.server, gap, one.put(key, "last", 2), reader.get(key))
+        around_a_stale_put = one.put(key, "a", 3), reader.put(key, "b", 0), two.put(key, "c", 3)
+        await races.race(cluster, store.server, gap, *around_a_stale_put)
         await reader.get(key)
         store.check()
     for _ in cluster.rounds(1):

@@ -72,8 +72,33 @@ async def walk_clerks(
     await run_clerk_walks(cluster, contract, clerks, [store.endpoint.id], walks, walk=walk)
 
 
+class ConcurrentWalk(ClerkWalk):
+    """A walk in which calls often overlap, and other clients often write."""
+
+    @action(3, always=True)
+    async def overlap(self, random: Random) -> None:
+        await super().overlap(random)
+
+    @action(3, always=True)
+    async def interleave(self, random: Random) -> None:
+        await super().interleave(random)
+
+    @action(2, always=True)
+    async def write_elsewhere(self, random: Random) -> None:
+        await super().write_elsewhere(random)
+
+
+class CrowdedWalk(ClerkWalk):
+    """Walks of which the first ends with a large backlog of calls."""
+
+    async def verify(self) -> None:
+        if self.number == 1:
+            await self.run_crowd(Random(0), size=130, losses=3)
+        await super().verify()
+
+
 class BusyWalk(ClerkWalk):
-    """A walk with many refusals and no long silences, which are the subject of other tests."""
+    """A walk in which most calls are refused at least once."""
 
     @action(0.2)
     async def outage(self, random: Random) -> None:
@@ -87,15 +112,18 @@ class BusyWalk(ClerkWalk):
         return random.sample(fates, len(fates))
 
     async def verify(self) -> None:
-        """End each of the first four walks with its own kind of long refusal."""
-        if self.number <= 4:
-            key, fates = self.keys[0], self._refusals() * (self.contract.max_rate + 5)
-            command = ("put", key, "a", 0) if self.number % 2 else ("get", key)
-            await self.store.finish(self.begin(command, [LOST_REPLY] * (self.number > 2) + fates))
+        """End the first walks with a long refusal of a put or a get, after 0, 1 or 8 losses."""
+        if self.number <= 6:
+            losses, refusals = ((0, 55), (1, 55), (8, 40))[(self.number - 1) // 2]
+            command = ("put", self.keys[0], "a", 0) if self.number % 2 else ("get", self.keys[0])
+            fates = [LOST_REPLY] * losses + self._refusals() * refusals
+            await self.store.finish(self.begin(command, fates))
         await super().verify()
 
 
 class _ServerWalk(ServerWalk):
+    idle_times = 0.2, 2, 70, 4_000
+
     def __init__(self, store: Store, number: int, exact_errors: bool) -> None:
         super().__init__(store.cluster, number)
         self.exact_errors = exact_errors
@@ -111,8 +139,17 @@ class _ServerWalk(ServerWalk):
         return await races.race(self.cluster, self._server, gap, *map(self.send, batch))
 
     async def pass_time(self, seconds: float) -> None:
-        self.cluster.allow(self.cluster.now + seconds + 3_600)
-        await asyncio.sleep(seconds if self.cluster.engine.virtual else 0)
+        if self.cluster.engine.virtual:
+            self.cluster.allow(self.cluster.now + 2 * max(self.idle_times))
+            await self.cluster.pause(self._server)  # so that a periodic timer costs one step
+            await asyncio.sleep(seconds)
+            await self.cluster.resume(self._server)
+
+    async def verify(self) -> None:
+        if self.number % 2 == 0:
+            self.log(f"{max(self.idle_times):g} s pass")
+            await self.pass_time(max(self.idle_times))
+        await super().verify()
 
 
 async def walk_server(store: Store, walks: int) -> None:

@@ -228,7 +228,7 @@ def _check_write(contract: ClerkContract, call: ClerkCall) -> Breaches:
     if outcome not in results:
         is_misnamed = is_rejection and _REJECTIONS & {*results}
         breach = Breach.WRONG_REJECTION if is_misnamed else Breach.WRONG_OUTCOME
-        yield breach, _either(results) or "no result before the server has sent one"
+        yield breach, _either(results) or "the clerk to wait for the server's reply"
 
 
 def _check_error(contract: ClerkContract, call: ClerkCall) -> Breaches:

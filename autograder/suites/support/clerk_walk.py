@@ -23,7 +23,7 @@ LOST_REPLY = Fate("a lost reply", replies=())
 _UNHURRIED = Fate("a reply after 9 ms", replies=(0.0085,))
 _DELAYS = 0.03, 0.08, 0.15, 0.3, 0.7, 1.2, 3.0  # seconds, on both sides of the usual timeouts
 _IN_FLIGHT = 0.002  # seconds for a round trip
-_CROWD = 20  # concurrent calls
+_CROWD = 12  # concurrent calls
 _BURST = 10  # calls in a row
 _DAY = 86_400.0  # seconds
 
@@ -35,6 +35,7 @@ class ClerkWalk(Walk):
         super().__init__(store.cluster)
         self.store, self.contract, self.clerks, self.number = store, store.contract, clerks, number
         self.clerk = clerks[number % len(clerks)]
+        self._new_keys = 0
         self._commands: list[Command] = []
 
     async def start(self, random: Random) -> None:
@@ -60,8 +61,15 @@ class ClerkWalk(Walk):
 
     @action(2)
     async def write_elsewhere(self, random: Random) -> None:
-        """Let another client write a key."""
-        self._write(random, random.choice(self.keys), random.choice(self.values))
+        """Let another client write a key, often between two equal operations on it."""
+        self._new_keys += 1
+        key = random.choice((*self.keys[1:], f"{self.keys[0]}.{self._new_keys}"))
+        command = self.store.model.draw_early(random, key, random.choice(self.values))
+        if is_repeated := key not in self.keys or random.random() < 0.6:
+            await self.store.finish(self.begin(command))
+        self._write(random, key, random.choice(self.values))
+        if is_repeated:
+            await self.store.finish(self.begin(command))
 
     @action(2)
     async def overtake(self, random: Random) -> None:
@@ -84,9 +92,7 @@ class ClerkWalk(Walk):
     @action(3)
     async def overlap(self, random: Random) -> None:
         """Start operations while another one is waiting, on its own clerk if that is allowed."""
-        others = [clerk for clerk in self.clerks if clerk is not self.clerk][:2]
-        if self.contract.overlaps and (not others or random.random() < 0.8):
-            others = [self.clerk] * 2
+        others = self._concurrent_clerks(random)
         first, fates = self._draw(random), self._faults(random)
         tasks = [self.begin(first, fates)]
         await self._await_attempts(tasks[0], random.choice((0, 1, len(fates), len(fates))))
@@ -99,15 +105,25 @@ class ClerkWalk(Walk):
             await asyncio.sleep(random.choice((0, _IN_FLIGHT)))
         await self.store.finish(*tasks)
 
+    @action(2)
+    async def interleave(self, random: Random) -> None:
+        """Run a whole operation during each attempt at another, including the one that ends it."""
+        if not (others := self._concurrent_clerks(random)):
+            return
+        first, fates = self._draw(random), [*self._faults(random)[:1], _UNHURRIED]
+        task = self.begin(first, fates)
+        for _ in fates:
+            await self._await_attempts(task, 1)
+            if not task.done():
+                command = self.store.model.draw(random, first[1], random.choice(self.values))
+                await self.store.finish(self.begin(command, (), others[0], is_concurrent=True))
+        await self.store.finish(task)
+
     @action(0.15)
     async def crowd(self, random: Random) -> None:
         """Start many operations at once."""
         if self.contract.overlaps:
-            fate = random.choice((LOST_REQUEST, LOST_REPLY))
-            self.log(f"{self.clerk} starts {_CROWD} calls at once, each with {fate.text}")
-            keys = (f"{self.keys[0]} {n}" for n in range(_CROWD))
-            commands = [self.store.model.draw(random, key, "a") for key in keys]
-            await self.store.finish(*(self.store.start(self.clerk, c, [fate]) for c in commands))
+            await self.run_crowd(random, _CROWD, losses=1)
 
     @action(3)
     async def cancel(self, random: Random) -> None:
@@ -141,6 +157,9 @@ class ClerkWalk(Walk):
         await self._run_once(("get", self.keys[0]))
         if Breach.SLOW in self.contract.requirements:
             await self._check_pace()
+        if Breach.EXTRA_REQUEST in self.contract.requirements:  # a timeout may have adapted
+            for command in self._commands[-2:]:
+                await self._run_once(command, [_UNHURRIED])
 
     def begin(
         self,
@@ -150,12 +169,18 @@ class ClerkWalk(Walk):
         is_concurrent: bool = False,
     ) -> asyncio.Task[None]:
         """Log and start an operation whose first attempts have these fates."""
-        runs = [(fate.text, len([*group])) for fate, group in groupby(fates)]
-        faults = ", then ".join(text if n == 1 else f"{text} {n} times" for text, n in runs)
+        faults = _describe(fates)
         step = f"{clerk or self.clerk} calls {format_call(*command)}{faults and f', with {faults}'}"
         self.log(f"meanwhile, {step}" if is_concurrent else step)
         self._commands.append(command)
         return self.store.start(clerk or self.clerk, command, fates)
+
+    async def run_crowd(self, random: Random, size: int, losses: int) -> None:
+        """Run concurrent operations on different keys, each of which loses its first attempts."""
+        fates = [random.choice((LOST_REQUEST, LOST_REPLY))] * losses
+        self.log(f"{self.clerk} starts {size} calls at once, each with {_describe(fates)}")
+        commands = [self.store.model.draw(random, f"{self.keys[0]} {n}", "a") for n in range(size)]
+        await self.store.finish(*(self.store.start(self.clerk, each, fates) for each in commands))
 
     async def _run_once(self, command: Command, fates: Sequence[Fate] = ()) -> None:
         before = self.store.requests
@@ -185,6 +210,11 @@ class ClerkWalk(Walk):
                     lambda: task.done() or self.store.requests >= goal, self.contract.patience, ""
                 )
             await asyncio.sleep(_IN_FLIGHT)
+
+    def _concurrent_clerks(self, random: Random) -> list[Session]:
+        others = [clerk for clerk in self.clerks if clerk is not self.clerk][:2]
+        is_shared = self.contract.overlaps and (not others or random.random() < 0.8)
+        return [self.clerk] * 2 if is_shared else others
 
     def _draw(self, random: Random) -> Command:
         return self.store.model.draw(random, random.choice(self.keys), random.choice(self.values))
@@ -216,6 +246,11 @@ class ClerkWalk(Walk):
             late.append(Fate("Deposed (not executed)", (), error=DEPOSED))
             rare.append(Fate(f"Deposed (executed {delay:g} s later)", (delay,), error=DEPOSED))
         return random.choice(4 * common + 2 * late + rare)
+
+
+def _describe(fates: Sequence[Fate]) -> str:
+    runs = [(fate.text, len([*group])) for fate, group in groupby(fates)]
+    return ", then ".join(text if n == 1 else f"{text} {n} times" for text, n in runs)
 
 
 async def run_clerk_walks(

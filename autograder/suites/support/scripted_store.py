@@ -69,7 +69,8 @@ class ScriptedStore:
         self._attempts: dict[tuple[str, int | None], tuple[Attempt, Fate]] = {}
         self._ids: set[tuple[str, int]] = set()
         self._table: dict[str, tuple[int, Outcome]] = {}
-        self._crowded = 0.0  # the last time with more than `_FEW` calls
+        self._active = 0.0  # the time of the last request or reply
+        self._crowded = -1.0  # the last time with more than `_FEW` calls
         self._note_progress()
 
     def start(self, clerk: Session, command: Command, fates: Sequence[Fate]) -> asyncio.Task[None]:
@@ -160,7 +161,9 @@ class ScriptedStore:
             return
         if event.kind == "send" and message.dest in self.servers:
             self._on_send(message, event.now / 1e6)
+            self._active = event.now / 1e6
         elif event.kind == "deliver" and message.src in self.servers:
+            self._active = event.now / 1e6
             attempt, _ = self._attempts.get((message.dest, message.in_reply_to), (None, None))
             if attempt and attempt.reply is None:
                 attempt.reply, attempt.received = _outcome_of(message.body), event.now / 1e6
@@ -188,19 +191,27 @@ class ScriptedStore:
             for call in calls:
                 call.attempts.append(attempt)
             self._check_rate(sender, now)
-            if self.pending[sender]:
+            is_lookup = (
+                is_get and origin and origin not in calls and origin.command[1] == command[1]
+            )
+            if self.pending[sender] and not is_lookup:
                 fate = self.pending[sender].popleft()
                 self._note_progress()
         self._attempts[message.src, message.msg_id] = attempt, fate
         self.cluster.notify()
 
     def _check_pause(self, call: ClerkCall, now: float) -> None:
-        if call.attempts and not call.twins and len(self.pending) <= _FEW:
-            last, limit = call.attempts[-1], self.contract.max_pause
-            pause = now - max(last.sent, last.received, self.resumed, self._crowded)
-            if pause > limit + _SLACK:
-                problem = f"sent no request for {pause:.1f} s; expected a retry within {limit:g} s"
-                self.report(Breach.LONG_PAUSE, problem, call)
+        """Check the time since a call's last attempt, or since any, if calls may be taking turns."""
+        if not call.attempts:
+            return
+        last, limit = call.attempts[-1], self.contract.max_pause
+        takes_turns = call.twins or len(self.pending) > _FEW or self._crowded >= last.sent
+        pause = now - max(
+            last.sent, last.received, self.resumed, self._active if takes_turns else 0
+        )
+        if pause > limit + _SLACK:
+            problem = f"sent no request for {pause:.1f} s; expected a retry within {limit:g} s"
+            self.report(Breach.LONG_PAUSE, problem, call)
 
     def _check_rate(self, call: ClerkCall, now: float) -> None:
         limit = self.contract.max_rate * (1 + len(call.twins))

@@ -60,6 +60,7 @@ class ServerWalk(Walk):
     deduplicates = False
     exact_errors = False
     reply_limit = 10.0
+    idle_times: Sequence[float] = 0.2, 2, 15, 100  # seconds
     clients: Sequence[str] = "c1", "c2", "c3", "c4"
 
     def __init__(self, cluster: Cluster, number: int) -> None:
@@ -106,6 +107,16 @@ class ServerWalk(Walk):
         if recent := [*self.outcomes][-3:]:
             await self.run(self.new(random.choice(self.clients), random.choice(recent).command))
 
+    @action(0.7)
+    async def repeat_after_write(self, random: Random) -> None:
+        """Send equal requests before and after a write that changes their outcome."""
+        key, (client, writer) = random.choice(self.keys), random.sample(self.clients, 2)
+        command = self.model.draw_early(random, key, random.choice(self.values))
+        for _ in range(random.choice((1, 1, 4))):
+            await self.run(self.new(client, command))
+        await self.run(self.new(writer, self.model.write(random, key, random.choice(self.values))))
+        await self.run(self.new(client, command))
+
     @action(2)
     async def resend(self, random: Random) -> None:
         """Send an earlier write again, as a retry or a delayed attempt."""
@@ -149,7 +160,7 @@ class ServerWalk(Walk):
     @action(0.5)
     async def idle(self, random: Random) -> None:
         """Send nothing for a while."""
-        seconds = random.choice((0.2, 2, 15, 100))
+        seconds = random.choice(self.idle_times)
         self.log(f"{seconds:g} s pass")
         await self.pass_time(seconds)
 

@@ -65,6 +65,12 @@ class StoreModel(ABC):
         """Return any operation on a key."""
         return ("get", key) if random.random() < 0.3 else self.write(random, key, value)
 
+    def draw_early(self, random: Random, key: str, value: str) -> Command:
+        """Return a get, or a write that would succeed after one other write of the key."""
+        later = type(self)(self.contents)
+        later.execute(later.write(random, key, value))
+        return ("get", key) if random.random() < 0.5 else later.write(random, key, value)
+
     def body(self, command: Command) -> dict[str, Any]:
         """Return a command's request, without a client name or a sequence number."""
         return dict(zip(self.fields, command, strict=False))

@@ -1,0 +1,48 @@
+"""A needless `Maybe` costs points in one test, but a clerk that always raises it passes none."""
+
+import pytest
+
+from autograder.suites.kv.harness import start_clerks
+from autograder.suites.support.versioned_clerk import Result
+from autograder.testing import First, is_request, suite_of
+from autograder.verdict import Verdict
+from tests.helpers import run_on, write_root
+from tests.suites.test_allowed_variations import replaced, solution
+
+AT_A_REJECTION = "if retried:", "if True:"
+AFTER_A_RETRY = " return\n", " if retried: raise Maybe()\n                return\n"
+AFTER_SUCCESS = " return\n", " raise Maybe()\n"
+AT_A_TIMEOUT = "timeout, retried = _backoff(timeout), True", "raise Maybe()"
+
+
+def root_with(tmp_path, edit):
+    clerk = replaced(solution("kv/clerk.py"), edit)
+    return write_root(tmp_path, {"kv/clerk.py": clerk, "kv/server.py": solution("kv/server.py")})
+
+
+def test_maybe_at_a_first_rejection_fails_one_test(tmp_path):
+    root, modules = root_with(tmp_path, AT_A_REJECTION), ("doubt", "network", "pace")
+    tests = [test for test in suite_of("kv").values() if test.__module__.endswith(modules)]
+    failed = [test.__name__ for test in tests if run_on(root, test, host="inline").seen]
+    assert failed == ["test_doubt_ends_with_its_put"]
+
+
+@pytest.mark.parametrize(
+    ("edit", "verdict"),
+    [
+        (AT_A_REJECTION, Verdict.PASS),
+        (AFTER_A_RETRY, Verdict.PASS),
+        (AFTER_SUCCESS, Verdict.FAIL),
+        (AT_A_TIMEOUT, Verdict.FAIL),
+    ],
+)
+def test_a_tolerant_handle(edit, verdict, tmp_path):
+    async def scenario(cluster):
+        [clerk] = (await start_clerks(cluster)).clerks
+        clerk.tolerates_maybe = True
+        await clerk.must_put("x", "a", 0)
+        await clerk.must_put("x", "b", 0, Result.REJECTED)
+        with cluster.network.rule(First(1, is_request)):
+            await clerk.must_put("x", "c", 1)
+
+    assert run_on(root_with(tmp_path, edit), scenario, host="inline").verdict is verdict
