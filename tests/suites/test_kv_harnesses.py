@@ -30,10 +30,12 @@ class Clerk:
     async def get(self, key):
         if key == "never":
             await asyncio.get_running_loop().create_future()
+        while key == "again":
+            await self.node.call(self.server, Get(key))
         if key == "flood":
             while True:
                 try:
-                    await self.node.call(self.server, Get(key))
+                    await self.node.call("nobody", Get(key), 0.002)
                 except RPCError:
                     pass
         if key == "number":
@@ -107,6 +109,7 @@ def failure_of(root: Path, test: Test) -> str:
     [
         ("never", "c1's get('never') was still waiting after 50 s; expected it to return"),
         ("flood", "c1's get('flood') has not returned, and its process sent "),
+        ("again", "c1's get('again') was still waiting after 50 replies"),
         ("number", "Clerk.get returned an int, but must return tuple[str, int]"),
         (
             "x",

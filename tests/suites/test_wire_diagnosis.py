@@ -74,7 +74,7 @@ FACTS = {
         SERVER,
         "version + 1",
         "version + 1 + (request.key == 'race 1')",
-        "Accepted puts: 1 of this key, 4 of all keys",
+        "Accepted puts: 1 of this key, 5 of all keys",
     ),
     "many_want_a_lost_lease": (
         "lease/lease.py",
@@ -166,7 +166,6 @@ GUESSES = (
     [
         (READS_FIRST, "overtaken_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
         (READS_FIRST, "lost_reply", Kind.DEVIATION, req.RETRIES, "sent a Get"),
-        (READS_FIRST, "doubt_ends_with_its_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
         (GUESSES, "lost_reply", Kind.SAFETY, req.OUTCOMES, "sent no Put"),
         ((LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"), "nested", Kind.PROGRESS, None, "changing hands"),
         (

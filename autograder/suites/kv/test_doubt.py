@@ -132,9 +132,15 @@ async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
 @points(3)
 @enforces(2, 3, 4)
 async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
-    """Each put of a clerk has its own outcome, even if another put is equal to it or was retried."""
+    """Each call of a clerk has its own outcome, even if another one is equal, concurrent or retried."""
     store = await start_clerks(cluster, clerks=2, processes=1)
-    clerk = store.clerks[0]
+    for _ in cluster.rounds(1):  # which a minimized run may skip
+        await _check_later_and_equal_puts(cluster, store.clerks[0])
+    also = Breach.MAYBE_WITHOUT_RETRY, Breach.WRONG_REJECTION
+    await walk_clerks(store, 24, also, walk=ConcurrentWalk)
+
+
+async def _check_later_and_equal_puts(cluster: Cluster, clerk: Clerk) -> None:
     with cluster.network.rule(First(2, is_reply)):
         await clerk.must_put("x", "a", 0, Result.MAYBE)
     await clerk.must_put("x", "b", 0, Result.REJECTED)
@@ -151,8 +157,6 @@ async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
             "expected one to succeed and the other to raise PreconditionFailed",
             [clerk.session.last],
         )
-    also = Breach.MAYBE_WITHOUT_RETRY, Breach.WRONG_REJECTION
-    await walk_clerks(store, 24, also, walk=ConcurrentWalk)
 
 
 @points(3)

@@ -63,6 +63,8 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
             if n % 5 == 1:  # so that a put is the first request after the wait
                 await clerk.must_put(key, f"{key} {puts[key]}", puts[key])
                 puts[key] += 1
+            elif n % 5 == 2:
+                await clerk.must_put(key, "again", 0, Result.REJECTED, Result.MISSING)
             await clerk.must_get(key, f"{key} {puts[key] - 1}", puts[key])
 
     await asyncio.gather(*map(put_all, keys, store.clerks))
@@ -92,6 +94,8 @@ async def test_any_text(cluster: Cluster) -> None:
         await one.must_put(key, "the same", 1)
     await one.must_put(TEXTS[0], "another", 2)
     await two.must_get(TEXTS[1], "the same", 2)
+    await one.must_put("", "", 3)
+    await two.must_get("", "", 4)
 
 
 @points(3)

@@ -77,7 +77,7 @@ async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
 @enforces(2)
 @enforces(section="What must always hold")
 async def test_clients_race_on_one_key(cluster: Cluster) -> None:
-    """Only one put is applied for each version of a key, so the version counts the successful puts."""
+    """In any sequence or race of requests, one put is applied for each version, and a get returns it."""
     store = await start_server(cluster, clerks=10)
     one, two, reader = store.clerks[:3]
     for gap in cases(cluster, GAPS):

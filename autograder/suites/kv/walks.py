@@ -89,11 +89,13 @@ class ConcurrentWalk(ClerkWalk):
 
 
 class CrowdedWalk(ClerkWalk):
-    """Walks of which the first ends with a large backlog of calls."""
+    """Walks of which the first ends with a large backlog of calls, and the second with a large put."""
 
     async def verify(self) -> None:
         if self.number == 1:
             await self.run_crowd(Random(0), size=130, losses=3)
+        elif self.number == 2:
+            await self.store.finish(self.begin(("put", "large", "-" * 2**20, 0), [LOST_REPLY]))
         await super().verify()
 
 

@@ -136,13 +136,15 @@ class ScriptedStore:
         )
 
     def _find_mix_up(self) -> str:
-        """Describe a recent call that sent its own request at first, and another call's at last."""
+        """Describe a recent call whose last request was that of another call."""
         for call, other in permutations((each for each in self._calls[-_RECENT:] if each.sent), 2):
-            is_own = call.sent[0] == call.command and other.sent[0] == other.command
+            is_own = other.sent[0] == other.command  # so no shared task sends all requests
             is_lookup = other.command == ("get", call.command[1])  # a put may read its own key
             if is_own and call.sent[-1] == other.command != call.command and not is_lookup:
                 name = operation_name(call.clerk.id, *call.command)
-                return f"{name} retried with {format_call(*other.command)}, another call's request."
+                return (
+                    f"{name} sent {format_call(*other.command)}, which is another call's request."
+                )
         return ""
 
     def _note_progress(self) -> None:
