@@ -71,7 +71,7 @@ def test_pytest_lists_the_tests_that_cannot_run() -> None:
     suites = "autograder/suites/mapreduce/test_killed.py", "autograder/suites/kv/test_values.py"
     # The simulation imports the autograder before pytest can rewrite its assertions.
     options = ("--root=solutions", "--seeds", "1", "--assert=plain")
-    code, output = on_windows("pytest", *suites, "-k", "killed or memory_of_many", *options)
+    code, output = on_windows("pytest", *suites, "-k", "killed or memory", *options)
     assert code == 0, output
     assert "host: inline" in output
     assert output.partition("tests that cannot run on this system")[2].count("\ntest_") == 1

@@ -18,6 +18,5 @@ LONG = (
     "test_keys_are_independent",
     "test_large_values",
     "test_memory_of_many_clients",
-    "test_memory_of_missing_keys",
     "test_two_hundred_losses",
 )

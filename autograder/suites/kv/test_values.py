@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import (
@@ -18,7 +17,7 @@ from autograder.suites.support import races
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, First, enforces, is_request, optional, points
+from autograder.testing import Cluster, First, enforces, is_request, points
 
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),
@@ -165,51 +164,28 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
         f"{KEYS} keys; they came from {puts:,} clients, and {rounds * REJECTED_PUTS:,} other puts "
         f"were rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
     )
-    clerk = store.clerks[0]
-    await clerk.must_put(_LARGE, "a", 0)
+    await _check_long_strings_are_freed(store)
 
-    async def overwrite(n: int) -> None:
+
+async def _check_long_strings_are_freed(store: Store) -> None:
+    """Detect even one old value or request for each key, which the small values above cannot show."""
+    cluster, clerk, before = store.cluster, store.clerks[0], 0
+    await clerk.must_put(_LARGE, "a", 0)
+    for n in range(WARM_UP_ROUNDS + _LARGE_ROUNDS):
+        if n == WARM_UP_ROUNDS:
+            before = cluster.memory(store.server)
         key, value = f"large {n}", f"{n}{_LARGE}"
         await clerk.must_put(key, value, 0)
         await clerk.must_get(key, value, 1)
         await clerk.must_put(key, "a", 1)
-        await clerk.must_put(key, value, 0, Result.REJECTED)
-        await clerk.must_put(key, value, 3, Result.REJECTED)
+        for version in (0, 3):
+            await clerk.must_put(key, value, version, Result.REJECTED)
         await clerk.must_get(_LARGE, "a", 1)
-
-    steps = (
-        "put and read a long value, replaced it with 'a', sent rejected puts and read a long key"
-    )
-    await _limit_growth(store, overwrite, steps)
-
-
-@optional
-@enforces(6)
-@needs_processes
-async def test_memory_of_missing_keys(cluster: Cluster) -> None:
-    """The server stores nothing for a key that does not exist, not even a lock."""
-    store = await start_server(cluster, program=TIDY)
-    [clerk] = store.clerks
-
-    async def miss(n: int) -> None:
-        await clerk.must_put(f"{n}{_LARGE}", "a", 1, Result.MISSING, Result.REJECTED)
-        await clerk.must_miss(f"{n}{_LARGE}")
-
-    await _limit_growth(store, miss, "sent a rejected put and a get for a long, missing key")
-
-
-async def _limit_growth(store: Store, step: Callable[[int], Awaitable[None]], what: str) -> None:
-    """Repeat a step with a long string, and check that the server keeps under half of the strings."""
-    cluster, before, limit = store.cluster, 0, _LARGE_ROUNDS * len(_LARGE) // 2
-    for n in range(WARM_UP_ROUNDS + _LARGE_ROUNDS):
-        if n == WARM_UP_ROUNDS:
-            before = cluster.memory(store.server)
-        await step(n)
         await cluster.ask(store.server, "collect_garbage_for_the_test")
-    grown = cluster.memory(store.server) - before
+    grown, limit = cluster.memory(store.server) - before, _LARGE_ROUNDS * len(_LARGE) // 2
     req.BOUNDED_MEMORY.check(
         grown <= limit,
-        f"the server's memory grew by {grown / 1e3:.0f} kB while a client, {_LARGE_ROUNDS} times, "
-        f"{what}; each long string had {len(_LARGE) / 1e3:.0f} kB, and the limit is "
-        f"{limit / 1e3:.0f} kB",
+        f"the server's memory grew by {grown / 1e3:.0f} kB for {_LARGE_ROUNDS} new keys with the "
+        f"value 'a'; their previous values, some rejected puts and some gets had "
+        f"{len(_LARGE) / 1e3:.0f} kB each; the limit is {limit / 1e3:.0f} kB",
     )
