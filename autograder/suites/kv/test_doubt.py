@@ -25,6 +25,7 @@ from autograder.suites.kv.walks import (
     CONTRACT,
     WITH_REFUSALS,
     BusyWalk,
+    CancelingWalk,
     ConcurrentWalk,
     walk_clerks,
 )
@@ -231,7 +232,7 @@ async def test_canceled_calls(cluster: Cluster) -> None:
     server = FakeStore(cluster)
     [session] = await cluster.clients(1, CANCELABLE, clerk=CLERK, server=server.id)
     store = Store(cluster, server, [Clerk(cluster, session)])
-    await walk_clerks(store, 12, contract=replace(CONTRACT, cancels=True))
+    await walk_clerks(store, 10, contract=replace(CONTRACT, cancels=True), walk=CancelingWalk)
 
 
 async def check_attempts(

@@ -88,6 +88,14 @@ class ConcurrentWalk(ClerkWalk):
         await super().write_elsewhere(random)
 
 
+class CancelingWalk(ClerkWalk):
+    """A walk in which calls are often canceled."""
+
+    @action(4, always=True)
+    async def cancel(self, random: Random) -> None:
+        await super().cancel(random)
+
+
 class CrowdedWalk(ClerkWalk):
     """Walks of which the first ends with a large backlog of calls, and the second with a large put."""
 
