@@ -18,5 +18,7 @@ LONG = (
     "test_keys_are_independent",
     "test_large_values",
     "test_memory_of_many_clients",
+    "test_one_request_is_enough",
+    "test_paused_server",
     "test_two_hundred_losses",
 )

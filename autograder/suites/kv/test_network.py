@@ -29,7 +29,7 @@ from autograder.testing import (
     within,
 )
 
-ROUNDS = 60
+ROUNDS = 75
 LATENCIES = (0.5, 0.2, 0.04)  # one-way delays in seconds
 DELAYED = 6  # messages of each operation; later ones are fast, so a fixed timeout works too
 
@@ -61,7 +61,7 @@ async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     """On an unreliable network, the operations of many clients are linearizable."""
     store = await start(cluster, clerks=5)
     end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
-    await asyncio.gather(*(random_updates(cluster, clerk, 12) for clerk in store.clerks))
+    await asyncio.gather(*(random_updates(cluster, clerk, 20) for clerk in store.clerks))
 
 
 @points(3)
