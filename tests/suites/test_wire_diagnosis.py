@@ -120,7 +120,7 @@ FACTS = {
         f"self._task = asyncio.create_task({FREE})",
         "after that release had already returned",
     ),
-    "wait_given_up": (LOCK, "uuid4().hex", "'me'", "was the holder, c2 put ''"),
+    "wait_given_up": (LOCK, "uuid4().hex", "'me'", "after reading 'me', which"),
     "acquire_and_release": (LOCK, "put(_FREE", "put(self._holder_id", "left the value unchanged"),
     "strange_requests": (
         "exactly_once/server.py",

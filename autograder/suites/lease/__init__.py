@@ -3,4 +3,25 @@
 MODULES = ("test_leases", "test_lost_leases", "test_clocks", "test_doubts")
 
 # Tests that run with a third of the seeds; see `seeds.py`.
-LONG = ("test_every_put_is_a_maybe", "test_long_lease")
+LONG = (
+    "test_every_put_is_a_maybe",
+    "test_long_lease",
+    "test_acquire_given_up",
+    "test_names_are_independent",
+    "test_waiting_costs_little",
+    "test_killed_holder",
+    "test_new_hold_of_the_same_client",
+    "test_killed_while_they_waited",
+    "test_hold_between_two_looks",
+    "test_late_answer",
+    "test_still_after_the_put",
+    "test_late_holder",
+    "test_late_release",
+    "test_lost_and_acquired_again",
+    "test_calendar_jumps_forward",
+    "test_calendar_jumps_back",
+    "test_clocks_of_two_nodes",
+    "test_late_look",
+    "test_release_is_late",
+    "test_many_want_a_lost_lease",
+)

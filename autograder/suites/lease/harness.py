@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+from bisect import bisect_left
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 from autograder.checkers import Operation
 from autograder.suites.lease import requirements as req
@@ -19,6 +20,7 @@ from autograder.suites.lock.critical_sections import (
 )
 from autograder.suites.lock.diagnosis import Cause, find_mistake
 from autograder.suites.support.fake_store import FakeStore, all_late
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.last_requests import describe_requests
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import Cluster, within
@@ -68,6 +70,12 @@ class Holders(Contenders):
         self._latency = 0.0
         self._grants: dict[str, list[Grant]] = {}
         self._held: dict[str, Grant] = {}  # grants that have not been released
+        self._canceled: dict[tuple[Client, str], float] = {}  # the first such call since a grant
+        verify_at_end(cluster, lambda: self._try_last_lock(self.acquire))
+
+    def holder(self, name: str) -> Client | None:
+        """Return the client with the latest grant, unless it has called `release`."""
+        return self._held[name].client if name in self._held else None
 
     def set_latency(self, seconds: float) -> None:
         """Delay every reply of the store by `seconds`, and extend the deadlines to match."""
@@ -83,27 +91,44 @@ class Holders(Contenders):
     async def acquire(self, client: Client, name: str) -> int:
         """Acquire the lease, check that it was available and the token is new, and return the token."""
         called = self.cluster.now
-        token: int = await client.invoke("acquire", name, int)
+        return self._grant(client, name, await client.invoke("acquire", name, int), called)
+
+    async def acquire_unless_canceled(self, client: Client, name: str) -> int | None:
+        """Acquire the lease like `acquire`, but return None if the test cancels the call."""
+        called = self.cluster.now
+        token = await client.invoke("acquire", name, int | Literal["canceled"])
+        if isinstance(token, int):
+            return self._grant(client, name, token, called)
+        self._canceled.setdefault((client, name), called)
+        return None
+
+    def _grant(self, client: Client, name: str, token: int, called: float) -> int:
         operation = last_acquire(self.cluster, client, name)
-        since = self._first_put(client, called)
+        # An acquire may return the lease that a canceled one has obtained.
+        since = self._first_put(client, self._canceled.pop((client, name), called))
         grant = Grant(client, token, called, since, self.cluster.now, operation)
         self._check_token(grant, self._grants.setdefault(name, []))
         if not self._was_overtaken(grant, name):
             self._check_duration(grant, name)
             self._held[name] = grant
+        self._check_token(grant, self._grants[name], overlapping=True)
         self._grants[name].append(grant)
         return token
 
     async def release(self, client: Client, name: str, limit: float = PROGRESS_LIMIT) -> None:
         """Call `release`, which must return within `limit` seconds."""
-        if name in self._held and self._held[name].client is client:
-            del self._held[name]
         with req.RELEASE_RETURNS.checking(at_fault=client.id):
             await within(
                 self.extend(limit),
-                client.invoke("release", name),
+                self.release_eventually(client, name),
                 f"{client.id}'s release of the lease {name!r} returns",
             )
+
+    async def release_eventually(self, client: Client, name: str) -> None:
+        """Call `release` without a deadline."""
+        if self.holder(name) is client:
+            del self._held[name]
+        await client.invoke("release", name)
 
     async def use(self, client: Client, name: str) -> bool:
         """Send the client's latest token to the resource, and return whether it was accepted."""
@@ -161,10 +186,12 @@ class Holders(Contenders):
         what = f"the waiting client {client.id} acquires the {self.seconds:g} s lease"
         return await within(self.extend(limit), acquiring, what)
 
-    def _check_token(self, grant: Grant, earlier: list[Grant]) -> None:
+    def _check_token(self, grant: Grant, earlier: list[Grant], overlapping: bool = False) -> None:
+        """Compare a token with those returned before its call or, if `overlapping`, before its expiry."""
+        until = grant.since + self.seconds if overlapping else grant.called
         for other in earlier:
             if grant.token == other.token or (
-                grant.token < other.token and other.returned <= grant.called
+                grant.token < other.token and other.returned <= until
             ):
                 raise req.HIGHER_TOKEN.broken(
                     f"{grant.client.id} received token {grant.token} at {grant.returned:.3f} s, after "
@@ -199,11 +226,9 @@ class Holders(Contenders):
         That is the time of the first applied put from the client's process since then, or else
         `called`.
         """
-        puts = (
-            request.now
-            for request in self.store.requests
-            if request.now >= called and request.client == client.member.id and request.applied
-        )
+        requests = self.store.requests
+        recent = requests[bisect_left(requests, called, key=lambda request: request.now) :]
+        puts = (each.now for each in recent if each.client == client.member.id and each.applied)
         return next(puts, called)
 
 

@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
-from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.fake_store import ThrottlingStore
 from autograder.testing import Cluster, First, enforces, points
 
 DAY = 86_400.0  # seconds
@@ -17,7 +17,7 @@ SHORT_LEASE = 2.0  # seconds
 @enforces(1, 6)
 async def test_calendar_jumps_forward(cluster: Cluster) -> None:
     """A lease lasts its full duration, even if a waiting client's wall clock jumps a day ahead, twice."""
-    holders = await start(cluster, FakeStore(cluster), clients=2, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
     one, two = holders.clients
     cluster.jump_wall_clock(two.member, DAY)
     await holders.must_acquire(one, "a")
@@ -35,7 +35,7 @@ async def test_calendar_jumps_forward(cluster: Cluster) -> None:
 @enforces(2, 6)
 async def test_calendar_jumps_back(cluster: Cluster) -> None:
     """A crashed holder's lease expires, even if a waiting client's wall clock jumps back a day."""
-    holders = await start(cluster, FakeStore(cluster), clients=2, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
     one, two = holders.clients
     await holders.must_acquire(one, "a")
     await cluster.crash(one.member)
@@ -50,7 +50,7 @@ async def test_clocks_of_two_nodes(cluster: Cluster) -> None:
     """A lease expires neither early nor late, even if the clocks of two nodes are a day apart."""
     cluster.clock_skew = DAY
     cluster.injected("the clocks of the nodes are set up to a day apart")
-    holders = await start(cluster, FakeStore(cluster), clients=2, seconds=SHORT_LEASE)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, seconds=SHORT_LEASE)
     one, two = holders.clients
     for holder, other in ((one, two), (two, one)):
         await holders.must_acquire(holder, "a")
@@ -65,7 +65,7 @@ async def test_clocks_of_two_nodes(cluster: Cluster) -> None:
 @enforces(1)
 async def test_late_look(cluster: Cluster) -> None:
     """A lease lasts its full duration, even if a waiting client's first read of it takes six seconds."""
-    holders = await start(cluster, FakeStore(cluster), clients=2)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2)
     one, two = holders.clients
     late = First(1, lambda message: message.src == two.member.id, delays=(6.0,))
     cluster.network.rule(late, what=f"the next message of {two.member.id} is delayed by 6 s")

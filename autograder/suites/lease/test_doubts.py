@@ -5,16 +5,19 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, Holders, start
+from autograder.suites.lease.walk import lease_walks
 from autograder.suites.lock.critical_sections import Client
 from autograder.suites.support.fake_store import (
-    FakeStore,
     HandledRequest,
     ReplyMode,
+    ThrottlingStore,
     always_maybe,
     late_maybe_for,
     no_faults,
     unreliable,
 )
+from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_pauses
+from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, points, rules, within
 
 MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
@@ -24,27 +27,32 @@ MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
 @enforces(1, 4)
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     """The lease has one holder at a time, over hundreds of holds, even if every put raises `Maybe`."""
-    holders = await start(cluster, FakeStore(cluster, always_maybe), clients=4)
+    holders = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=4)
     await holders.all_visit("a", 0.5)
     for _ in cluster.rounds(MANY_HOLDS):
         await holders.must_acquire(holders.clients[0], "a")
         await holders.release(holders.clients[0], "a")
+    new_walk = lease_walks(holders, maybes=True)
+    await lose_races(cluster, new_walk)
+    await sweep_cancellations(cluster, new_walk)
+    await sweep_pauses(cluster, new_walk)
 
 
 @points(5)
 @enforces(1, 4)
 async def test_unreliable_store(cluster: Cluster) -> None:
-    """At most one of four clients holds the lease, despite delays and many puts that raise `Maybe`."""
-    holders = await start(cluster, FakeStore(cluster, unreliable(cluster.random)), clients=4)
-    cluster.network.rule(rules.delay(0.0, 0.02))
-    await holders.all_visit("a", 2.0)
+    """At most one client holds the lease, despite `Maybe`, delays, expiries and canceled acquires."""
+    holders = await start(cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=4)
+    with cluster.network.rule(rules.delay(0.0, 0.02)):
+        await holders.all_visit("a", 1.0)
+    await run_walks(cluster, lease_walks(holders, cancels=True, maybes=True), walks=28, steps=12)
 
 
 @points(5)
 @enforces(2, 4)
 async def test_many_want_a_lost_lease(cluster: Cluster) -> None:
     """Clients that race for an expired lease acquire it in turn and in time, with or without `Maybe`."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=5, processes=5)
     one, *others = holders.clients
     await holders.must_acquire(one, "a")
@@ -97,7 +105,7 @@ async def _race(
 @enforces(4, 5)
 async def test_release_is_late(cluster: Cluster) -> None:
     """A `release` whose put raises `Maybe` doesn't free a lease that another client has since acquired."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=3)
     one, two, three = holders.clients
     await holders.must_acquire(one, "a")

@@ -14,8 +14,17 @@ from autograder.suites.lease.harness import (
     Holders,
     start,
 )
-from autograder.suites.lock.critical_sections import HOLD_TIME, PROGRESS_LIMIT
-from autograder.suites.support.fake_store import FakeStore, ReplyMode, all_late, no_faults
+from autograder.suites.lease.walk import lease_walks
+from autograder.suites.lock.critical_sections import NAMES, PROGRESS_LIMIT
+from autograder.suites.support.fake_store import (
+    FakeStore,
+    ReplyMode,
+    ThrottlingStore,
+    all_late,
+    no_faults,
+)
+from autograder.suites.support.lock_walks import sweep_cancellations
+from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, First, Message, cases, enforces, points, rules, within
 
 FAR_DELAY = 10.0  # seconds, one way
@@ -32,7 +41,7 @@ NAME, SIMILAR_NAMES = "a/1", ("b", "", "A/1", "a/1 ", "a-1", "a_1", "a1")  # nam
 @enforces(2, 3)
 async def test_acquire_and_release(cluster: Cluster) -> None:
     """A released lease is free immediately, and each holder's token is higher than the previous one."""
-    holders = await start(cluster, FakeStore(cluster), clients=3)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3)
     one, two, three = holders.clients
     for client in (one, two, two, three, one):
         await holders.must_acquire(client, "a")
@@ -65,24 +74,31 @@ async def release_during_renewal(cluster: Cluster, holders: Holders, kind: str) 
 @enforces(1, 3)
 async def test_many_clients(cluster: Cluster) -> None:
     """When six clients release their leases in time, at most one holds the lease at a time."""
-    holders = await start(cluster, FakeStore(cluster), clients=6)
-    await holders.all_visit("a", 1.0)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=6)
+    await holders.all_visit("a", 0.5)
 
 
 @points(4)
 @enforces(8)
 async def test_names_are_independent(cluster: Cluster) -> None:
     """A held lease doesn't block leases with other names, and they don't affect its duration or release."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=3)
     one, two, three = holders.clients
-    await holders.visit(two, NAME)
+    for name in NAMES:
+        await holders.must_acquire(two, name)
+    for name in NAMES:
+        await holders.release(two, name)
+    earlier = {key for key, _ in store.contents()}
+    await holders.must_acquire(two, NAME)
+    await holders.release(two, NAME)
     await holders.must_acquire(one, NAME)
     stored = {key for key, _ in store.contents()}
     waiting = await holders.must_wait(three, NAME, cluster.now + 1)
-    for name in (*SIMILAR_NAMES, *sorted(stored - {NAME})):
-        await holders.must_acquire(two, name)
-        await holders.release(two, name)
+    for name in (*SIMILAR_NAMES, *sorted(stored - earlier - {NAME})):
+        client = one if name == "b" else two  # `one` shares a process with the waiting client
+        await holders.must_acquire(client, name)
+        await holders.release(client, name)
     await holders.still_waits(waiting, three, cluster.now)
     late = First(1, lambda message: (message.src, message.type) == (one.member.id, "put"), (0.5,))
     with cluster.network.rule(late, what=f"the next put of {one.member.id} is delayed by 0.5 s"):
@@ -106,13 +122,15 @@ async def test_names_are_independent(cluster: Cluster) -> None:
 @enforces(5)
 async def test_release_by_another(cluster: Cluster) -> None:
     """`release` has no effect if the client never held the lease, canceled its `acquire` or has lost it."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=3)
     one, two, three = holders.clients
     await holders.release(two, "a")
     await holders.must_acquire(one, "a")
     await holders.release(two, "a")
-    await two.invoke("acquire_in_vain", "a")
+    with req.CANCEL_ENDS.checking(at_fault=two.id):
+        canceled = two.invoke("acquire_in_vain", "a")
+        await within(EXPIRY_LIMIT, canceled, f"{two.id}'s canceled acquire returns")
     await holders.release(two, "a")
     waiting = await holders.must_wait(three, "a", cluster.now + 1)
     await holders.release(one, "a")
@@ -121,54 +139,31 @@ async def test_release_by_another(cluster: Cluster) -> None:
     waiting = await holders.must_wait(two, "a", cluster.now + 1)
     await holders.release(three, "a")
     await holders.must_get(waiting, two)
-    holders.set_latency(0.01)  # so that both clients see the lease as free
-    late = First(1, lambda message: (message.src, message.type) == (two.member.id, "put"), (0.01,))
-    with cluster.network.rule(late, what=f"the next put of {two.member.id} is delayed by 10 ms"):
-        acquiring = asyncio.create_task(holders.acquire(one, "b"))
-        await two.invoke("acquire_in_vain", "b")
-        await asyncio.wait([acquiring], timeout=1)
-    await holders.release(two, "b")
-    # the canceled acquire may have taken the lease
-    await holders.must_get(acquiring, one, EXPIRY_LIMIT)
-    await holders.must_wait(three, "b", cluster.now + 1)
 
 
 @points(2)
 @enforces(1, 7)
 async def test_acquire_given_up(cluster: Cluster) -> None:
-    """Canceling an `acquire` never frees a lease that another client holds."""
-    holders = await start(cluster, FakeStore(cluster), clients=3, seconds=LONG_LEASE)
-    one, two, three = holders.clients
-    late = First(
-        1, lambda message: (message.src, message.type) == (two.member.id, "put"), (FAR_DELAY,)
-    )
-    with cluster.network.rule(late, what=f"a put of {two.member.id} is delayed by {FAR_DELAY:g} s"):
-        canceling = asyncio.create_task(two.invoke("acquire_in_vain", "a"))
-        await asyncio.sleep(HOLD_TIME)
-        await holders.must_acquire(one, "a")
-        with req.CANCEL_ENDS.checking(at_fault=two.id):
-            await within(
-                FAR_DELAY + PROGRESS_LIMIT, canceling, f"the canceled acquire of {two.id} returns"
-            )
-    await holders.release(two, "a", FAR_DELAY + PROGRESS_LIMIT)  # it may wait for the delayed put
-    waiting = await holders.must_wait(three, "a", cluster.now + 0.5)
-    await two.invoke("acquire_in_vain", "a")
-    await holders.release(two, "a")
-    await holders.still_waits(waiting, three, cluster.now + 0.5)
+    """Neither a canceled `acquire` nor a later call on its object frees a lease that a client holds."""
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3)
+    await sweep_cancellations(cluster, lease_walks(holders))
 
 
 @points(2)
 @enforces(2)
 async def test_long_lease(cluster: Cluster) -> None:
-    """A client that has waited for minutes acquires the lease within five seconds of its release."""
+    """A client that has waited for minutes acquires the lease within five seconds of its end."""
     # so that both clients see the lease as free
-    store = FakeStore(cluster, lambda asked: ReplyMode(late=0.01))
+    store = ThrottlingStore(cluster, lambda asked: ReplyMode(late=0.01))
     holders = await start(cluster, store, clients=2, seconds=LONG_LEASE)
     attempts = {
         asyncio.create_task(holders.acquire(client, "a")): client for client in holders.clients
     }
-    [[winner], [waiting]] = await asyncio.wait(attempts, return_when=asyncio.FIRST_COMPLETED)
-    winner.result()
+    race = asyncio.wait(attempts, return_when=asyncio.FIRST_COMPLETED)
+    what = "one of two clients acquires the lease 'a', which should be free"
+    done, pending = await within(PROGRESS_LIMIT + REPLIES * 0.01, race, what)
+    await asyncio.gather(*done)
+    [winner], [waiting] = done, pending
     one, two = attempts[winner], attempts[waiting]
     store.policy = all_late(0.17)  # limits four minutes of waiting to about a thousand polls
     began = cluster.now
@@ -176,9 +171,16 @@ async def test_long_lease(cluster: Cluster) -> None:
     with req.KEEPS_POLLING.checking(at_fault=two.id):
         store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
     store.policy = no_faults
-    with cluster.network.rule(rules.delay(FAR_DELAY, FAR_DELAY), among={store.id, one.member.id}):
+    with cluster.network.rule(rules.delay(FAR_DELAY, FAR_DELAY), among={one.member.id}):
         await holders.release(one, "a", REPLIES * 2 * FAR_DELAY)
     await holders.must_get(waiting, two)
+    await cluster.crash(two.member)
+    expiry = cluster.now + LONG_LEASE
+    waiting = await holders.must_wait(one, "a", cluster.now + PROGRESS_LIMIT)
+    await cluster.pause(one.member)  # to avoid simulating minutes of polling
+    await asyncio.sleep(expiry - 1 - cluster.now)
+    await cluster.resume(one.member)
+    await holders.must_get(waiting, one, 2 * PROGRESS_LIMIT)
 
 
 @points(4)
@@ -186,8 +188,9 @@ async def test_long_lease(cluster: Cluster) -> None:
 async def test_waiting_costs_little(cluster: Cluster) -> None:
     """A waiting client sends the store at most 100 requests per second, however short the lease is."""
     store = FakeStore(cluster)
-    holders = await start(cluster, store, clients=2, seconds=1.5)
-    one, two = holders.clients
+    holders = await start(cluster, store, clients=3, seconds=1.5)
+    one, two, _ = holders.clients
+    await run_walks(cluster, lease_walks(holders, max_rate=MAX_REQUEST_RATE), walks=12, steps=6)
     await holders.must_acquire(one, "a")
     waiting = asyncio.create_task(holders.must_wait(two, "a", cluster.now + 1.25))
     with req.REQUEST_RATE.checking():

@@ -6,9 +6,11 @@ import asyncio
 
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
+from autograder.suites.lease.walk import lease_walks
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
-from autograder.suites.support.fake_store import FakeStore, Policy, ReplyMode
-from autograder.testing import Cluster, First, Message, enforces, points
+from autograder.suites.support.fake_store import Policy, ReplyMode, ThrottlingStore
+from autograder.suites.support.lock_walks import sweep_pauses
+from autograder.testing import Cluster, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store
 SLOWER = 1.5
@@ -24,7 +26,7 @@ WAITERS = 12
 async def test_killed_holder(cluster: Cluster) -> None:
     """A waiting client acquires a crashed holder's lease when it expires, and not before."""
     holders = await start(
-        cluster, FakeStore(cluster), clients=4, processes=4, latency=STORE_LATENCY
+        cluster, ThrottlingStore(cluster), clients=4, processes=4, latency=STORE_LATENCY
     )
     one, two, *others = holders.clients
     await holders.must_acquire(one, "a")
@@ -46,7 +48,7 @@ async def test_killed_holder(cluster: Cluster) -> None:
 async def test_newcomers(cluster: Cluster) -> None:
     """A crashed holder's lease expires even if new clients keep arriving."""
     holders = await start(
-        cluster, FakeStore(cluster), clients=NEWCOMERS + 1, processes=2, seconds=SHORT_LEASE
+        cluster, ThrottlingStore(cluster), clients=NEWCOMERS + 1, processes=2, seconds=SHORT_LEASE
     )
     one, *others = holders.clients
     await holders.must_acquire(one, "a")
@@ -73,7 +75,7 @@ async def test_newcomers(cluster: Cluster) -> None:
 @enforces(2)
 async def test_killed_while_they_waited(cluster: Cluster) -> None:
     """A released lease is acquired within five seconds, even if a dozen earlier waiters have crashed."""
-    holders = await start(cluster, FakeStore(cluster), clients=2 * WAITERS)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2 * WAITERS)
     one, dead, two = holders.clients[:3]
     await holders.must_acquire(one, "a")
     waiting = []
@@ -91,7 +93,7 @@ async def test_killed_while_they_waited(cluster: Cluster) -> None:
 @enforces(2)
 async def test_hold_between_two_looks(cluster: Cluster) -> None:
     """A crashed holder's lease is timed from when a waiter sees it, not from an earlier lease's expiry."""
-    holders = await start(cluster, FakeStore(cluster), clients=3, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3, latency=STORE_LATENCY)
     one, two, three = holders.clients
     await holders.must_acquire(one, "a")
     waiting = await holders.must_wait(two, "a", cluster.now + 1)
@@ -107,7 +109,7 @@ async def test_hold_between_two_looks(cluster: Cluster) -> None:
 @enforces(3)
 async def test_late_answer(cluster: Cluster) -> None:
     """A client whose reply arrives after its lease has expired never returns the new holder's token."""
-    store = FakeStore(cluster, delay_applied_puts(LATE))
+    store = ThrottlingStore(cluster, delay_applied_puts(LATE))
     holders = await start(cluster, store, clients=2)
     one, two = holders.clients
     acquiring = asyncio.create_task(holders.acquire(one, "a"))
@@ -134,32 +136,16 @@ def delay_applied_puts(seconds: float) -> Policy:
 @points(2)
 @enforces(3)
 async def test_still_after_the_put(cluster: Cluster) -> None:
-    """A client that stalls after its put is applied doesn't mistake the next holder's token for its own."""
-    store = FakeStore(cluster)
-    holders = await start(cluster, store, clients=2, latency=STORE_LATENCY)
-    one, two = holders.clients
-
-    def is_after_the_put(message: Message) -> bool:
-        return message.src == one.member.id and any(request.applied for request in store.requests)
-
-    late = First(1, is_after_the_put, delays=(LATE,))
-    what = f"the first message of {one.member.id} after its put is delayed by {LATE:g} s"
-    cluster.network.rule(late, what=what)
-    acquiring = asyncio.create_task(holders.acquire(one, "a"))
-    await asyncio.sleep(0.5)
-    if acquiring.done():
-        await cluster.pause(one.member)  # so that it cannot renew the lease
-    await holders.must_acquire(two, "a", EXPIRY_LIMIT)
-    await asyncio.sleep(LATE - SECONDS)
-    await holders.release(two, "a")
-    await holders.must_get(acquiring, one)
+    """A client that stalls at any message neither blocks the next holder nor takes its token."""
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3)
+    await sweep_pauses(cluster, lease_walks(holders))
 
 
 @points(5)
 @enforces(2, 3)
 async def test_late_holder(cluster: Cluster) -> None:
     """The resource rejects the token of a holder that was paused for longer than its lease."""
-    holders = await start(cluster, FakeStore(cluster), clients=2, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
     one, two = holders.clients
     await holders.must_acquire(one, "a")
     await holders.must_use(one, "a")
@@ -179,7 +165,7 @@ async def test_late_holder(cluster: Cluster) -> None:
 @enforces(5)
 async def test_late_release(cluster: Cluster) -> None:
     """Releasing a lease that has passed to another client has no effect."""
-    holders = await start(cluster, FakeStore(cluster), clients=3, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3, latency=STORE_LATENCY)
     one, two, three = holders.clients
     await holders.must_acquire(one, "a")
     await cluster.pause(one.member)
@@ -202,7 +188,7 @@ async def test_late_release(cluster: Cluster) -> None:
 @enforces(1, 3, 5)
 async def test_lost_and_acquired_again(cluster: Cluster) -> None:
     """A client that has lost its lease must wait to acquire it again, and receives a new token."""
-    holders = await start(cluster, FakeStore(cluster), clients=2, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
     one, two = holders.clients
     await holders.must_acquire(one, "a")
     for releases in (False, True):
@@ -229,7 +215,7 @@ async def test_lost_and_acquired_again(cluster: Cluster) -> None:
 @enforces(1)
 async def test_new_hold_of_the_same_client(cluster: Cluster) -> None:
     """A reacquired lease lasts its full duration, even if a waiter saw the same client's earlier hold."""
-    holders = await start(cluster, FakeStore(cluster), clients=2, latency=STORE_LATENCY)
+    holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
     one, two = holders.clients
     await holders.must_acquire(one, "a")
     waiting = await holders.must_wait(two, "a", cluster.now + 1)

@@ -7,4 +7,11 @@ LONG = (
     "test_one_client",
     "test_one_client_and_an_unreliable_store",
     "test_the_store_says_who_holds_a_lock",
+    "test_names_are_independent",
+    "test_acquire_was_refused",
+    "test_long_hold",
+    "test_killed_holder",
+    "test_release_given_up",
+    "test_pace",
+    "test_waiting_costs_little",
 )

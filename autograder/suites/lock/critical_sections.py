@@ -6,6 +6,8 @@ A *visit* is one pass through a critical section: a client acquires the lock, ho
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Awaitable, Callable, Iterable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -14,8 +16,12 @@ from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.diagnosis import Audit, Cause, describe, find_mistake
-from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.fake_store import SPIN, FakeStore
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.last_requests import describe_requests
+from autograder.suites.support.lock_driver import CANCELED, REPLIES
+from autograder.suites.support.lock_driver import PROGRESS_LIMIT as PROGRESS_LIMIT
+from autograder.suites.support.traffic import Traffic
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import (
     Cluster,
@@ -30,9 +36,17 @@ from labs.node import RPCError
 APPS = Path(__file__).parent / "apps"
 LOCKS = f"{APPS / 'locks.py'}:Locks"
 CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
-PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
 FINISH_LIMIT = 30.0  # seconds for all clients to finish their last visit
 HOLD_TIME = 0.01  # seconds that a visit lasts, and the longest pause before the next one
+_GLANCE = 0.05  # seconds for which a final check tries a lock, and between checks for a livelock
+# Names that a program may confuse if it normalizes, escapes, truncates or hashes them.
+NAMES = (
+    *("b", "", " ", "a ", " a", "A", "aa", "ab", "ba", "lock", "a\n", '"a"', "a/", "/a", "./a"),
+    *(f"a{sign}b" for sign in (*"/:._-|, \\", "//", "  ", "%2F")),
+    *("\xe1", "a\u0301", "\u9501", "\u9375", "00", "plumless", "buckeroo"),
+    *(f"{'long' * 100}{middle}{'long' * 100}" for middle in "ab"),
+    *map(str, range(70)),
+)
 _REQUIREMENTS = {
     Cause.OVERWRITTEN: req.ONE_HOLDER,
     Cause.HOLDER_GONE: req.NO_TAKEOVER,
@@ -88,6 +102,14 @@ class Contenders:
         """Acquire the lock, hold it for `seconds` and release it."""
         raise NotImplementedError
 
+    def holder(self, name: str) -> Client | None:
+        """Return the client that acquired the lock last, unless it has called `release`."""
+        raise NotImplementedError
+
+    def client(self, id: str) -> Client:
+        """Return the client with this ID."""
+        return next(client for client in self.clients if client.id == id)
+
     def describe_waiters(self) -> str:
         """Return the clause for the failure message if the clients do not finish in time."""
         raise NotImplementedError
@@ -108,7 +130,57 @@ class Contenders:
         Each client may take up to `end` more seconds to finish its last round.
         """
         visits = (self.visits(client, name, seconds) for client in self.clients)
-        return sum(await within(seconds + end, asyncio.gather(*visits), self.describe_waiters))
+        return sum(await self.must_finish(name, visits, seconds + end))
+
+    async def must_finish(
+        self, name: str, visits: Iterable[Awaitable[Any]], limit: float
+    ) -> list[Any]:
+        """Run visits to one lock together, which must end within `limit` seconds."""
+        watchdog = asyncio.create_task(self._detect_livelock(name))
+        try:
+            return await within(limit, asyncio.gather(*visits), self.describe_waiters)
+        finally:
+            watchdog.cancel()
+
+    async def _detect_livelock(self, name: str) -> None:
+        """End the run early if the store keeps replying to every client, but the lock stays unused."""
+        history, traffic = self.cluster.history, Traffic(self.cluster)
+
+        async def progress(calls: int) -> None:
+            while len(history) == calls and not self.holder(name):
+                before = traffic.replies.copy()
+                await asyncio.sleep(0.25)
+                for index, replies in (traffic.replies - before).items():
+                    if index is not None and replies > SPIN and len(history) == calls:
+                        raise req.FINISHES.broken(
+                            f"{describe(history[index])} received {replies} replies in 0.25 s, in "
+                            "which no client made progress; expected one to acquire the free lock",
+                            [history[index]],
+                        )
+
+        while True:
+            calls = len(history)
+            traffic.replies.clear()
+            await asyncio.sleep(_GLANCE)
+            while len(history) == calls:
+                pending = [n for n, each in enumerate(history) if each.returned is None]
+                if pending and all(traffic.replies[n] >= REPLIES for n in pending):
+                    try:
+                        await within(PROGRESS_LIMIT, progress(calls), self.describe_waiters)
+                    except AssertionError as error:
+                        self.cluster.engine.fail(error)
+                await asyncio.sleep(_GLANCE)
+
+    async def _try_last_lock(self, acquire: Callable[[Client, str], Awaitable[object]]) -> None:
+        """Let an idle client try the lock that was used last, so that the last calls are checked too."""
+        ids = {client.id for client in self.clients}
+        if not (calls := [o for o in self.cluster.history if o.client in ids]):
+            return
+        last = {o.client: o for o in calls if o.args == calls[-1].args}
+        busy = {id for id, o in last.items() if o.name != "release" or o.returned is None}
+        if idle := [each for each in self.clients if each.member.running and each.id not in busy]:
+            with suppress(TimeoutError):
+                await asyncio.wait_for(acquire(idle[-1], calls[-1].args[0]), _GLANCE)
 
 
 class Occupant(NamedTuple):
@@ -140,6 +212,11 @@ class CriticalSections(Contenders):
         self.waits: list[Wait] = []
         self._inside: dict[str, Occupant] = {}
         self._waiting: dict[Client, str] = {}
+        verify_at_end(cluster, lambda: self._try_last_lock(self.enter))
+
+    def holder(self, name: str) -> Client | None:
+        """Return the client in the critical section."""
+        return self._inside[name].client if name in self._inside else None
 
     # ---- client actions --------------------------------------------------------------------------
 
@@ -147,8 +224,10 @@ class CriticalSections(Contenders):
         """Acquire the lock and enter its critical section."""
         began = self.cluster.now
         self._waiting[client] = name
-        await client.invoke("acquire", name)
-        del self._waiting[client]
+        result = await client.invoke("acquire", name, str | None)
+        self._waiting.pop(client, None)
+        if result == CANCELED:
+            return
         self.waits.append(Wait(self.cluster.now - began, client.id))
         if occupant := self._inside.get(name):
             self._report_two_holders(client, name, occupant)
@@ -158,6 +237,12 @@ class CriticalSections(Contenders):
         """Leave the critical section and release its lock."""
         del self._inside[name]
         await self.must_release(client, name)
+
+    async def release(self, client: Client, name: str) -> None:
+        """Leave the critical section if the client is in it, and call `release` without a deadline."""
+        if self.holder(name) is client:
+            del self._inside[name]
+        await client.invoke("release", name, str | None)
 
     async def visit(self, client: Client, name: str, seconds: float = HOLD_TIME) -> None:
         """Enter a critical section, stay for `seconds` and leave it."""
@@ -245,6 +330,10 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     """Return the mistake behind a failure. A wait for a busy lock does not break rule 2."""
     if cites(error, req.PACE):
         return Mistake(req.PACE, Audit(wire, _REQUIREMENTS).slowest_turn())
+    if cited := cites(error, req.RELEASE_FREES, req.FINISHES):
+        [call] = evidence_of(error)
+        culprit = call.client if cited is req.RELEASE_FREES else ""
+        return Mistake(cited, describe_requests(wire, call, describe(call)), culprit, call.returned)
     if cited := cites(
         error, req.HANDLES_ERRORS, req.RELEASE_RETURNS, req.REQUEST_RATE, req.KEEPS_POLLING
     ):

@@ -6,6 +6,7 @@ The labs `lock` and `lease` share it. A program may store any values, so it neve
 from __future__ import annotations
 
 import enum
+import math
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 from itertools import pairwise, takewhile
@@ -15,6 +16,7 @@ from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.support.last_requests import brief, describe_requests
+from autograder.suites.support.lock_driver import CANCELED
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of
 from autograder.testing import Requirement
@@ -60,6 +62,12 @@ class Write(NamedTuple):
     sent: int = 0
     found: int = 0  # the key's version when the put arrived
     retried: bool = False  # if so, `maybe` assumes a correct clerk
+    canceled: int | None = None  # the time at which the test canceled the operation
+
+    @property
+    def is_claim(self) -> bool:
+        """Whether an acquire sent the put before any cancellation."""
+        return self.operation.name == "acquire" and self.sent < (self.canceled or math.inf)
 
     @property
     def is_late(self) -> bool:
@@ -77,7 +85,7 @@ class Write(NamedTuple):
             outcome += "; the clerk must raise Maybe, because a retry was rejected"
         elif self.maybe:
             outcome += " and raised Maybe"
-        if self.is_late and self.operation.name in ("acquire", "release"):
+        if self.is_late and self.operation.name in ("acquire", "release") and not self.canceled:
             outcome += f" after that {self.operation.name} had already returned"
         sender = describe(self.operation)
         if self.precedes_cancel:
@@ -99,6 +107,7 @@ class Audit:
         versions: dict[str, int] = {}
         maybes = {call.message.number for call, reply in wire.replies if reply.code == MAYBE}
         retried = _retried_puts(wire)
+        cancels = _cancellations(wire.cluster.history)
         done: set[tuple[int, Body]] = set()
         order = {e.message.number: n for n, e in enumerate(wire.cluster.trace.events) if e.message}
         for call in sorted(wire.calls, key=lambda call: order[call.message.number]):
@@ -110,7 +119,8 @@ class Audit:
                 if call.operation and put not in done:
                     maybe = call.message.number in maybes or put in retried
                     fate = call.arrived, applied, maybe, call.sent, found, put in retried
-                    self._writes.append(Write(call.operation, call.body, *fate))
+                    canceled = cancels.get(id(call.operation))
+                    self._writes.append(Write(call.operation, call.body, *fate, canceled))
                 if applied:
                     done.add(put)
         self._applied = [write for write in self._writes if write.applied]
@@ -123,9 +133,9 @@ class Audit:
             if mistake := self._intrusion(holder, overlap):
                 return mistake
         for acquire in (second, first):
-            if all(write.is_late for write in _of(acquire, self._applied)):
+            if all(write.now > (acquire.returned or 0) for write in self._claims(acquire)):
                 return self._unearned(acquire)
-        writes = (_of(acquire, self._applied)[-1] for acquire in (first, second))
+        writes = (self._claims(acquire)[-1] for acquire in (first, second))
         earlier, later = sorted(writes, key=lambda write: write.found)
         owner, taker = earlier.operation, later.operation
         if earlier.body.key != later.body.key:
@@ -134,7 +144,7 @@ class Audit:
         cause = Cause.OVERWRITTEN if self._is_running(owner) else Cause.HOLDER_GONE
         successor = earlier.body.key, earlier.body.version + 1
         later = next(w for w in self._applied if (w.body.key, w.body.version) == successor)
-        if later.operation.name != "acquire":
+        if not later.is_claim:
             return self._blame(cause, str(earlier), shown=taker)
         proof = (
             f"{later.operation.client} put {brief(later.body.value)} over the value that {owner.client} "
@@ -142,20 +152,31 @@ class Audit:
         )
         return self._blame(cause, proof, later.operation)._replace(moment=later.sent)
 
+    def _claims(self, acquire: Operation) -> list[Write]:
+        """Return an acquire's applied puts, or else the put that it took over from a canceled one."""
+        if own := _of(acquire, self._applied):
+            return own
+        calls = [c for c in self._wire.calls if c.operation is acquire and c.arrived]
+        seen = max((call.arrived or 0 for call in calls), default=acquire.invoked)
+        last = [w for w in self._applied if w.operation.args == acquire.args and w.now < seen][-1:]
+        return [
+            w for w in last if w.canceled and w.is_claim and w.operation.client == acquire.client
+        ]
+
     def _intrusion(self, holder: Operation, until: int) -> Mistake | None:
         """Find a put by anything but an acquire that replaced the holder's value up to `until`."""
-        own = _of(holder, self._applied)
+        own = self._claims(holder)
         since = own[-1].now if own else holder.invoked
         keys = {call.body.key for call in self._wire.calls if call.operation is holder}
         write = next((w for w in self._applied if w.now > since and w.body.key in keys), None)
-        if write is None or write.now > until or write.operation.name == "acquire":
+        if write is None or write.now > until or write.is_claim:
             return None
         culprit, puts = write.operation, _of(write.operation, self._applied)
         if (released := self._held(culprit)) and write is puts[0]:
             if not own and write.is_late and culprit.client == holder.client:
                 proof = f"{write}. Meanwhile, its next acquire returned without an applied put"
                 return self._blame(Cause.LATE_RELEASE, proof, culprit)
-            if own and not _of(released, self._applied):
+            if own and not self._claims(released):
                 return self._unearned(released)
             if not own or write.now < (holder.returned or 0):
                 return None  # the previous holder may free the lock or hand it over
@@ -204,17 +225,18 @@ class Audit:
     def _previous_call(self, operation: Operation) -> str:
         earlier = takewhile(lambda each: each is not operation, self._wire.cluster.history)
         own = [o for o in earlier if (o.client, o.args) == (operation.client, operation.args)]
+        own = [each for each in own if each.name != "cancel"]
         if all(each.name == "release" for each in own):
             return f". {operation.client} had not called acquire before"
         return f". The object's previous call was {describe(own[-1])}"
 
-    def long_wait(self) -> Mistake | None:
-        """Explain why an acquire has missed its deadline."""
+    def long_wait(self, message: str = "") -> Mistake | None:
+        """Explain why an acquire has missed its deadline. The timeout's `message` may name its lock."""
         history, now = self._wire.cluster.history, self._wire.cluster.engine.now
         pending = [o for o in history if o.name == "acquire" and o.returned is None]
         if not (waiters := [*filter(self._is_running, pending)]):
             return None
-        waiter = waiters[-1]
+        waiter = ([each for each in waiters if short(each.args[0]) in message] or waiters)[-1]
         calls = [call for call in self._wire.calls if call.operation is waiter]
         if not calls:
             return self._blame(Cause.STILL_WAITING, f"{describe(waiter)} has sent no request")
@@ -314,7 +336,9 @@ def find_mistake(
     is_traceable = not wrong_reply and all(call.operation for call in wire.calls)
     audit = Audit(wire, requirements) if is_traceable else None
     if timed_out(error) and record_of(error) is None:
-        return (audit.long_wait() if audit else None) or Mistake(requirements[Cause.STILL_WAITING])
+        return (audit.long_wait(str(error)) if audit else None) or Mistake(
+            requirements[Cause.STILL_WAITING]
+        )
     evidence = evidence_of(error)
     if not audit or [operation.name for operation in evidence] != ["acquire", "acquire"]:
         return None
@@ -363,11 +387,23 @@ def _released_acquires(history: Iterable[Operation]) -> dict[int, Operation | No
     """Map the `id` of each release to the acquire that it ends."""
     held, acquires = {}, {}
     for operation in history:
-        if operation.name == "acquire":
+        if operation.name == "acquire" and operation.result != CANCELED:
             held[operation.client, operation.args] = operation
         elif operation.name == "release":
             acquires[id(operation)] = held.pop((operation.client, operation.args), None)
     return acquires
+
+
+def _cancellations(history: Iterable[Operation]) -> dict[int, int]:
+    """Map the `id` of each canceled call to the time of its cancellation."""
+    calls = {}
+    times: dict[int, int] = {}
+    for operation in history:
+        if operation.name != "cancel":
+            calls[operation.client, operation.args] = operation
+        else:
+            times.setdefault(id(calls[operation.client, operation.args]), operation.invoked)
+    return times
 
 
 def _of(operation: Operation, writes: list[Write]) -> list[Write]:
@@ -377,5 +413,8 @@ def _of(operation: Operation, writes: list[Write]) -> list[Write]:
 def describe(operation: Operation) -> str:
     """Name an operation in the student's terms, such as "c1's acquire of 'a'"."""
     names = dict.fromkeys(_CANCELED, "canceled acquire") | {"forget": "discarded Lock"}
+    names["discard"] = "discarded object"
     name = names.get(operation.name, operation.name)
+    if operation.result == CANCELED:
+        name = f"canceled {name}"
     return f"{operation.client}'s {name} of {', '.join(map(short, operation.args))}"

@@ -86,6 +86,7 @@ CANCELS_SAFELY = Requirement(
     "A canceled acquire never frees or overwrites a lock that another acquire has obtained.",
     "mutual exclusion",
 )
+CANCEL_ENDS = Requirement(RELEASE, Kind.PROGRESS, "A canceled acquire stops waiting for the lock.")
 RELEASE_FREES = Requirement(
     RELEASE,
     Kind.PROGRESS,

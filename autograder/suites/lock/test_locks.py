@@ -6,69 +6,48 @@ import asyncio
 
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import Client, CriticalSections, start
-from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.lock.critical_sections import NAMES, Client, CriticalSections, start
+from autograder.suites.support.fake_store import ThrottlingStore
 from autograder.testing import Cluster, enforces, points, within
 
 HOLDERS = 350
-NAMES = (
-    "b",
-    "",
-    " ",
-    "a ",
-    " a",
-    "A",
-    "aa",
-    "a/b",
-    "a:b",
-    "lock",
-    "0",
-    "\xe1",
-    "a\u0301",
-    "a\n",
-    *(f"{'long' * 100}{end}" for end in "ab"),
-    '"a"',
-)
 
 
 @points(4)
 @enforces(2)
 async def test_acquire_and_release(cluster: Cluster) -> None:
     """A free lock can be acquired, and a released lock can be acquired again."""
-    sections = await start(cluster, FakeStore(cluster), clients=2)
+    sections = await start(cluster, ThrottlingStore(cluster), clients=2)
     one, two = sections.clients
     for client in (one, two, two, one):
         await sections.must_enter(client, "a")
         await sections.leave(client, "a")
-    sections.check()
 
 
 @points(3)
 @enforces(2)
 async def test_one_client(cluster: Cluster) -> None:
     """A single client can acquire and release a lock repeatedly."""
-    sections = await start(cluster, FakeStore(cluster))
+    sections = await start(cluster, ThrottlingStore(cluster))
     [client] = sections.clients
     for _ in cluster.rounds(100):
         await sections.must_enter(client, "a")
         await sections.leave(client, "a")
-    sections.check()
 
 
 @points(7)
 @enforces(1)
 async def test_many_clients(cluster: Cluster) -> None:
     """When ten clients compete for a lock, at most one holds it at a time."""
-    sections = await start(cluster, FakeStore(cluster), clients=10, processes=5)
-    await sections.all_visit("a", seconds=1.0)
-    sections.check()
+    sections = await start(cluster, ThrottlingStore(cluster), clients=10, processes=5)
+    await sections.all_visit("a", seconds=0.5)
 
 
 @points(4)
 @enforces(1, 2)
 async def test_nested(cluster: Cluster) -> None:
     """A client can hold two locks at once, and releasing one doesn't release the other."""
-    sections = await start(cluster, FakeStore(cluster), clients=4)
+    sections = await start(cluster, ThrottlingStore(cluster), clients=4)
     one, two = sections.clients[:2]
     await sections.must_enter(one, "a")
     await sections.must_enter(one, "b")
@@ -80,7 +59,6 @@ async def test_nested(cluster: Cluster) -> None:
     await sections.leave(two, "a")
     both = (visit_both(sections, client) for client in sections.clients)
     await within(10, asyncio.gather(*both), sections.describe_waiters)
-    sections.check()
 
 
 async def visit_both(sections: CriticalSections, client: Client) -> None:
@@ -95,7 +73,7 @@ async def visit_both(sections: CriticalSections, client: Client) -> None:
 @enforces(section="What must always hold")
 async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
     """The store's contents identify the holder: they differ for any two clients that hold the lock."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=HOLDERS)
     stored: dict[frozenset[tuple[str, str]], Client] = {}
     for client in sections.clients:
@@ -117,10 +95,11 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
 @enforces(1, 2)
 async def test_names_are_independent(cluster: Cluster) -> None:
     """A held lock doesn't block locks with other names, however similar the names are."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3)
     one, two, three = sections.clients
-    await sections.visit(one, "a")
+    await sections.must_enter(one, "a")
+    await sections.leave(one, "a")
     await sections.must_enter(one, "a")
     names = [*NAMES, *sorted({key for key, _ in store.contents()} - {"a", *NAMES})]
     for name in names:
@@ -128,7 +107,7 @@ async def test_names_are_independent(cluster: Cluster) -> None:
     entering = await sections.must_wait(three, "a", 0.5)
     for name in names:
         await sections.leave(two, name)
+    await sections.must_enter(one, "b")  # in the process of the waiting client
     await sections.still_waits(three, "a", entering, 0.0)
     await sections.leave(one, "a")
     await sections.must_get(three, "a", entering)
-    sections.check()

@@ -5,14 +5,16 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.lock.critical_sections import FINISH_LIMIT, PROGRESS_LIMIT, start
+from autograder.suites.lock.walk import lock_walks
 from autograder.suites.support.fake_store import (
-    FakeStore,
     ReplyMode,
+    ThrottlingStore,
     always_maybe,
     late_maybe_for,
     no_faults,
     unreliable,
 )
+from autograder.suites.support.lock_walks import lose_races
 from autograder.testing import Cluster, enforces, points, rules, within
 
 MANY_HOLDS = 270  # each hold adds at least two versions to the lock's key
@@ -22,7 +24,7 @@ MANY_HOLDS = 270  # each hold adds at least two versions to the lock's key
 @enforces(2, 3)
 async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
     """A free lock is acquired in time, over hundreds of holds, even if a third of puts raise `Maybe`."""
-    store = FakeStore(cluster, unreliable(cluster.random))
+    store = ThrottlingStore(cluster, unreliable(cluster.random))
     sections = await start(cluster, store, clients=2)
     client, other = sections.clients
     sections.timeout = FINISH_LIMIT
@@ -48,26 +50,25 @@ async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
         entering = await sections.must_wait(waiter, "a", 0.5)
         await sections.leave(holder, "a")
         await sections.must_get(waiter, "a", entering)
-    sections.check()
 
 
 @points(8)
 @enforces(1, 3)
 async def test_many_clients_and_an_unreliable_store(cluster: Cluster) -> None:
     """At most one of ten clients holds the lock at a time, even if a third of all puts raise `Maybe`."""
-    sections = await start(cluster, FakeStore(cluster, unreliable(cluster.random)), clients=10)
+    sections = await start(
+        cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=10
+    )
     cluster.network.rule(rules.delay(0.0, 0.02))
     await sections.all_visit("a", seconds=2.0)
-    sections.check()
 
 
 @points(5)
 @enforces(1, 3)
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     """At most one of five clients holds the lock at a time, even if every put raises `Maybe`."""
-    sections = await start(cluster, FakeStore(cluster, always_maybe), clients=5)
-    await sections.all_visit("a", seconds=1.0)
-    sections.check()
+    sections = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=5)
+    await sections.all_visit("a", seconds=0.5)
 
 
 @points(6)
@@ -75,37 +76,32 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
 @enforces(section="What must always hold")
 async def test_acquire_was_done(cluster: Cluster) -> None:
     """A client whose put was applied but raised `Maybe` holds the lock and can release it."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=2)
     one, two = sections.clients
     store.policy = late_maybe_for(one.member.id)
     first = asyncio.create_task(sections.visit(one, "a", seconds=1.0))
     await asyncio.sleep(0.5)
     # The second client may go first, if the lock needs more than one put to be acquired.
-    await within(
-        FINISH_LIMIT,
-        asyncio.gather(first, sections.visit(two, "a", seconds=1.0)),
-        sections.describe_waiters,
-    )
-    sections.check()
+    await sections.must_finish("a", [first, sections.visit(two, "a", seconds=1.0)], FINISH_LIMIT)
 
 
 @points(6)
 @enforces(1, 3)
 async def test_acquire_was_refused(cluster: Cluster) -> None:
-    """When clients race for the lock and all their puts raise `Maybe`, one at a time acquires it."""
-    store = FakeStore(cluster, lambda asked: ReplyMode(maybe=True, late=0.1))
+    """When clients race for the lock and their puts raise `Maybe`, one wins and the others try again."""
+    store = ThrottlingStore(cluster, lambda asked: ReplyMode(maybe=True, late=0.1))
     sections = await start(cluster, store, clients=4)
     entering = {asyncio.create_task(sections.visit(c, "a", seconds=1.0)) for c in sections.clients}
     await within(20, asyncio.gather(*entering), sections.describe_waiters)
-    sections.check()
+    await lose_races(cluster, lock_walks(sections, store))
 
 
 @points(6)
 @enforces(2, 3, 5)
 async def test_release_was_done(cluster: Cluster) -> None:
     """After a release whose put was applied but raised `Maybe`, any client can acquire the lock again."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=2)
     one, two = sections.clients
     for client in (one, one, two, one):
@@ -113,7 +109,6 @@ async def test_release_was_done(cluster: Cluster) -> None:
         store.policy = always_maybe
         await sections.leave(client, "a")
         store.policy = no_faults
-    sections.check()
 
 
 @points(6)
@@ -121,7 +116,7 @@ async def test_release_was_done(cluster: Cluster) -> None:
 @enforces(section="What must always hold")
 async def test_release_is_late(cluster: Cluster) -> None:
     """A `release` whose put raises `Maybe` doesn't free a lock that another client has since acquired."""
-    store = FakeStore(cluster)
+    store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3, processes=3)
     one, two, three = sections.clients
     await sections.must_enter(one, "a")
@@ -134,4 +129,3 @@ async def test_release_is_late(cluster: Cluster) -> None:
     entering = await sections.must_wait(three, "a", 1.0)
     await sections.leave(two, "a")
     await sections.must_get(three, "a", entering)
-    sections.check()

@@ -13,8 +13,16 @@ from autograder.suites.lock.critical_sections import (
     CriticalSections,
     start,
 )
-from autograder.suites.support.fake_store import FakeStore, ReplyMode, all_late, no_faults
+from autograder.suites.lock.walk import lock_walks
+from autograder.suites.support.fake_store import (
+    FakeStore,
+    ReplyMode,
+    ThrottlingStore,
+    all_late,
+    no_faults,
+)
 from autograder.suites.support.requests import OK
+from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, First, enforces, points
 
 SECONDS = 2.0
@@ -29,7 +37,7 @@ CLIENTS_PER_PROCESS = 24  # each may have a different polling interval
 @enforces(6)
 async def test_pace(cluster: Cluster) -> None:
     """Ten clients that each hold the lock for 10 ms together acquire it at least five times per second."""
-    sections = await start(cluster, FakeStore(cluster), clients=10)
+    sections = await start(cluster, ThrottlingStore(cluster), clients=10)
     times = await sections.all_visit("a", SECONDS)
     cluster.count_rounds()
     req.PACE.check(
@@ -37,7 +45,6 @@ async def test_pace(cluster: Cluster) -> None:
         f"ten clients acquired the lock {times} times in {SECONDS:g} s; "
         f"expected at least {SECONDS * MIN_RATE:g} ({sections.longest_wait()})",
     )
-    sections.check()
     print(f"{times / SECONDS:.0f} acquisitions per second; {sections.longest_wait()}")
 
 
@@ -47,6 +54,9 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
     """A client that waits for a lock sends the store at most 200 requests in any second."""
     store = FakeStore(cluster, lambda asked: ReplyMode(maybe=asked.error != OK))
     sections = await start(cluster, store, clients=2 * CLIENTS_PER_PROCESS)
+    policy = store.policy
+    await run_walks(cluster, lock_walks(sections, store, True, MAX_REQUEST_RATE), 25, steps=8)
+    store.policy = policy
     one = sections.clients[0]
     other = await fastest_poller(sections, store, one, sections.clients[1::2])
     late = First(

@@ -7,6 +7,8 @@ applied, or for a put that was rejected because the key has a different version.
 from __future__ import annotations
 
 import asyncio
+import math
+from collections import defaultdict
 from collections.abc import Callable
 from random import Random
 from typing import Any, NamedTuple
@@ -23,6 +25,8 @@ from labs.node import MalformedRequest, Unavailable
 from labs.node.messages import DECODE_ERRORS, decode_envelope
 
 _NOTABLE_DELAY = 0.4  # seconds from which a report lists a late reply as a fault
+SPIN = 300  # requests of one operation in a second, which no handout allows
+_THROTTLE = 0.1  # seconds
 
 
 class Get(msgspec.Struct, tag_field="type", tag="get"):
@@ -140,7 +144,11 @@ class FakeStore:
         wait.
         """
         before = len(self.requests)
-        await asyncio.sleep(seconds)
+        for waited in range(math.ceil(seconds)):
+            await asyncio.sleep(min(1, seconds - waited))
+            if len(self.requests) - before > most * seconds:  # the mean can no longer be met
+                seconds = min(seconds, waited + 1)
+                break
         times = [request.now for request in self.requests[before:]]
         mean = len(times) / seconds
         assert mean <= most, (
@@ -183,7 +191,10 @@ class FakeStore:
             self._cluster.injected(f"the store reports Maybe for {outcome} put")
         if mode.late >= _NOTABLE_DELAY:
             self._cluster.injected(f"the store delays a reply by {mode.late:g} s")
-        send_reply(self._cluster, message, reply, mode.late)
+        send_reply(self._cluster, message, reply, max(mode.late, self._least_delay(message)))
+
+    def _least_delay(self, message: Message) -> float:
+        return 0.0
 
     def _execute(self, request: Get | Put) -> tuple[int, dict[str, Any]]:
         """Execute a request, and return its error code (or `OK`) and the body of the reply."""
@@ -198,3 +209,22 @@ class FakeStore:
             return error, error_body(error, f"the version is {version}")
         self._entries[request.key] = Entry(request.value, version + 1)
         return OK, {"type": "put_ok"}
+
+
+class ThrottlingStore(FakeStore):
+    """A store that replies slowly to an operation that spins, which makes it cheap to simulate.
+
+    Use it in tests that do not measure the request rate.
+    """
+
+    def __init__(self, cluster: Cluster, policy: Policy = no_faults) -> None:
+        super().__init__(cluster, policy)
+        self._arrivals: dict[int | None, list[float]] = defaultdict(list)
+
+    def _least_delay(self, message: Message) -> float:
+        times = self._arrivals[message.operation]
+        if len(times) >= SPIN and times[-1] - times[-SPIN] < 1:
+            self._cluster.injected(f"the store slows down a call that sent {SPIN} requests in 1 s")
+            return _THROTTLE
+        times.append(self._cluster.now)
+        return 0.0

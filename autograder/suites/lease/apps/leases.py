@@ -47,11 +47,29 @@ class Leases:
         self._seconds = int(seconds) if seconds == int(seconds) and node.id == "p1" else seconds
         self._leases: dict[str, Any] = {}
         self._tokens: dict[str, int] = {}
+        self._calls: dict[str, Any] = {}  # the tasks that `cancel` can still cancel
 
-    async def acquire(self, name: str) -> int:
-        """Acquire the named lease and return its token."""
-        self._tokens[name] = await self._lease(name).acquire()
+    async def acquire(self, name: str) -> int | str:
+        """Acquire the named lease and return its token, or return "canceled"."""
+        self._calls[name] = asyncio.current_task()
+        try:
+            self._tokens[name] = await self._lease(name).acquire()
+        except asyncio.CancelledError:
+            if name in self._calls:
+                raise
+            return "canceled"
+        finally:
+            self._calls.pop(name, None)
         return self._tokens[name]
+
+    async def cancel(self, name: str) -> None:
+        """Cancel the pending `acquire` of the named lease."""
+        if task := self._calls.pop(name, None):
+            task.cancel()
+
+    async def discard(self, name: str) -> None:
+        """Drop the reference to the named lease, so that the next call creates a new object."""
+        self._leases.pop(name, None)
 
     async def release(self, name: str) -> None:
         """Release the named lease."""

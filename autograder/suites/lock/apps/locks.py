@@ -2,6 +2,7 @@
 
 import asyncio
 import gc
+from collections.abc import Awaitable
 from contextlib import suppress
 from typing import Any
 
@@ -24,10 +25,20 @@ class Locks:
         if share:
             vars(node)["clerk"] = self._clerk
         self._locks: dict[str, Any] = {}
+        self._calls: dict[str, Any] = {}  # the tasks that `cancel` can still cancel
 
-    async def acquire(self, name: str) -> None:
-        """Acquire the named lock."""
-        await self._lock(name).acquire()
+    async def acquire(self, name: str) -> str | None:
+        """Acquire the named lock, or return "canceled"."""
+        return await self._call(name, self._lock(name).acquire())
+
+    async def cancel(self, name: str) -> None:
+        """Cancel the pending call on the named lock."""
+        if task := self._calls.pop(name, None):
+            task.cancel()
+
+    async def discard(self, name: str) -> None:
+        """Drop the reference to the named lock, so that the next call creates a new object."""
+        self._locks.pop(name, None)
 
     async def wait_in_vain(self, name: str) -> None:
         """Start an `acquire` and cancel it after 0.1 s. If it succeeds before then, release the lock."""
@@ -35,14 +46,26 @@ class Locks:
             await asyncio.wait_for(self._lock(name).acquire(), 0.1)
             await self._lock(name).release()
 
-    async def release(self, name: str) -> None:
-        """Release the named lock."""
-        await self._lock(name).release()
+    async def release(self, name: str) -> str | None:
+        """Release the named lock, or return "canceled"."""
+        return await self._call(name, self._lock(name).release())
 
     async def forget(self, name: str) -> None:
         """Drop the reference to the named lock, so that Python deletes the object."""
         del self._locks[name]
         gc.collect()
+
+    async def _call(self, name: str, call: Awaitable[None]) -> str | None:
+        self._calls[name] = asyncio.current_task()
+        try:
+            await call
+        except asyncio.CancelledError:
+            if name in self._calls:
+                raise
+            return "canceled"
+        finally:
+            self._calls.pop(name, None)
+        return None
 
     def _lock(self, name: str) -> Any:
         if name not in self._locks:

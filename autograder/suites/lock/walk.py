@@ -1,0 +1,93 @@
+"""The lock's part of the generated scenarios in `support/lock_walks.py`."""
+
+from __future__ import annotations
+
+import asyncio
+from random import Random
+
+from autograder.suites.lock import requirements as req
+from autograder.suites.lock.critical_sections import CriticalSections
+from autograder.suites.support.fake_store import FakeStore
+from autograder.suites.support.lock_driver import PROGRESS_LIMIT, Handle
+from autograder.suites.support.lock_walks import ContenderWalk, NewWalk
+from autograder.suites.support.traffic import Stepper
+from autograder.suites.support.walks import action
+
+_DELAYS = (0.3, 3.0, 12.0, 130.0)  # seconds
+
+
+class LockWalk(ContenderWalk):
+    """A walk whose model is `CriticalSections`."""
+
+    kind, release_returns, cancel_ends = "lock", req.RELEASE_RETURNS, req.CANCEL_ENDS
+
+    def __init__(self, sections: CriticalSections, store: FakeStore, stepper: Stepper) -> None:
+        super().__init__(sections.cluster, store, stepper)
+        self._sections = sections
+        self._writes_before: dict[Handle, int] = {}  # at the time when each holder entered
+
+    async def perform(self, handle: Handle, method: str) -> bool:
+        """Check mutual exclusion, and that the store has changed when a holder's release returns."""
+        sections, name = self._sections, handle.name
+        client = sections.client(handle.session.id)
+        if method == "acquire":
+            await sections.enter(client, name)
+            if entered := sections.holder(name) is client:
+                self._writes_before[handle] = self.writes
+            return entered
+        await sections.release(client, name)
+        if self._writes_before.pop(handle, None) == self.writes and not handle.canceled:
+            await asyncio.sleep(0.001)  # it may have passed the lock on within its process
+            if sections.holder(name) is None:
+                raise req.RELEASE_FREES.broken(
+                    f"{client.id}'s release of the lock {name!r} returned, but the store has applied "
+                    f"no put since {client.id} acquired it; expected the lock to be free",
+                    [self.cluster.history[handle.operation]],
+                    at_fault=client.id,
+                )
+        return True
+
+    def acquire_limit(self, name: str) -> float | None:
+        """Set no limit after a canceled acquire, which may leave the lock unavailable."""
+        return None if name in self.abandoned else PROGRESS_LIMIT
+
+    async def outwait(self, waiter: Handle) -> None:
+        """Try twice, minutes apart. A paused or canceled call may block the lock."""
+        await self.call(waiter, "acquire")
+        await self.pass_time(_DELAYS[-1])
+        await self.call(waiter, "acquire")
+
+    @action()
+    async def idle(self, random: Random) -> None:
+        """Let time pass."""
+        await self.pass_time(random.choice(_DELAYS))
+
+    @action(2)
+    async def stall(self, random: Random) -> None:
+        """Delay one of a call's first messages until the program's timeouts, if any, have expired."""
+        handle = self.choose(random)
+        handle = next((each for each in self.on(handle.name) if each.holds), handle)
+        await self.call(handle, "release" if handle.holds else "acquire", random.randrange(4))
+        await self.pass_time(random.choice(_DELAYS))
+
+    async def verify(self) -> None:
+        """Give a canceled acquire's cleanup time to start before the usual checks."""
+        if self.abandoned and any(handle.holds for handle in self.handles):
+            await self.finish_leftovers()
+            await asyncio.sleep(_DELAYS[-2])
+        await super().verify()
+
+
+def lock_walks(
+    sections: CriticalSections, store: FakeStore, cancels: bool = False, max_rate: int = 0
+) -> NewWalk:
+    """Return a factory of walks on the first three clients; see `ContenderWalk` for the options."""
+    stepper = Stepper(sections.cluster)
+
+    def new_walk(number: int) -> LockWalk:
+        walk = LockWalk(sections, store, stepper)
+        walk.cancels = cancels
+        walk.rate_limit = (req.REQUEST_RATE, max_rate) if max_rate else None
+        return walk
+
+    return new_walk
