@@ -188,6 +188,16 @@ def test_a_capitalized_id_is_not_taken_for_the_exception(failure_of):
     assert failure_of(test).exception == "KeyError"
 
 
+def test_a_crash_ends_a_pause(failure_of):
+    async def test(cluster, node):
+        await cluster.pause(node)
+        await cluster.restart(node)
+        await asyncio.sleep(100)
+        raise SAFE.broken("wrong")
+
+    assert failure_of(test, SERVER).faults == ()
+
+
 def test_only_recent_faults_are_listed(failure_of):
     async def test(cluster, node):
         await cluster.restart(node)

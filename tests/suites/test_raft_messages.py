@@ -28,7 +28,6 @@ from tests.mutants.runner import HybridRunner
         ("old_answers_count", "test_answers_of_an_old_term", "arrived after n1"),
         ("acknowledged_snapshot_is_resent", "test_leader_sends_a_snapshot", "the same snapshot"),
         ("lazy", "test_log_that_lags_is_found_quickly", "the same request 55 times"),
-        ("last_entry_is_resent_forever", "test_leader_is_heard", "the same request 60 times"),
         ("zero_is_not_applied", "test_commands_do_not_wait", "never applied entry 2"),
     ],
 )

@@ -77,6 +77,8 @@ def _faults(trace: Trace) -> list[_Fault]:
         subject = event.node or event.detail
         if event.kind in _ENDS and (begun := lasting.get((_ENDS[event.kind], subject))):
             begun.pop().end = event.now
+        if event.kind == "crash" and (pauses := lasting.get(("pause", subject))):
+            pauses.pop().end = event.now
         if event.kind in _DESCRIPTIONS and not event.detail.endswith(_NO_FAULT):
             faults.append(_Fault(event, None if event.kind in _ENDS.values() else event.now))
             lasting.setdefault((event.kind, subject), []).append(faults[-1])

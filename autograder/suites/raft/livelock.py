@@ -1,4 +1,4 @@
-"""The detection of a leader that repeats one exchange without a pause.
+"""The detection of a leader that repeats one exchange without a pause, and makes no progress.
 
 Such a leader sends thousands of requests per second, so waiting for a test's time limit would be slow.
 """
@@ -12,8 +12,7 @@ from autograder.suites.raft.exchanges import Exchange
 from autograder.suites.raft.wire import Appended, AppendEntries, RequestVote
 from autograder.testing import Event
 
-# This is about 20 times the rate that rule 2 allows, so heartbeats that are merely too frequent fail only
-# the tests of that rule.
+# This is about 20 times the rate that rule 2 allows.
 _REPEATS, _PERIOD = 60, 150_000  # round trips, and microseconds
 _REJECTIONS = 55  # fewer, because the rejection explains a cycle that has both kinds of reply
 
@@ -54,13 +53,14 @@ class LivelockDetector:
         repeats = _REJECTIONS if is_rejected else _REPEATS
         if len(times) < repeats or (elapsed := times[-1] - times[-repeats]) > _PERIOD:
             return
-        unmet, expected = req.IDLE_RATE, "a pause, or a request with new entries"
         if reply.term > request.term:
             unmet, expected = req.ADOPTS_TERM, f"{call.src} to step down"
         elif is_rejected:
             unmet, expected = req.REPAIRS, "them to find an index at which their logs match"
         elif call.src in self._busy:
             unmet, expected = req.COMMITS, "a request with the command that was submitted"
+        else:
+            return  # a leader that only wastes messages fails only the tests of rule 2
         raise unmet.broken(
             f"{call.src} sent {call.dest} the same request {repeats} times in {elapsed / 1e3:.0f} ms, "
             f"and each time {call.dest} {call}; expected {expected}",
