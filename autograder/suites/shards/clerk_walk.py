@@ -162,6 +162,7 @@ class RoutingWalk(Walk):
         await self._continue()
         for key in 2 * self._keys:
             await self._operate(key, self._get(key))
+        await self.idle(Random(0))
         await self.rejoin(Random(0))
         for key in self._keys:
             await self._operate(key, self._get(key))
@@ -226,8 +227,9 @@ class RoutingWalk(Walk):
         ):
             await self._harness.end(operation, kind, self._limit())
             self._pending = None
-            if (shard_of(key), self._groups.owners[shard_of(key)]) in self._seen_leaving:
-                self._found.clear()
+            place = shard_of(key), self._groups.owners[shard_of(key)]
+            if place in self._seen_leaving or self._outages:
+                self._found.clear()  # a clerk may postpone a reload until its next operation
 
     def _limit(self) -> float:
         """Return the seconds in which the clerk must find the shard, which a group now serves."""

@@ -198,6 +198,21 @@ async def state_of(freeze: Request) -> str:
     return state
 
 
+async def commit_together(
+    group: ShardGroup, *plan: tuple[Operation, *tuple[Outcome, ...]]
+) -> list[str]:
+    """Commit operations in one step and check their outcomes; return the states of the freezes."""
+    requests = [await group.send(operation) for operation, *_ in plan]
+    await group.finish(*requests)
+    states = []
+    for request, (_, *allowed) in zip(requests, plan, strict=True):
+        if allowed:
+            await request.expect(*allowed, because="of the order in which the requests arrived")
+        else:
+            states.append(await state_of(request))
+    return states
+
+
 async def start_groups(cluster: Cluster, *names: str) -> list[ShardGroup]:
     """Start groups without shards, each with one server as its leader."""
     cluster.trace.diagnoses.append(partial(diagnose_server, cluster))

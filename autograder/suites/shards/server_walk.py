@@ -38,11 +38,16 @@ _SNAPSHOTS: Faults = {
     "takes a snapshot": scripted_group.compact,
     "installs a snapshot at a follower, and elects it": scripted_group.install_snapshot,
 }
-FAULTS: dict[str, Faults] = {
-    "under one leader": {},
-    "with failovers": _FAILOVERS,
-    "with snapshots": _SNAPSHOTS,
-    "with restarts": {**_FAILOVERS, **_SNAPSHOTS, "restarts its leader": scripted_group.restart},
+# The number of steps and the faults of each kind of walk. Short walks give short reports.
+WALKS: dict[str, tuple[int, Faults]] = {
+    "with few moves": (5, {}),
+    "under one leader": (40, {}),
+    "with failovers": (35, _FAILOVERS),
+    "with snapshots": (50, _SNAPSHOTS),
+    "with restarts": (
+        45,
+        {**_FAILOVERS, **_SNAPSHOTS, "restarts its leader": scripted_group.restart},
+    ),
 }
 
 
@@ -195,7 +200,7 @@ class MovingShardsWalk(Walk):
             await self._faults[label](group)
 
     async def verify(self) -> None:
-        """Complete the reconfiguration, repeat the last puts, and read every key at every group."""
+        """Complete the reconfiguration, repeat puts and old steps, and read every key at every group."""
         for shard in self._shards.values():
             while shard.remaining:
                 await self._advance(shard, self._random)
@@ -204,8 +209,13 @@ class MovingShardsWalk(Walk):
             for put in self._last_puts.values():
                 if self._owner(put.key) is group:
                     await self._put(group, put, self._random)
-            for key in [key for shard in self._shards.values() for key in shard.keys]:
-                await self._get(group, key, self._random)
+            for shard in self._shards.values():
+                own = [step for to, step in shard.done if to is group]
+                for type, part in (("delete", slice(1)), ("install", slice(-1, None))):
+                    for step in [step for step in own if step.type == type][part]:
+                        await self._step(group, step, self._random)
+                for key in shard.keys:
+                    await self._get(group, key, self._random)
 
     def _choose_shard(self, random: Random) -> _Shard:
         return random.choice([*self._shards.values()])

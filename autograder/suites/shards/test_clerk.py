@@ -27,7 +27,7 @@ from autograder.suites.support.requests import (
 )
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.walks import run_walks
-from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules
+from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 
 GET, _PUT = Kind(True, "get", (), ("a", 1)), Kind(True, "put", ("b", 1), OK)
 _KINDS = {
@@ -144,11 +144,15 @@ async def test_before_the_first_group(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(6)
-async def test_clerk_follows_a_shard(cluster: Cluster) -> None:
+@variants(is_random={"in scripted moves": False, "in random moves": True})
+async def test_clerk_follows_a_shard(cluster: Cluster, is_random: bool) -> None:
     """During a reconfiguration, a clerk finds a shard at either its old or its new group."""
     harness = await start(cluster)
     await _visit_shards(harness)
     harness.deviations.enforce(req.ONE_REQUEST)
+    if is_random:
+        await run_walks(cluster, partial(RoutingWalk, harness), walks=20, steps=25)
+        return
     for enter, kind, shard in _every_case(harness):
         await enter
         other = (shard + 1) % SHARDS
@@ -166,7 +170,6 @@ async def test_clerk_follows_a_shard(cluster: Cluster) -> None:
         await harness.run_directly(kind, shard)
     for gap, kind in cases(cluster, pairwise(GAPS, {"a get": GET, "a put": _PUT})):
         await _answer_from_both_groups(harness, kind, gap)
-    await run_walks(cluster, partial(RoutingWalk, harness), walks=20, steps=25)
 
 
 async def _answer_from_both_groups(harness: ClerkHarness, kind: Kind, gap: int) -> None:

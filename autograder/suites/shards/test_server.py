@@ -17,15 +17,15 @@ from autograder.suites.shards.scripted import (
     Operation,
     ShardGroup,
     Step,
+    commit_together,
     conditions,
     start_groups,
-    state_of,
 )
-from autograder.suites.shards.server_walk import FAULTS, Faults, MovingShardsWalk, StoreWalk
+from autograder.suites.shards.server_walk import WALKS, Faults, MovingShardsWalk, StoreWalk
 from autograder.suites.support import scripted_group, store_models
 from autograder.suites.support.marks import needs_processes
 from autograder.suites.support.raft_calls import excerpt
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome
+from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, cases, enforces, points, variants
 
@@ -80,7 +80,7 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
         await old.create(shard, other)
         freeze = Step("freeze", shard, next(old.clients.configs))
         late = put("bob", key, "late", 2)
-        [state] = await _commit_together(
+        [state] = await commit_together(
             old,
             (put("ann", key, "first", 0), OK),
             # A get may read the state when its handler resumes, after later entries are applied.
@@ -95,7 +95,7 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
             (put("dan", stays, "a", 0), OK),
         )
         install = Step("install", shard, freeze.config, state)
-        await _commit_together(
+        await commit_together(
             new,
             (late, WRONG_GROUP),
             (install, OK),
@@ -105,21 +105,6 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
             (Get(key), ("late", 3)),
         )
         await old.delete(shard, freeze.config)
-
-
-async def _commit_together(
-    group: ShardGroup, *plan: tuple[Operation, *tuple[Outcome, ...]]
-) -> list[str]:
-    """Commit operations in one step and check their outcomes; return the states of the freezes."""
-    requests = [await group.send(operation) for operation, *_ in plan]
-    await group.finish(*requests)
-    states = []
-    for request, (_, *allowed) in zip(requests, plan, strict=True):
-        if allowed:
-            await request.expect(*allowed, because="of the order in which the requests arrived")
-        else:
-            states.append(await state_of(request))
-    return states
 
 
 @points(1)
@@ -379,13 +364,14 @@ async def test_late_steps(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(2, 3, 4)
-@variants(faults=FAULTS)
-async def test_shard_travels_back_and_forth(cluster: Cluster, faults: Faults) -> None:
+@variants(kind=WALKS)
+async def test_shard_travels_back_and_forth(cluster: Cluster, kind: tuple[int, Faults]) -> None:
     """While shards move at random, no duplicate of any earlier step or put changes anything."""
     groups = await start_groups(cluster, "A", "B", "C")
+    steps, faults = kind
     shards, walks = cluster.random.sample(range(SHARDS), SHARDS), SHARDS // 2
     await run_walks(
-        cluster, lambda n: MovingShardsWalk(groups, shards[n - 1 :: walks], faults), walks, 45
+        cluster, lambda n: MovingShardsWalk(groups, shards[n - 1 :: walks], faults), walks, steps
     )
 
 
