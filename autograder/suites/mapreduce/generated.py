@@ -12,7 +12,6 @@ from autograder.cluster import seeds
 from autograder.suites.mapreduce.apps.pairs import Traced
 from autograder.suites.mapreduce.inputs import WORDS, Pair, tricky_pairs
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.mapreduce.workers import APPS, make_app
 from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, cases
@@ -92,7 +91,11 @@ def sequential_output(app: Traced, emitted: list[list[Pair]]) -> dict[str, str]:
 
 
 async def run_generated_jobs(
-    cluster: Cluster, shapes: Mapping[str, Shape], ordered: bool = False, named: bool = False
+    cluster: Cluster,
+    shapes: Mapping[str, Shape],
+    ordered: bool = False,
+    named: bool = False,
+    check: Callable[[Job], None] = lambda job: None,
 ) -> None:
     """Run one job of each shape, and check its output.
 
@@ -101,12 +104,12 @@ async def run_generated_jobs(
         shapes: The kinds of job, by label.
         ordered: Whether the output depends on the order of a key's values.
         named: Whether the output depends on the file names that `map` receives.
+        check: A further check of each job, for a deviation that only the calling test should charge.
     """
     for shape in cases(cluster, shapes):
         with script(cluster):
             job = await _run_job(cluster, shape, {"sort": not ordered, "named": named})
-            if not (ordered or named):  # so that unsorted lines fail only one of these tests
-                check_sorted(job.folder, job.n_reduce)
+            check(job)
             await job.close()
 
 

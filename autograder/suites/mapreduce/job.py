@@ -90,7 +90,10 @@ class Job(Workers):
             **naps: The seconds that every call of a kind sleeps, as in `map=1`.
         """
         self.coordinator = await self.cluster.start(
-            COORDINATOR, self._name("coordinator"), files=self.inputs, n_reduce=self.n_reduce
+            COORDINATOR,
+            self._name("coordinator", 1 if self.is_numbered else None),
+            files=self.inputs,
+            n_reduce=self.n_reduce,
         )
         if number := self.coordinator.id.removeprefix("coordinator"):
             meaning = (

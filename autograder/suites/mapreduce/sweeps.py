@@ -72,6 +72,39 @@ async def pause_coordinator(cluster: Cluster) -> None:
         await job.close()
 
 
+async def isolate_during_tasks(cluster: Cluster) -> None:
+    """Isolate a worker in each phase until it gives up, and let another finish the job with its files."""
+    for index in _rounds(cluster, 2):
+        kind = ("map", "reduce")[index]
+        with script(cluster):
+            job = await _start(cluster, n_map=2, n_reduce=2)
+            worker = await join(job, **{f"{kind} #2": 1})
+            call = await job.begun(kind, 2)
+            log_step(cluster, f"{worker.id} is isolated during {call.task}, until it gives up")
+            with cluster.network.isolate(worker.id):
+                await job.wait_until(job.is_settled, _LIMIT + _HANDOVER)
+            await recover(job)
+            await job.close()
+
+
+async def kill_all_reducers(cluster: Cluster) -> None:
+    """Make several reduce tasks overdue at once, and check that they run in parallel again."""
+    for _ in _rounds(cluster, 1):
+        with script(cluster):
+            job = await _start(cluster, n_map=1, n_reduce=2)
+            for _ in range(2):
+                await join(job, **{"reduce #1": _LIMIT})
+            await job.begun("reduce", 2)
+            log_step(cluster, f"both workers are killed at {cluster.now:.1f} s")
+            await cluster.crash(*job.workers)
+            await asyncio.sleep(_OVERDUE)
+            for _ in range(2):
+                await join(job, "; its first reduce takes 9 s", **{"reduce #1": 9})
+            await recover(job)
+            await job.close()
+            check_schedule(job)
+
+
 async def duplicate_during_tasks(cluster: Cluster) -> None:
     """Duplicate a worker's reports during each later task, whose timeout must not change."""
     calls = ("map", 2), ("reduce", 1), ("reduce", len(_WORDS))

@@ -104,6 +104,7 @@ async def _outlast_stragglers(cluster: Cluster) -> None:
         await job.begun("reduce", number)
         await asyncio.sleep(10)
     await job.done(within=_LONG_TIME)
+    job.invariants.check_nobody_left()
     await job.wait_for_coordinator_exit()
     await cluster.crash(*job.workers)
 
@@ -134,3 +135,4 @@ async def test_worker_gives_up_without_coordinator(cluster: Cluster) -> None:
     await job.add_worker()
     await job.wait_for_worker_exits(since=cluster.now + 3)
     job.invariants.check_nobody_left()
+    await sweeps.isolate_during_tasks(cluster)

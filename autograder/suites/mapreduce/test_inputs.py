@@ -28,8 +28,8 @@ _CONTENTS = {
     "one input and one reduce task": Shape(generated.plain(1, 9), 1),
     "similar keys in one reduce task": Shape(generated.lookalikes, 1),
     "12 inputs and 12 reduce tasks": Shape(generated.plain(12, 40), 12, workers=2),
-    "103 reduce tasks": Shape(generated.plain(1, 600), 103),
 }
+_PARTITIONS = {"103 reduce tasks": Shape(generated.plain(1, 400), 103)}
 _ORDERS = {
     "inputs of different sizes": Shape(generated.plain(6, 4), 2, workers=2),
     "`files` lists an input three times": Shape(generated.repeated, 2),
@@ -53,7 +53,9 @@ async def test_any_text(cluster: Cluster) -> None:
         expected_pairs_output(sorted(pair for pairs in inputs.values() for pair in pairs))
     )
     check_sorted(job.folder, job.n_reduce)
-    await run_generated_jobs(cluster, _CONTENTS)
+    await run_generated_jobs(
+        cluster, _CONTENTS, check=lambda job: check_sorted(job.folder, job.n_reduce)
+    )
 
 
 @points(1)
@@ -133,6 +135,7 @@ async def test_more_reduces_than_keys(cluster: Cluster) -> None:
     await job.start(2)
     await job.finish()
     job.check_empty_outputs()
+    await run_generated_jobs(cluster, _PARTITIONS, check=Job.check_empty_outputs)
 
 
 @points(2)

@@ -13,14 +13,14 @@ from autograder.testing import Cluster, enforces, points
 @points(4)
 @enforces(4)
 async def test_maps_run_in_parallel(cluster: Cluster) -> None:
-    """Three workers run three map tasks in parallel."""
-    job = Job(cluster, texts(cluster, 3), n_reduce=2)
-    await job.start(3, map=4)
+    """Nine workers run nine map tasks in parallel."""
+    job = Job(cluster, texts(cluster, 9), n_reduce=2)
+    await job.start(9, map=4)
     await job.finish()
     at_once = max_concurrency(job.runs("map"))
     req.PARALLEL.check(
-        at_once == 3,
-        f"at most {at_once} of 3 workers ran a map task at the same time; expected 3",
+        at_once == 9,
+        f"at most {at_once} of 9 workers ran a map task at the same time; expected 9",
     )
 
 

@@ -80,6 +80,7 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
         await job.add_worker(map=9)
     await job.begun_again(second, within=second.begin + REASSIGN_LIMIT - cluster.now)
     await job.finish()
+    await sweeps.kill_all_reducers(cluster)
 
 
 @points(4)

@@ -22,14 +22,16 @@ EXIT_GRACE = 120.0  # seconds; an exit that is merely late costs points only in 
 @needs_crash_points
 async def test_workers_crash(cluster: Cluster) -> None:
     """Jobs complete, and tasks are reassigned on time, although workers are slow and killed at random."""
+    if cluster.engine.virtual:
+        await run_walks(cluster, lambda _: ScheduleWalk(cluster), walks=7, steps=14)
+        return
+    # The walks would take many minutes in real time.
     job = Job(cluster, few_words(cluster))
     await job.start(3, wild=MAX_EXTRA_DELAY)
     await job.kill_at_random(20, workers=3, wild=MAX_EXTRA_DELAY)
     await job.finish(within=90)
     await job.poll_until(lambda: not job.running(), EXIT_GRACE)
     await job.wait_for_all_exits(busy=2 * MAX_EXTRA_DELAY)
-    if cluster.engine.virtual:
-        await run_walks(cluster, lambda _: ScheduleWalk(cluster), walks=6, steps=14)
 
 
 @points(3)

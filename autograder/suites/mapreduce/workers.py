@@ -34,6 +34,7 @@ class Workers:
         self.folder = folder
         self.app = app
         self.nonce = f"{cluster.random.getrandbits(32):08x}"
+        self.is_numbered = False  # whether even the first coordinator's ID has a number
         self.is_mounted = False  # whether new workers see `folder` as a file system of its own
         self.workers: list[Member] = []
         self.coordinator: Member
@@ -85,7 +86,7 @@ class Workers:
         taken = self.cluster.members
         if first is None and prefix not in taken:
             return prefix
-        n = first or 2
+        n = first if first and prefix not in taken else 2
         while f"{prefix}{n}" in taken:
             n += 1
         return f"{prefix}{n}"
