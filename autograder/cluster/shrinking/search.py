@@ -19,6 +19,7 @@ from autograder.cluster.shrinking.same_failure import same_failure
 _START_COST, _EVENT_COST = (0.02, 0.0001)
 _MAX_SIZE_RATIO = 0.75  # a larger result is not worth showing instead of the original
 _DEADLINE_FACTOR = 4  # on a busy machine, stop after this multiple of the budget in real time
+_LAST_ROUNDS = 1, 10, 30  # a point of a sweep, a short walk and a long one
 
 Part = tuple[int, int] | str  # a round of a loop, or the short name of a message
 PartSelector = Callable[[Plan], list[Part]]
@@ -73,7 +74,7 @@ class Search:
             if first.counted
             else (rounds, _delayed, _lost_or_duplicated)
         )
-        best, parts, changed = first, dict.fromkeys(kinds, 1), True
+        best, parts, changed = self._keep_last_rounds(first), dict.fromkeys(kinds, 1), True
         while changed and not self._out_of_budget():
             changed = False
             for kind in kinds:
@@ -83,6 +84,16 @@ class Search:
                 parts[kind] *= 2 if best is before and not finest else 1
         has_fewer_steps = len(best.outcome.trace.script) < len(first.outcome.trace.script)
         return best if has_fewer_steps or best.size <= _MAX_SIZE_RATIO * first.size else None
+
+    def _keep_last_rounds(self, first: Candidate) -> Candidate:
+        """Try the end of a generated run alone, because its scenarios are independent of each other."""
+        if first.counted or not first.outcome.trace.script:
+            return first
+        done = rounds(first.plan)
+        for kept in (number for number in _LAST_ROUNDS if 2 * number < len(done)):
+            if found := self._try(without(first.plan, done[:-kept])):
+                return found
+        return first
 
     def _drop_chunks(self, best: Candidate, kind: PartSelector, parts: int) -> Candidate:
         """Try to remove rounds or faults from the plan of `best`, and return the smallest failing run.
