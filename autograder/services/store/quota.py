@@ -148,12 +148,12 @@ class Quota(Part):
         try:
             reply = await get.function(owner, get.form.decode(msgspec.json.encode({"key": key})))
             entry = reply.value, reply.version
-        except KeyDoesNotExist:
-            entry = "", 0
         except RPCError as error:
             if error.code == WRONG_GROUP:
                 raise
-            raise Unavailable(error.text) from None  # the caller's own request is in no log
+            if error.code != KeyDoesNotExist.code:  # a solution may raise a plain `RPCError`
+                raise Unavailable(error.text) from None  # the caller's own request is in no log
+            entry = "", 0
         self._has_changed |= self._term != term
         self._term = term
         return entry

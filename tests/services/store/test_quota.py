@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import shutil
 from contextlib import suppress
 
 import pytest
@@ -12,8 +13,8 @@ from autograder.services.store.demo import NAMES
 from autograder.services.store.limits import FULL
 from autograder.services.store.refusals import MAYBE, attempt, unless_full
 from labs.node import Aborted, CallTimeout, PreconditionFailed, RPCError, Unavailable
-from tests.services.store.test_commands import command
-from tests.services.store.test_faults import Group, Put, alone
+from tests.services.store.test_commands import LONG, command
+from tests.services.store.test_faults import SOLUTIONS, Group, Put, alone
 from tests.services.store.test_faults import group as group
 
 VALUE = '"' * 2_500  # 10,000 bytes in a message with a snapshot
@@ -59,6 +60,19 @@ def test_oversized_data_opens_and_can_shrink(group):
         assert FULL in done.stderr
     assert accepted(group, Put("a", "", 1), Put("b", "", 1), Put("c", VALUE, 1)) == [*"abc"]
     assert accepted(group, Put("d", "x"))
+
+
+@pytest.mark.slow
+@alone
+def test_a_server_may_raise_errors_by_code(group, tmp_path):
+    server = shutil.copytree(SOLUTIONS, tmp_path / "root") / "replicated/server.py"
+    with server.open("a") as file:
+        file.write("from labs.node import RPCError\n")
+        file.write("def KeyDoesNotExist(text, code=KeyDoesNotExist.code):\n")
+        file.write("    return RPCError(text, code)\n")
+    group.start(("n1",), "--root", tmp_path / "root")
+    group.wait_until(find_leader)
+    group.run(lambda node: node.call("n1", Put("key", "value"), LONG))
 
 
 @pytest.mark.slow
