@@ -102,10 +102,15 @@ def _report_minimized(
     """Repeat the failed run of a verdict, and report it again if it can be minimized."""
     session.runner.observer = None
     failed = session.runner.run_once(test, verdict.seed)
-    if failed.failure and verdict.failure and failed.failure.expected == verdict.failure.expected:
+    if _requirement(failed.failure) == _requirement(verdict.failure):
         verdict, reported, plan = _minimize(session, item, test, verdict, failed)
         if plan is not None:
             _report(item, test, verdict, reported, plan)
+
+
+def _requirement(failure: Failure | None) -> object:
+    """Return the fields that a repeated run must keep, because the safety cap depends on them."""
+    return failure and (failure.kind, failure.rule, failure.expected, failure.guarantee)
 
 
 def _minimize(

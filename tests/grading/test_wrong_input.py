@@ -9,6 +9,8 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.grading.grade import GradingRequest
+from autograder.grading.notebook.events import Checks
+from autograder.grading.notebook.runner import pytest_arguments
 from tests.cluster.shrinking.test_command_line import run
 
 NODE = """
@@ -42,6 +44,19 @@ async def test_fails(cluster, n):
         cluster.trace.script += ["echo"] * (n == 1)
     assert cluster.trace.count("send") < 16, "needs every round"
 """
+UNREPEATABLE = """
+from autograder.testing import Kind, Requirement
+first = [Requirement(None, Kind.PROGRESS, "It works.")]
+
+async def test_fails(cluster):
+    unmet = first.pop() if first else Requirement(None, Kind.SAFETY, "It works.", "atomicity")
+    node = await cluster.start("gossip/echo.py:EchoNode")
+    for _ in cluster.rounds(8):
+        await cluster.call(node, {"type": "echo", "echo": "x"})
+    raise unmet.broken(f"a failure of {unmet.kind.name}")
+
+async def test_later(cluster): pass
+"""
 
 
 def run_tests(directory, source, *options):
@@ -70,6 +85,19 @@ def test_a_stuck_node_runs_once(tmp_path, body, options, summary):
 
 def test_grading_runs_every_test(tmp_path):
     assert "--maxfail=0" in GradingRequest(tmp_path, []).arguments()
+
+
+def test_validate_runs_every_test(monkeypatch):
+    checks = Checks("labs", "kv", "", "", "labs", 1)
+    assert "--maxfail=0" not in pytest_arguments(checks)
+    monkeypatch.setenv("NBGRADER_VALIDATING", "1")
+    assert "--maxfail=0" in pytest_arguments(checks)
+
+
+def test_minimizing_keeps_the_kind_of_a_failure(tmp_path):
+    output = run_tests(tmp_path, UNREPEATABLE, "--root=solutions", "--seeds=1", "--host=inline")
+    assert "a failure of PROGRESS" in output
+    assert "SAFETY" not in output
 
 
 def test_a_fruitless_search_counts_and_a_script_gets_it(tmp_path):

@@ -32,6 +32,7 @@ from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
 from autograder.grading.node_states import node_states
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
+from autograder.grading.notebook.kernel import is_validating
 from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
@@ -177,11 +178,9 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     send(Planned(points, left_out, optional, lab.safety_cap, is_whole))
     collector = VerdictCollector(send_verdict, revised=send_verdict)
     pytest.main([*pytest_arguments(checks), *node_ids(modules)], plugins=[collector, *plugins])
+    reported = {*collector.decided(lab.name), *collector.after_loop}
     for test in tests:
-        if (
-            lab.name,
-            test.name,
-        ) not in collector.verdicts and test.name not in collector.after_loop:
+        if test.name not in reported:
             send_verdict(undecided(test, collector.why(test.name)))
     send(Ended())
 
@@ -197,7 +196,8 @@ def pytest_arguments(checks: Checks) -> list[str]:
         figures=Path(checks.figures),
         display_name=checks.shown,
         minimize=1,
-        stops_at_loop=sys.platform != "emscripten",  # the book's pages stop by themselves
+        # The book's pages stop by themselves, and Validate predicts a grade.
+        stops_at_loop=sys.platform != "emscripten" and not is_validating(),
     )
     options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []
     options += [f"--pictures={checks.pictures}"] if checks.pictures else []
