@@ -18,6 +18,7 @@ LONG = (
     "test_memory_of_large_puts",
     "test_memory_of_many_clerks",
     "test_memory_of_many_operations",
+    "test_quick",
     "test_two_hundred_losses",
 )
 

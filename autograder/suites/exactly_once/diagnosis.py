@@ -12,6 +12,7 @@ from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST
 from autograder.suites.support.last_requests import describe_requests
+from autograder.suites.support.requests import RequestFailed, is_result
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import (
     Body,
@@ -57,9 +58,11 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     symptom = error.symptom if isinstance(error, OperationFailed) else None
     sessions, evidence = wire.cluster.sessions, evidence_of(error)
     clerk = evidence[0].client if evidence else ""
+    if (record := record_of(error)) and record.at_fault:
+        return None
     if cites(error, req.PACE):
         return wire.blame_pace(req.PACE, req.SERVER_REPLIES)
-    if record_of(error) and not cites(error, *_RESULTS, *_ERRORS):
+    if record and not cites(error, *_RESULTS, *_ERRORS):
         return None
     requests = describe_requests(wire, evidence[0]) if evidence else ""
     if symptom is Symptom.GAVE_UP:
@@ -82,7 +85,16 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         return mistake
     if symptom is Symptom.UNDOCUMENTED_ERROR:
         return Mistake(req.NEW_OPERATION if evidence[0].error == OLD_REQUEST else req.NO_ERROR)
+    if isinstance(error, RequestFailed):
+        broken = req.NO_ERROR if _is_error_reply(error) else req.LINEARIZABLE
+        return Mistake(broken, at_fault=wire.server)
     return Mistake(req.LINEARIZABLE) if symptom else None
+
+
+def _is_error_reply(error: Exception) -> bool:
+    if isinstance(error, RequestFailed):
+        return not is_result(error.outcome)
+    return bool(cites(error, *_ERRORS))
 
 
 def _reused_id(wire: Wire) -> Mistake | None:
@@ -196,7 +208,7 @@ def _wrong_replies(wire: Wire, error: Exception) -> Iterator[Mistake]:
         if (
             code is not None
             and each.status != "old"
-            and ((each.client, code) in raised or cites(error, *_ERRORS))
+            and ((each.client, code) in raised or _is_error_reply(error))
         ):
             broken = req.ACCEPTS_NEW if code == OLD_REQUEST else req.NO_ERROR
             yield _blame(wire, log, broken if each.status == "new" else req.ANSWERS_DUPLICATE, each)

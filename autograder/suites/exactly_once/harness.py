@@ -8,15 +8,17 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
-from autograder.checkers import KeyValue
+from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.clerk_checks import CLERK, watch_for_livelock
 from autograder.suites.exactly_once.diagnosis import find_mistake
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
 from autograder.suites.support.appends import check_appends
 from autograder.suites.support.clerks import ClerkHandle
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times
 from autograder.suites.support.symptoms import Symptom
@@ -33,12 +35,13 @@ from autograder.testing import (
 from labs.node import RPCError
 
 SERVER = "exactly_once/server.py:Server"
-CLERK = "exactly_once/clerk.py:Clerk"
 CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
 SERVERS = Path(__file__).parent / "apps" / "servers.py"
 FORGIVING, TIDY = f"{SERVERS}:Forgiving", f"{SERVERS}:Tidy"
 BATCH_TIMEOUT = 10.0  # seconds for all operations of `Store.at_once`, on a reliable network
 DELIVERY_TIME = 0.002  # seconds until all messages in flight have arrived
+_FEW = 8  # clerks and keys that the final check covers; a test with more has checks of its own
+_SETTLING_TIME = 5.0  # seconds until delayed duplicates have arrived
 
 
 class Clerk(ClerkHandle):
@@ -98,6 +101,7 @@ class Store:
         self.cluster = cluster
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
+        self._unrecorded: set[str] = set()  # keys with writes that the history lacks
         explain_failures(cluster, server.id, find_mistake)
         fake = isinstance(clerks[0].session, NumberingClerk)
         members = () if fake else (clerk.member for clerk in clerks)
@@ -163,6 +167,7 @@ class Store:
     async def send_append(self, client: str, number: int, key: str, value: str) -> str | None:
         """Send one append request, and return the old value, or None after an error or a timeout."""
         body = {"type": "append", "key": key, "value": value, "client": client, "number": number}
+        self._unrecorded.add(key)
         try:
             old: str | None = (await self.cluster.call(self.server, body)).get("old")
         except RPCError:
@@ -198,6 +203,24 @@ class Store:
         with req.LINEARIZABLE.checking():
             assert_linearizable(self.cluster.history, KeyValue)
 
+    async def verify(self) -> None:
+        """Read the keys that were written last, and check all operations of this store's clerks."""
+        await asyncio.sleep(_SETTLING_TIME if self.cluster.engine.virtual else 0)
+        writes = [each for each in self._operations() if each.name != "get"]
+        for key in [*dict.fromkeys(each.args[0] for each in reversed(writes))][:_FEW]:
+            value = await self.clerks[-1].get(key)
+            own = [each for each in writes if each.args[0] == key]
+            if all(each.name == "append" and each.args[1].endswith(";") for each in own):
+                check_appends(own, key, value)
+        with req.LINEARIZABLE.checking():
+            assert_linearizable(self._operations(), KeyValue)
+
+    def _operations(self) -> list[Operation]:
+        clerks = {clerk.id for clerk in self.clerks}
+        own = [each for each in self.cluster.history if each.client in clerks and each.args]
+        unknown = self._unrecorded | {o.args[0] for o in own if o.name == "append_in_vain"}
+        return [each for each in own if each.args[0] not in unknown]
+
 
 async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:
     """Start the student's server, and the student's clerks spread over `processes` processes."""
@@ -210,7 +233,10 @@ async def start_server(
     """Start the student's server with fake clerks. See `NumberingClerk` for `number` and `step`."""
     server = await cluster.start(program)
     fakes = [NumberingClerk(cluster, f"c{n + 1}", server, number, step) for n in range(clerks)]
-    return Store(cluster, server, [Clerk(cluster, fake) for fake in fakes])
+    store = Store(cluster, server, [Clerk(cluster, fake) for fake in fakes])
+    if clerks <= _FEW:
+        verify_at_end(cluster, store.verify)
+    return store
 
 
 async def start_clerks(
@@ -223,7 +249,11 @@ async def start_clerks(
     """Start the student's clerks in `processes` processes, with a `FakeServer` unless `server` is given."""
     endpoint = server or FakeServer(cluster)
     sessions = await cluster.clients(clerks, program, processes, server=endpoint.id)
-    return Store(cluster, endpoint, [Clerk(cluster, session) for session in sessions])
+    store = Store(cluster, endpoint, [Clerk(cluster, session) for session in sessions])
+    if clerks <= _FEW:
+        verify_at_end(cluster, store.verify)
+        watch_for_livelock(cluster)
+    return store
 
 
 async def run_concurrently(

@@ -133,6 +133,26 @@ NEW_NUMBER = Requirement(
     "Each operation of a clerk has a higher sequence number than the one before.",
     "exactly-once execution",
 )
+NEW_REQUEST_ID = Requirement(
+    CLERKS,
+    Kind.SAFETY,
+    "Each clerk has its own client ID, and each call has a higher sequence number than the one "
+    "before, even after a cancellation.",
+    "exactly-once execution",
+)
+NUMBERS_GETS = Requirement(
+    NUMBERS,
+    Kind.DEVIATION,
+    "A get also has a new sequence number, so that the server can free the previous reply.",
+)
+KEEPS_ID = Requirement(
+    MEMORY,
+    Kind.COST,
+    "A clerk uses one client ID for all its operations, so that the server keeps one entry for it.",
+)
+ENDS_WHEN_CANCELED = Requirement(
+    CLERKS, Kind.PROGRESS, "An operation ends when the application cancels it."
+)
 SAME_REQUEST = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,

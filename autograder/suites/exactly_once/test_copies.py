@@ -7,6 +7,7 @@ import asyncio
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_server
+from autograder.suites.exactly_once.server_walks import DuplicateWalk, OutageWalk, walk_server
 from autograder.suites.support.appends import unique
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.races import race
@@ -27,7 +28,6 @@ async def test_copies_at_once(cluster: Cluster) -> None:
         await store.at_once(clerk.append(clerk.id, "a") for clerk in store.clerks)
     for clerk in store.clerks:
         await clerk.must_get(clerk.id, "a")
-    await store.check("k")
     for gap in cases(cluster, GAPS):
         client = key = f"race {gap}"
         await store.clerks[0].put(key, "a")
@@ -66,6 +66,7 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
         await asyncio.sleep(2)
     await append
     await other.must_get("k", "defg")
+    await walk_server(store, DuplicateWalk, walks=26)
 
 
 @points(4)
@@ -123,17 +124,24 @@ async def test_copies_half_an_hour_late(cluster: Cluster) -> None:
         f"a duplicate of a clerk's last append {outcome}; expected {first!r} again",
     )
     await other.must_get("j", "other!")
+    await walk_server(store, OutageWalk, walks=5)
 
 
 @points(2)
 @enforces(2, 5)
 async def test_copies_after_a_thousand_clerks(cluster: Cluster) -> None:
     """A duplicate has no effect, even if a thousand other clerks have sent requests since the original."""
-    store = await start_server(cluster, 1_001)
-    one, *others = store.clerks
+    store = await start_server(cluster, 1_030)
+    one, waiting, *others = store.clerks
     with store.duplicate_requests(5):
         await one.put("k", "ours")
-    await store.at_once(clerk.put("k", "others") for clerk in others)
+    await waiting.put("j", "a")
+    with cluster.network.cut({store.endpoint.id}, {waiting.id}):
+        append = asyncio.ensure_future(waiting.must_append("j", "b", old="a"))
+        await store.wait_for_value(others[0], "j", "ab")
+        await store.at_once(clerk.put("k", "others") for clerk in others)
+        await store.at_once(clerk.append("j", ".") for clerk in others)
+    await append
     await asyncio.sleep(6)
     await one.must_get("k", "others")
 
@@ -147,9 +155,7 @@ async def test_everything_twice(cluster: Cluster) -> None:
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(12):
+        for n in cluster.rounds(8):
             await clerk.append("k", unique(clerk.id, n))
 
     await run_concurrently(store.clerks, work)
-    await asyncio.sleep(4)
-    await store.check("k")

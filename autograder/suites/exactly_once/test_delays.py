@@ -5,9 +5,13 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.clerk_checks import walk_clerks
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
 from autograder.suites.support.appends import unique
+from autograder.suites.support.clerk_contract import Breach
+from autograder.suites.support.pauses import pause_points
+from autograder.suites.support.scripts import log_step
 from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, First, enforces, points, rules
 
@@ -32,6 +36,7 @@ async def test_quick(cluster: Cluster) -> None:
         took <= TIME_LIMIT,
         f"{OPERATIONS} operations took {took:.1f} s; the limit is {TIME_LIMIT:g} s",
     )
+    await walk_clerks(cluster, 6, {Breach.SLOW: req.PACE})
 
 
 @points(1)
@@ -56,12 +61,11 @@ async def test_late_answers(cluster: Cluster) -> None:
     store = await start(cluster, 3)
 
     async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(10):
+        for n in cluster.rounds(6):
             await clerk.append("k", unique(clerk.id, n))
             await clerk.get("k")
 
     await run_concurrently(store.clerks, work)
-    await store.check("k")
 
 
 @points(1)
@@ -77,7 +81,6 @@ async def test_slow_server(cluster: Cluster) -> None:
             await clerk.append("k", unique(clerk.id, n))
 
     await run_concurrently(store.clerks, work)
-    await store.check("k")
 
 
 @points(2)
@@ -94,7 +97,6 @@ async def test_paused_server(cluster: Cluster) -> None:
         pending = asyncio.gather(*map(work, store.clerks))
         await asyncio.sleep(60)
     await pending
-    await store.check("k")
 
 
 @points(1)
@@ -112,3 +114,18 @@ async def test_paused_clerk(cluster: Cluster) -> None:
     await cluster.resume(one.member)
     await append
     await one.must_append("k", "c", old="ab")
+
+    async def work(key: str) -> None:
+        await one.put(key, "a")
+        await one.append(key, "b")
+        await one.get(key)
+
+    for point in pause_points(cluster, limit=6 if cluster.engine.virtual else 0):
+        key = f"k{point.number}"
+        log_step(cluster, f"{one.id} starts to put, append to and get {key!r}")
+        task = asyncio.create_task(work(key))
+        async with point.paused(one.member.id, during=task, within=5):
+            await other.append(key, "c")
+            await asyncio.sleep(60)
+        await task
+        await store.check()

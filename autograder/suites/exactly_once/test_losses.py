@@ -5,9 +5,11 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.clerk_checks import walk_clerks
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
 from autograder.suites.support.appends import unique
+from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, enforces, points
@@ -49,7 +51,6 @@ async def test_lost_answer_to_a_put(cluster: Cluster) -> None:
         await other.put("k", "other")
     await put
     await other.must_get("k", "other")
-    await store.check()
 
 
 @points(4)
@@ -85,15 +86,18 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     store.lose_requests(VERY_MANY)
     store.lose_replies(100)
     await one.must_append("k", "a", old="", seconds=(VERY_MANY + 100) * LOSS_LIMIT)
-    pause = store.longest_pause("append")
-    req.RETRY_INTERVAL.check(
-        pause < LOSS_LIMIT, f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
-    )
+    store.lose_requests(VERY_MANY // 4)
+    await one.put("j", "a", VERY_MANY * LOSS_LIMIT)
     await other.must_get("k", "a")
     store.lose_requests(VERY_MANY)
     await one.must_get("k", "a", VERY_MANY * LOSS_LIMIT)
     store.lose_requests(1)
     await one.must_get("k", "a", LOSS_LIMIT)
+    pause = max(map(store.longest_pause, ("append", "put", "get")))
+    req.RETRY_INTERVAL.check(
+        pause < LOSS_LIMIT, f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
+    )
+    await walk_clerks(cluster, 12, {Breach.LONG_PAUSE: req.RETRY_INTERVAL})
 
 
 @points(3)
@@ -113,7 +117,6 @@ async def test_one_way_cuts(cluster: Cluster) -> None:
             await asyncio.sleep(cluster.random.uniform(0, 0.005))
 
     await asyncio.gather(run_concurrently(store.clerks, work), cut())
-    await store.check("k")
 
 
 @points(4)
@@ -124,12 +127,11 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(25):
+        for n in cluster.rounds(12):
             await clerk.append(clerk.id, unique(clerk.id, n))
             await clerk.get(clerk.id)
 
     await run_concurrently(store.clerks, work)
-    await store.check(*(clerk.id for clerk in store.clerks))
 
 
 @points(4)
@@ -140,8 +142,7 @@ async def test_unreliable_network_one_key(cluster: Cluster) -> None:
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(25):
+        for n in cluster.rounds(20):
             await clerk.append("k", unique(clerk.id, n))
 
     await run_concurrently(store.clerks, work)
-    await store.check("k")

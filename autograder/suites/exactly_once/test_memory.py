@@ -65,11 +65,12 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
 @enforces(6)
 @needs_processes
 async def test_memory_of_large_appends(cluster: Cluster) -> None:
-    """A 10 MiB reply is freed when its clerk's next request arrives, whatever its type and number."""
+    """A 10 MiB reply is kept only until its clerk's next request arrives, whatever its type and number."""
     store = await start_server(cluster, 3, step=3, program=TIDY)
     one, other, third = store.clerks
     async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES, emptied="k"):
         await one.put("k", LARGE)
+        store.lose_replies(1)
         await other.must_append("k", ".", old=LARGE)
         await other.get("j")
         await third.must_append("k", ".", old=f"{LARGE}.")

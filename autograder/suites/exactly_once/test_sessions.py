@@ -4,6 +4,12 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.clerk_checks import (
+    check_numbers,
+    check_one_id_per_write,
+    walk_clerks,
+)
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import (
     CALLER,
@@ -14,7 +20,7 @@ from autograder.suites.exactly_once.harness import (
 )
 from autograder.suites.support.appends import check_appends, unique
 from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import Cluster, SessionLost, enforces, points, rules
+from autograder.testing import Cluster, SessionLost, enforces, points, rules, within
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,
 # which is one reason why `LONG` gives that test only a third of the seeds.
@@ -31,7 +37,6 @@ async def test_clerks_of_one_process(cluster: Cluster) -> None:
         for clerk in store.clerks:
             await clerk.put("k", f"{clerk.id} {n}")
             await clerk.must_append("k", "!", old=f"{clerk.id} {n}")
-    await store.check()
 
 
 @points(2)
@@ -49,14 +54,19 @@ async def test_clerks_that_come_and_go(cluster: Cluster) -> None:
 @enforces(3)
 @enforces(section="What must always hold")
 async def test_given_up(cluster: Cluster) -> None:
-    """A canceled operation is applied at most once, and the clerk's next call is a new operation."""
+    """A canceled operation is applied at most once, and every call is a new operation with a new number."""
     store = await start_clerks(cluster, program=CALLER)
     (caller,) = store.clerks
     await caller.put("k", "a")
     with store.cut_replies(caller):
-        await caller.session.invoke("append_in_vain", "k", "b")
+        append = caller.session.invoke("append_in_vain", "k", "b")
+        with req.ENDS_WHEN_CANCELED.checking():
+            await within(30, append, "an append that is canceled after 1 s ends")
     await caller.must_append("k", "b", old="ab")
     await caller.must_get("k", "abb")
+    await walk_clerks(cluster, 14, cancels=True)
+    check_one_id_per_write(cluster)
+    check_numbers(cluster)
 
 
 @points(4)
@@ -71,7 +81,6 @@ async def test_clerks_of_two_processes(cluster: Cluster) -> None:
         for clerk in store.clerks:
             await clerk.put("k", f"{clerk.id} {n}")
             await clerk.must_append("k", "!", old=f"{clerk.id} {n}")
-    await store.check()
 
 
 @points(2)
@@ -84,7 +93,6 @@ async def test_clerk_of_a_restarted_process(cluster: Cluster) -> None:
         await clerk.put("k", str(n))
         await clerk.must_append("k", "!", old=str(n))
         await cluster.restart(clerk.member)
-    await store.check()
 
 
 @points(3)
@@ -109,8 +117,6 @@ async def test_killed_clerks(cluster: Cluster) -> None:
     await asyncio.gather(
         run_concurrently(store.clerks, work), run_concurrently(store.clerks[:2], kill)
     )
-    await asyncio.sleep(3)
-    await store.check("k")
 
 
 @points(2)

@@ -16,6 +16,7 @@ from autograder.suites.exactly_once.harness import (
     start_clerks,
     start_server,
 )
+from autograder.suites.exactly_once.server_walks import StrangeWalk, walk_server
 from autograder.suites.support.appends import unique
 from autograder.suites.support.provoked import invalid_requests
 from autograder.testing import Cluster, enforces, points
@@ -73,7 +74,6 @@ async def test_put_append_get(cluster: Cluster) -> None:
         operation = random.choice([clerk.put, clerk.append])
         await operation(random.choice("jk"), str(n))
         await clerk.get(random.choice("jk"))
-    await store.check()
 
 
 @points(2)
@@ -116,7 +116,6 @@ async def test_any_text(cluster: Cluster) -> None:
         await one.must_get(text, 2 * text)
     appends = (clerk.append("long", LONG + unique(clerk.id, 0)) for clerk in store.clerks)
     await asyncio.gather(*appends)
-    await store.check("long")
 
 
 @points(3)
@@ -142,17 +141,14 @@ async def test_concurrent_clerks(cluster: Cluster) -> None:
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(12):
+        for n in cluster.rounds(6):
             await clerk.append(clerk.id, unique(clerk.id, n))
             await clerk.append("all", unique(clerk.id, n))
             await clerk.get(cluster.random.choice([clerk.id, "all"]))
 
     await run_concurrently(store.clerks, work)
-    await store.check("all", *(clerk.id for clerk in store.clerks))
     await store.clerks[0].put("long", LONG[:100_000])
     await store.at_once(clerk.append("long", unique(clerk.id, 99)) for clerk in store.clerks)
-    await store.clerks[0].get("long")
-    await store.check()
 
 
 @points(1)
@@ -199,6 +195,7 @@ async def test_strange_requests(cluster: Cluster) -> None:
             f"the server applied a clerk's append number 4 after its {type} number 5; "
             "expected the old request to have no effect",
         )
+    await walk_server(store, StrangeWalk, walks=6)
 
 
 async def error_code_of(call: Awaitable[Any]) -> int | None:

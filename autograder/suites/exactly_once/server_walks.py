@@ -1,0 +1,185 @@
+"""Walks that send the student's server new, duplicate, old and invalid requests."""
+
+from __future__ import annotations
+
+import asyncio
+from random import Random
+
+from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.harness import DELIVERY_TIME, Store
+from autograder.suites.support.endpoints import attach_client
+from autograder.suites.support.pending import operation_name
+from autograder.suites.support.requests import Outcome, Request, call, describe, is_result
+from autograder.suites.support.server_walk import Sent, ServerWalk
+from autograder.suites.support.store_models import AppendModel
+from autograder.suites.support.walks import action, run_walks
+from autograder.testing import GAPS
+
+# Clerks and formats of client IDs, which a server might confuse if it shortens or joins them.
+_CLERKS = ("c1", "c2", "c3", "c4"), ("c1", "c11", "C1", "c1-1")
+_IDS = "{walk}-{clerk}", "{walk}:{clerk}", "{clerk}-{walk}", 100 * "_" + "{walk}/{clerk}"
+_BOUNDARIES = 10, 100, 2**8, 2**16, 2**31, 2**32, 2**53  # which sequence numbers cross
+_LARGE = 70_000 * "\xe9"
+_SILENCE = 1.0  # seconds to wait for a reply that the server may omit
+
+
+class DuplicateWalk(ServerWalk):
+    """Requests of clerks that share a process, and that retry and cancel their operations."""
+
+    store = AppendModel
+    deduplicates = True
+
+    def __init__(self, system: Store, number: int) -> None:
+        super().__init__(system.cluster, number)
+        self.system = system
+        self._process = attach_client(self.cluster, f"p{number}", "scripted clerks")
+        self._delayed: list[Sent] = []
+
+    async def start(self, random: Random) -> None:
+        await super().start(random)
+        self.cluster.allow(self.cluster.now + 3_600)
+        self.clients, self._id = random.choice(_CLERKS), random.choice(_IDS)
+        if random.random() < 0.25:
+            self.values = "", "a", random.choice(("", "b", _LARGE))
+        if random.random() < 0.4:
+            first = random.choice(_BOUNDARIES) - 2
+            self._numbers.update(dict.fromkeys(self.clients, first - 1))
+            self.log(f"the sequence numbers start at {first}")
+
+    async def send(self, sent: Sent) -> Request:
+        client, server = self._id.format(walk=self.number, clerk=sent.client), self.system.server.id
+        body = {**self.model.body(sent.command), "client": client, "number": sent.number}
+        name = operation_name(sent.client, *sent.command)
+        return Request(name, call(self._process, server, body))
+
+    async def send_together(self, batch: list[Sent], random: Random) -> list[Request]:
+        requests = []
+        async with self.cluster.one_step(self.system.server, random.choice([*GAPS.values()])):
+            for sent in batch:
+                requests.append(await self.send(sent))
+                await asyncio.sleep(DELIVERY_TIME)
+        return requests
+
+    @action(4, always=True)
+    async def proceed(self, random: Random) -> None:
+        """Send the first clerk's next request, so that one clerk has a long history."""
+        await self.run(self.draw(random, self.clients[0]))
+
+    @action(6, always=True)
+    async def resend(self, random: Random) -> None:
+        """Send duplicates of an earlier request of any type."""
+        if earlier := [*self.outcomes]:
+            sent = random.choice(earlier[-random.choice((2, 5, len(earlier))) :])
+            await self._deliver(sent, random.choices((1, 2, 12), (20, 5, 1))[0])
+            if random.random() < 0.5:
+                await self.run(self.new("c5", ("get", sent.command[1])))
+
+    @action(2)
+    async def duplicate(self, random: Random) -> None:
+        """Send a new request together with its duplicates, one of which must get a result."""
+        sent, copies = self.draw(random, random.choice(self.clients)), random.randint(2, 3)
+        self.log(f"{sent}, and {copies} copies arrive together")
+        self.outcomes[sent] = self.model.execute(sent.command)
+        requests = await self.send_together([sent] * copies, random)
+        answered = [each for each in requests if is_result(await _optional_outcome(each))]
+        for request in answered or requests:
+            await request.expect(self.outcomes[sent], within=self.reply_limit)
+
+    @action(3)
+    async def cancel(self, random: Random) -> None:
+        """Let a clerk's next request overtake that of a canceled write."""
+        client = random.choice((self.clients[0], random.choice(self.clients)))
+        self._numbers[client] += random.choice((0, 1, 3))  # canceled calls whose requests were lost
+        sent = self.new(client, self.model.write(random, self.keys[0], "canceled"))
+        self._delayed.append(sent)
+        self._numbers[client] += random.choice((0, 0, 0, 8, 254, 2_000))
+        self.log(
+            f"{sent} with number {sent.number}, which is delayed; it cancels the call, and "
+            f"continues with number {self._numbers[client] + 1}"
+        )
+        await self.run(self.draw(random, client))
+        if random.random() < 0.6:
+            await self._deliver_delayed()
+
+    async def verify(self) -> None:
+        latest = {sent.client: sent for sent in self.outcomes}
+        await self._deliver_delayed()
+        for sent in latest.values():
+            if sent.command[0] != "get":
+                await self._deliver(sent)
+        await super().verify()
+
+    def check_old(self, sent: Sent, outcome: Outcome | None) -> None:
+        """Accept any reply to an old request, because no clerk waits for it."""
+
+    async def _deliver_delayed(self) -> None:
+        # The server cannot recognize an old request of a clerk from which it has had only gets.
+        writers = {sent.client for sent in self.outcomes if sent.command[0] != "get"}
+        for sent in [each for each in self._delayed if each.client in writers]:
+            self._delayed.remove(sent)
+            await self._deliver(sent)
+            await self.run(self.new("c5", ("get", sent.command[1])))
+
+    async def _deliver(self, sent: Sent, copies: int = 1) -> None:
+        """Deliver a duplicate or an old request, which must have no effect."""
+        how = "late" if sent not in self.outcomes else "again"
+        times = f", {copies} times" if copies > 1 else ""
+        name = operation_name(sent.client, *sent.command)
+        self.log(f"{name} with number {sent.number} arrives {how}{times}")
+        for _ in range(copies):
+            request = await self.send(sent)
+            if sent.number < self._numbers[sent.client]:
+                self.check_old(sent, await _optional_outcome(request))
+            elif sent.command[0] == "get":
+                allowed = dict.fromkeys((self.model.outcome(sent.command), self.outcomes[sent]))
+                self.outcomes[sent] = await request.expect(*allowed, within=self.reply_limit)
+            else:
+                await self._expect(request, sent, self.outcomes[sent], "that was its first reply")
+
+
+class OutageWalk(DuplicateWalk):
+    """A walk with long outages of the network."""
+
+    @action(3, always=True)
+    async def idle(self, random: Random) -> None:
+        """Deliver nothing for a long time."""
+        minutes = random.choice((2, 11, 30, 30))
+        self.log(f"{minutes} minutes pass")
+        self.cluster.allow(self.cluster.now + 60 * minutes + 3_600)
+        async with self.system.paused(self.system.server):  # which skips its periodic timers
+            await asyncio.sleep(60 * minutes)
+        await asyncio.sleep(DELIVERY_TIME)
+
+
+class StrangeWalk(DuplicateWalk):
+    """A walk with invalid numbers, which also checks the results of old requests."""
+
+    @action(2, always=True)
+    async def send_invalid(self, random: Random) -> None:
+        """Send requests of another clerk, whose numbers are below 1 or far ahead."""
+        number = random.choice((-2, 10**15, 10**18 + self.number))
+        for n, command in enumerate((("put", "j", ""), ("append", "j", ""), ("get", "j"))):
+            sent = Sent("c6", number + n, command)
+            self.log(f"{sent} with number {sent.number}")
+            await _optional_outcome(await self.send(sent))
+
+    def check_old(self, sent: Sent, outcome: Outcome | None) -> None:
+        first = self.outcomes.get(sent)
+        if sent.command[0] == "append" and isinstance(outcome, str) and first is not None:
+            req.OLD_RESULT.check(
+                outcome == first,
+                f"{operation_name(sent.client, *sent.command)} returned {describe(first)}, and its "
+                f"old duplicate returned {describe(outcome)}; expected the same value or OldRequest",
+            )
+
+
+async def _optional_outcome(request: Request) -> Outcome | None:
+    if await request.ends_within(_SILENCE):
+        return await request.outcome()
+    return None
+
+
+async def walk_server(store: Store, walk: type[DuplicateWalk], walks: int) -> None:
+    """Run walks on the student's server, unless time is real."""
+    if store.cluster.engine.virtual:
+        await run_walks(store.cluster, lambda number: walk(store, number), walks, steps=14)
