@@ -66,6 +66,7 @@ class ScriptedStore:
         self.requests = 0
         self.resumed = 0.0
         self._calls: list[ClerkCall] = []
+        self._calls_by_key: dict[str, list[ClerkCall]] = {}
         self._attempts: dict[tuple[str, int | None], tuple[Attempt, Fate]] = {}
         self._ids: set[tuple[str, int]] = set()
         self._table: dict[str, tuple[int, Outcome]] = {}
@@ -85,6 +86,7 @@ class ScriptedStore:
         for twin in twins:
             twin.twins.append(call)
         self._calls.append(call)
+        self._calls_by_key.setdefault(command[1], []).append(call)
         self.pending[call] = deque(fates)
         self._note_progress()
         read = tuple[str, int] if isinstance(self.model, VersionedModel) else str
@@ -118,7 +120,8 @@ class ScriptedStore:
         """Execute a command, which may be that of a client outside the test."""
         outcome = self.model.execute(command)
         for call in self.pending:
-            call.possible.append(self.model.outcome(call.command))
+            if call.command[1] == command[1]:
+                call.possible.append(self.model.outcome(call.command))
         return outcome
 
     def report(self, breach: Breach, predicate: str, call: ClerkCall | None = None) -> None:
@@ -153,7 +156,8 @@ class ScriptedStore:
             self._crowded = self.cluster.now
 
     def _equal_calls(self, process: str, command: Command) -> list[ClerkCall]:
-        return [c for c in self._calls if c.command == command and c.clerk.member.id == process]
+        calls = self._calls_by_key.get(str(command[1]), ())  # a wrong clerk may send any key
+        return [c for c in calls if c.command == command and c.clerk.member.id == process]
 
     # ---- the clerk's end of the network ----------------------------------------------------------
 
