@@ -44,10 +44,14 @@ class ScriptedAttempts:
         self._store = store
         self._script = script
         self._lost_replies: set[int | None] = set()
+        self._is_put = False
 
     def __call__(self, message: Message, random: Random) -> Sequence[float]:
         if message.in_reply_to is not None:
             return rules.LOST if message.in_reply_to in self._lost_replies else rules.PASS
+        self._is_put |= message.type == "put"
+        if self._is_put and message.type == "get":  # a put may read its key between attempts
+            return rules.PASS
         number = len(self.so_far)
         attempt = self._script[number] if number < len(self._script) else Attempt.REPLIED
         self.so_far.append(attempt)

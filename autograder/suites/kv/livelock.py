@@ -16,28 +16,30 @@ class LivelockMonitor:
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._sent: dict[tuple[str, int | None], tuple[int, int]] = {}  # the time and the operation
-        self._replies: dict[tuple[int, int], int] = {}
+        # Each request's time, operation and type.
+        self._sent: dict[tuple[str, int | None], tuple[int, int, str]] = {}
+        self._replies: dict[tuple[int, str, int], int] = {}
 
     def __call__(self, event: Event) -> None:
         if (message := event.message) is None:
             return
         if event.kind == "send" and message.operation is not None:
-            self._sent[message.src, message.msg_id] = event.now, message.operation
-        elif sent := event.kind == "deliver" and self._sent.get(
-            (message.dest, message.in_reply_to)
-        ):
+            self._sent[message.src, message.msg_id] = event.now, message.operation, message.type
+        elif event.kind == "deliver" and (message.dest, message.in_reply_to) in self._sent:
+            sent, index, type = self._sent[message.dest, message.in_reply_to]
             is_refusal = message.type == "error" and message.body.get("code") == UNAVAILABLE
-            if event.now - sent[0] < _PROMPT and not is_refusal:
-                self._count(sent[1])
+            if event.now - sent < _PROMPT and not is_refusal:
+                self._count(index, type)
 
-    def _count(self, index: int) -> None:
+    def _count(self, index: int, type: str) -> None:
         history = self._cluster.history
-        key = index, len(history)
+        key = index, type, len(history)
         count = self._replies[key] = self._replies.get(key, 0) + 1
         if count % _LIMIT or not 0 <= index < len(history) or history[index].returned is not None:
             return
         stuck = history[index]
+        if type != stuck.name:  # a put may read its key between attempts
+            return
         # A task that this operation has started may send the requests of concurrent ones too.
         ends = (each.returned for each in history if each.node == stuck.node)
         if count >= _LIMIT + sum(end is None or end > stuck.invoked for end in ends):

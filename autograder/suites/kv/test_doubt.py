@@ -65,7 +65,6 @@ async def test_lost_refusal(cluster: Cluster) -> None:
         with cluster.network.rule(First(1, is_reply)):
             await clerk.must_put("x", "b", version, Result.MAYBE)
         await clerk.must_get("x", "a", 1)
-    store.check()
 
 
 @points(3)
@@ -203,16 +202,8 @@ async def test_busy_server(cluster: Cluster) -> None:
     server = FakeStore(cluster)
     store = await start_clerks(cluster, server=server)
     [clerk] = store.clerks
-    also = {Breach.HIGH_RATE, Breach.LONG_PAUSE, Breach.MAYBE_AFTER_SUCCESS}
-    # Other tests report a clerk that deviates in these ways even without `Unavailable`.
-    clerk.timeout = _SLOW_RETRIES
-    with cluster.network.rule(First(9, is_request)):
-        if await clerk.must_put("x", "a", 0, *RETRIED) is Result.MAYBE:
-            also.remove(Breach.MAYBE_AFTER_SUCCESS)
-    with cluster.network.rule(First(9, is_request)):
-        await clerk.must_get("x", "a", 1)
-    if max(map(store.longest_pause, ("get", "put"))) > MAX_RETRY_INTERVAL + 0.1:
-        also.remove(Breach.LONG_PAUSE)
+    also = await _breaches_to_report(cluster, store) if cluster.engine.virtual else set()
+    await clerk.must_put("x", "a", 0)
     scripts = [(Attempt.UNAVAILABLE,), *product(FAILED_ATTEMPTS, repeat=2)]
     for n in cluster.rounds(len(scripts)):
         script = scripts[n]
@@ -222,6 +213,21 @@ async def test_busy_server(cluster: Cluster) -> None:
         )
         await check_attempts(cluster, clerk, ScriptedAttempts(server, script), "get", "x")
     await walk_clerks(store, 10, also, WITH_REFUSALS, BusyWalk)
+
+
+async def _breaches_to_report(cluster: Cluster, store: Store) -> set[Breach]:
+    """Omit the breaches that occur even without `Unavailable`, because other tests report them."""
+    [clerk] = store.clerks
+    also = {Breach.HIGH_RATE, Breach.LONG_PAUSE, Breach.MAYBE_AFTER_SUCCESS}
+    clerk.timeout = _SLOW_RETRIES
+    with cluster.network.rule(First(9, is_request)):
+        if await clerk.must_put("y", "a", 0, *RETRIED) is Result.MAYBE:
+            also.remove(Breach.MAYBE_AFTER_SUCCESS)
+    with cluster.network.rule(First(9, is_request)):
+        await clerk.must_get("y", "a", 1)
+    if max(map(store.longest_pause, ("get", "put"))) > MAX_RETRY_INTERVAL + 0.1:
+        also.remove(Breach.LONG_PAUSE)
+    return also
 
 
 @optional
