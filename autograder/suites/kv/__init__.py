@@ -24,6 +24,7 @@ LONG = (
     "test_nonsense",
     "test_one_request_is_enough",
     "test_overtaken_put",
+    "test_pace",
     "test_paused_server",
     "test_server_hears_and_is_not_heard",
     "test_server_is_heard_and_does_not_hear",
