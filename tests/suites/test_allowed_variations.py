@@ -16,6 +16,7 @@ from autograder.suites.gossip.outages import OUTAGE, extend_message_limit
 from autograder.suites.kv import test_losses as kv_losses
 from autograder.suites.lease import test_leases
 from autograder.suites.lock import test_holders
+from autograder.suites.replicated import test_clerk as replicated_clerk
 from autograder.suites.replicated import test_once, test_snapshots, test_submit
 from autograder.suites.shards import test_mover, test_movers
 from autograder.suites.twopc import test_clerk as twopc_clerk
@@ -281,6 +282,15 @@ def test_an_rsm_may_depend_on_the_format_of_the_stores_commands(tmp_path: Path) 
     )
     files = {"replicated/rsm.py": rsm, "replicated/server.py": solution("replicated/server.py")}
     assert_passes(test_snapshots.test_snapshot_is_the_whole_store, tmp_path, files)
+
+
+def test_a_timeout_of_one_second_suffices_for_far_servers(tmp_path: Path) -> None:
+    clerk = replaced(
+        solution("replicated/clerk.py"),
+        ("FIRST_TIMEOUT = 0.2", "FIRST_TIMEOUT = 1.0"),
+        ("doubts.append(error)", "raise"),
+    )
+    assert_passes(replicated_clerk.test_far_servers, tmp_path, {"replicated/clerk.py": clerk})
 
 
 def test_a_canceled_write_may_never_reach_the_leader(tmp_path: Path) -> None:
