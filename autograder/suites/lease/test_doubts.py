@@ -17,6 +17,7 @@ from autograder.suites.support.fake_store import (
     unreliable,
 )
 from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_pauses
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, points, rules, within
 
@@ -25,6 +26,7 @@ MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
 
 @points(5)
 @enforces(1, 4)
+@needs_virtual_time
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     """The lease has one holder at a time, over hundreds of holds, even if every put raises `Maybe`."""
     holders = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=4)
@@ -40,6 +42,7 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
 
 @points(5)
 @enforces(1, 4)
+@needs_virtual_time
 async def test_unreliable_store(cluster: Cluster) -> None:
     """At most one client holds the lease, despite `Maybe`, delays, expiries and canceled acquires."""
     holders = await start(cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=4)

@@ -24,6 +24,7 @@ from autograder.suites.support.fake_store import (
     no_faults,
 )
 from autograder.suites.support.lock_walks import sweep_cancellations
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, First, Message, cases, enforces, points, rules, within
 
@@ -143,6 +144,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(1, 7)
+@needs_virtual_time
 async def test_acquire_given_up(cluster: Cluster) -> None:
     """Neither a canceled `acquire` nor a later call on its object frees a lease that a client holds."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
@@ -151,6 +153,7 @@ async def test_acquire_given_up(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(2)
+@needs_virtual_time
 async def test_long_lease(cluster: Cluster) -> None:
     """A client that has waited for minutes acquires the lease within five seconds of its end."""
     # so that both clients see the lease as free

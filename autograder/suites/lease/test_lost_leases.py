@@ -10,6 +10,7 @@ from autograder.suites.lease.walk import lease_walks
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
 from autograder.suites.support.fake_store import Policy, ReplyMode, ThrottlingStore
 from autograder.suites.support.lock_walks import sweep_pauses
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.testing import Cluster, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store
@@ -135,6 +136,7 @@ def delay_applied_puts(seconds: float) -> Policy:
 
 @points(2)
 @enforces(3)
+@needs_virtual_time
 async def test_still_after_the_put(cluster: Cluster) -> None:
     """A client that stalls at any message neither blocks the next holder nor takes its token."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)

@@ -7,17 +7,15 @@ import asyncio
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
 from autograder.suites.lock.walk import lock_walks
-from autograder.suites.support.fake_store import (
-    ThrottlingStore,
-    all_late,
-    always_maybe,
-)
+from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe
 from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.scripts import script
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, optional, points, rules, within
 
 LONG_HOLD = 30.0  # seconds
+LATENCY = 0.03  # seconds per reply during the long hold
 POLLS = 1_200  # enough for a slowly growing pause between polls to reach 5 s
 POLLING_TIME = 22.0  # seconds; long enough for many programs to poll a thousand times
 HOUR = 3_000.0  # seconds; close to an hour
@@ -27,9 +25,10 @@ REPLIES = 30  # round trips to a distant store that one acquire or release may t
 
 @points(4)
 @enforces(1, 2)
+@needs_virtual_time
 async def test_long_hold(cluster: Cluster) -> None:
     """A lock stays with its holder whichever client is paused, and is free for all once it is released."""
-    store = ThrottlingStore(cluster, all_late(0.03))
+    store = ThrottlingStore(cluster, all_late(LATENCY))
     sections = await start(cluster, store, clients=3, processes=3)
     one, two, three = sections.clients
     await sections.must_enter(one, "a")
@@ -39,9 +38,9 @@ async def test_long_hold(cluster: Cluster) -> None:
     entering = await sections.must_wait(two, "a", LONG_HOLD)
     with req.KEEPS_POLLING.checking(at_fault=two.id):
         while len(store.requests) < POLLS and cluster.now < HOUR:
-            store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
+            store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT, LATENCY)
             await sections.still_waits(two, "a", entering, PROGRESS_LIMIT)
-        store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
+        store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT, LATENCY)
     await cluster.resume(one.member)
     await cluster.pause(two.member)
     await sections.leave(one, "a")
@@ -58,6 +57,7 @@ async def test_long_hold(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(4)
+@needs_virtual_time
 async def test_killed_holder(cluster: Cluster) -> None:
     """No client acquires a lock whose holder has discarded it or crashed, because it may only be slow."""
     cluster.same_pids = True
@@ -90,6 +90,7 @@ async def test_killed_after_the_release(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 5)
+@needs_virtual_time
 async def test_far_away_from_the_store(cluster: Cluster) -> None:
     """Even if messages take ten seconds, a lock has one holder at a time, and `release` frees it."""
     store = ThrottlingStore(cluster)
@@ -114,6 +115,7 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
 
 @points(2)
 @enforces(1, 5)
+@needs_virtual_time
 async def test_wait_given_up(cluster: Cluster) -> None:
     """Neither a canceled `acquire` nor a later call on its object frees a lock that a client holds."""
     store = ThrottlingStore(cluster)
@@ -147,6 +149,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(5)
+@needs_virtual_time
 async def test_release_twice(cluster: Cluster) -> None:
     """A second `release` has no effect, whatever the other clients do and however late messages are."""
     store = ThrottlingStore(cluster)
@@ -169,6 +172,7 @@ async def test_release_twice(cluster: Cluster) -> None:
 
 @optional
 @enforces(5)
+@needs_virtual_time
 async def test_release_given_up(cluster: Cluster) -> None:
     """Repeating a canceled `release` never frees the lock of the next holder."""
     store = ThrottlingStore(cluster)

@@ -21,6 +21,7 @@ from autograder.suites.support.fake_store import (
     all_late,
     no_faults,
 )
+from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.requests import OK
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, First, enforces, points
@@ -50,6 +51,7 @@ async def test_pace(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(6)
+@needs_virtual_time
 async def test_waiting_costs_little(cluster: Cluster) -> None:
     """A client that waits for a lock sends the store at most 200 requests in any second."""
     store = FakeStore(cluster, lambda asked: ReplyMode(maybe=asked.error != OK))

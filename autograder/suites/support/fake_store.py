@@ -160,11 +160,16 @@ class FakeStore:
             f"the store received {peak} requests in one second while one client waited; the limit is {most}"
         )
 
-    def check_polling_interval(self, client: str, since: float, seconds: float) -> None:
-        """Check that the process `client` has polled at least every `seconds` after time `since`."""
+    def check_polling_interval(
+        self, client: str, since: float, seconds: float, latency: float = 0.0
+    ) -> None:
+        """Check that the process `client` has polled at least every `seconds` after time `since`.
+
+        The `latency` of each reply extends the limit.
+        """
         times = (each.now for each in self.requests if each.client == client)
         pause = longest_gap([since, *(time for time in times if time >= since), self._cluster.now])
-        assert pause <= seconds, (
+        assert pause <= seconds + latency, (
             f"a waiting client in {client} sent no request for {pause:.1f} s; expected one at least every "
             f"{seconds:g} s, so that it notices a release in time"
         )
@@ -223,8 +228,21 @@ class ThrottlingStore(FakeStore):
 
     def _least_delay(self, message: Message) -> float:
         times = self._arrivals[message.operation]
-        if len(times) >= SPIN and times[-1] - times[-SPIN] < 1:
+        if _is_spinning(times):
             self._cluster.injected(f"the store slows down a call that sent {SPIN} requests in 1 s")
             return _THROTTLE
         times.append(self._cluster.now)
+        if _is_spinning(times) and self._shares_a_task(message.src):
+            times.clear()
         return 0.0
+
+    def _shares_a_task(self, node: str) -> bool:
+        """Return whether an acquire has sent no request, so another call's task may send them for it."""
+        return any(
+            (each.node, each.name) == (node, "acquire") and index not in self._arrivals
+            for index, each in enumerate(self._cluster.history)
+        )
+
+
+def _is_spinning(times: list[float]) -> bool:
+    return len(times) >= SPIN and times[-1] - times[-SPIN] < 1

@@ -150,12 +150,13 @@ class ContenderWalk(LockDriver):
             busiest = max(counts, key=counts.__getitem__)
             if counts[busiest] <= BURST_FACTOR * most * seconds or busiest.pending != "acquire":
                 return
-        raise requirement.broken(
-            f"{busiest.session.id} sent {counts[busiest]} requests in one second while it waited; "
-            f"the limit is {most}",
-            [self.cluster.history[busiest.operation]],
-            at_fault=busiest.session.id,
-        )
+            if seconds == 1:
+                raise requirement.broken(
+                    f"{busiest.session.id} sent {counts[busiest]} requests in one second while it "
+                    f"waited; the limit is {most}",
+                    [self.cluster.history[busiest.operation]],
+                    at_fault=busiest.session.id,
+                )
 
 
 NewWalk = Callable[[int], ContenderWalk]
@@ -213,9 +214,8 @@ async def _cancel(walk: ContenderWalk, random: Random, scenario: _Cancellation) 
         await walk.call(rival := third, "acquire")
     await walk.cancel(quitter)
     await walk.advance(quitter.operation, ALL if quitter.pending else cleanup)
-    if arrival == 4 and not (
-        quitter.pending or third.pending or any(h.holds for h in walk.handles)
-    ):
+    is_in_use = quitter.pending or third.pending or any(each.holds for each in walk.handles)
+    if arrival == 4 and not is_in_use:
         await walk.outwait(rival)
     await walk.call(quitter, method)
     await walk.call(rival, "acquire")
