@@ -40,8 +40,8 @@ class MessageValidator:
         per_operation = max(PER_OPERATION, PER_NODE_PAIR * nodes * nodes)
         self.limit = min(MAX_MESSAGES, self.limit + int(per_operation * operations))
 
-    def validate(self, message: Message) -> str | None:
-        """Return a description of the rule that a message violates, or None."""
+    def count(self, message: Message) -> str | None:
+        """Count a node's message, and return a description of the limit that it exceeds, or None."""
         if message.src not in self._cluster.members:
             return None
         self._sent += 1
@@ -56,6 +56,14 @@ class MessageValidator:
                 f"sent a message beyond the limit of {self.limit:,} for all nodes in this run; "
                 "expected no message storm (nodes resending the same data endlessly)"
             )
+        return None
+
+    def validate(self, message: Message) -> str | None:
+        """Return a description of the rule that a message violates, or None."""
+        if message.src not in self._cluster.members:
+            return None
+        if problem := self.count(message):
+            return problem
         if asked := self._names.asked.get(message.dest):
             problem = self._to_client(message, asked())
             if problem is None or not self._foreign:

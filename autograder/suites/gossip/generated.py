@@ -56,6 +56,9 @@ async def _run(cluster: Cluster, program: str, nodes: int, walks: int, backlog: 
         run.validator.allow(4 * _STEPS, nodes)
         return (NetworkWalk if nodes > 1 else CrashWalk)(contract, number)
 
+    if not cluster.engine.virtual:  # all scenarios would exceed a run's limit on real time
+        await run_walks(cluster, new_walk, 1, _STEPS)
+        return
     await run_walks(cluster, new_walk, walks, _STEPS)
     for point in pause_points(cluster, _PAUSE_POINTS if nodes > 1 else 0):
         random = seeds.stream(cluster.seed, "pause", point.number)

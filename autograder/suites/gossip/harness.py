@@ -6,8 +6,10 @@ from collections.abc import Sequence
 from typing import Any
 
 from autograder.maelstrom import driver
+from autograder.maelstrom.latency import is_client
 from autograder.maelstrom.nemesis import Fault
-from autograder.maelstrom.workload import Workload
+from autograder.maelstrom.validation import MessageValidator
+from autograder.maelstrom.workload import ClientNames, Workload
 from autograder.suites.gossip.availability import program_of
 from autograder.suites.gossip.broadcast_contract import BroadcastContract
 from autograder.suites.gossip.contract import Contract
@@ -24,8 +26,9 @@ from autograder.suites.gossip.transaction_contract import (
     UncommittedContract,
 )
 from autograder.suites.support.final_checks import verify_at_end
-from autograder.testing import Cluster, Load, Member, Run
+from autograder.testing import Cluster, Event, Load, Member, Run
 
+_SPARE_OPERATIONS = 300  # so that a script allows as much periodic gossip as a workload does
 _CONTRACTS: dict[str, type[Contract]] = {
     "unique_ids": IdContract,
     **dict.fromkeys(("broadcast", "broadcast_fast", "broadcast_few"), BroadcastContract),
@@ -49,8 +52,24 @@ def _add_final_check(cluster: Cluster) -> None:
         verify_at_end(cluster, contract_of(cluster).verify)
 
 
+def _limit_messages(cluster: Cluster) -> None:
+    """Apply the lab's message limit to a script. Lost messages are free, because nodes must retry them."""
+    validator = MessageValidator(cluster, ClientNames())
+    validator.allow(_SPARE_OPERATIONS, nodes=2)
+
+    def raise_limit(event: Event) -> None:
+        if event.kind == "drop":
+            validator.limit += 1
+        elif event.kind == "send" and is_client(event.node):
+            validator.allow(1, nodes=2)
+
+    cluster.network.validate = validator.count
+    cluster.trace.watchers.append(raise_limit)
+
+
 async def start_pair(cluster: Cluster, program: str) -> list[Member]:
     """Start n1 and n2, without services."""
+    _limit_messages(cluster)
     nodes = [await cluster.start(program, name, ("n1", "n2")) for name in ("n1", "n2")]
     _add_final_check(cluster)
     return nodes
