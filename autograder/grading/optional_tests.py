@@ -3,7 +3,7 @@
 They run last, so that they use no time that a graded test needs. One that does not pass is reported
 to pytest as skipped, which leaves the exit code alone, and gets its own section and count in the
 terminal. It fails like any other test if the course gives it points. So does a test on the student's
-own layers, which runs only on request.
+own layers, which runs only on request, and a test with `@fails_pytest`.
 """
 
 from __future__ import annotations
@@ -13,7 +13,12 @@ from typing import NoReturn
 
 import pytest
 
-from autograder.cluster.runner.decorators import ON_OWN_LAYERS, WITHOUT_FALLBACK, is_optional
+from autograder.cluster.runner.decorators import (
+    ON_OWN_LAYERS,
+    WITHOUT_FALLBACK,
+    can_fail_pytest,
+    is_optional,
+)
 from autograder.cluster.runner.runs import Outcome
 from autograder.grading.options import lab_options
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
@@ -31,7 +36,7 @@ def fail(item: pytest.Item, verdict: TestVerdict, report: str) -> NoReturn:
     __tracebackhide__ = True  # `--pdb` stops in the caller, which has the failed run
     if (
         not verdict.optional
-        or (_is_on_own_layers(item) and verdict.is_attempted)
+        or (_fails_session(item) and verdict.is_attempted)
         or item.name in lab_options(item.config).counted
     ):
         pytest.fail(report, pytrace=False)
@@ -130,3 +135,8 @@ def _is_optional(item: pytest.Item) -> bool:
 
 def _is_on_own_layers(item: pytest.Item) -> bool:
     return _is_optional(item) and item.name.endswith(ON_OWN_LAYERS)
+
+
+def _fails_session(item: pytest.Item) -> bool:
+    is_marked = isinstance(item, pytest.Function) and can_fail_pytest(item.function)
+    return is_marked or _is_on_own_layers(item)

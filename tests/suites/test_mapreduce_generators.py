@@ -11,10 +11,13 @@ import pytest
 
 from autograder.suites.mapreduce import generated
 from autograder.suites.mapreduce.apps.pairs import Traced
+from autograder.testing import suite_of
 from autograder.verdict import Verdict
-from tests.mutants.mutants import SOLUTIONS, Edit
+from tests.helpers import run_on
+from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
 from tests.suites.test_mapreduce_diagnosis import COORDINATOR, WORKER, run
 
+MAP_CALL = "self._app.map(task.file, contents)"
 MAP_STATE = "self._maps[request.number].state ="
 
 
@@ -48,3 +51,49 @@ def test_a_loop_costs_few_events(
     outcome = run(tmp_path, edit, test)
     assert outcome.verdict is verdict
     assert len(outcome.trace.events) < events
+
+
+EXIT_MEANS_WAIT = [
+    Edit(COORDINATOR, "return Exit()", "return Wait()"),
+    Edit(COORDINATOR, "else Wait()", "else Exit()"),
+    Edit(WORKER, "), Exit):", "), Wait):"),
+    Edit(WORKER, "case Wait():", "case Exit():"),
+]
+NEVER_NOTIFIED = EXIT_MEANS_WAIT[1:]
+MAP_TASK_MEANS_WAIT = [
+    Edit(COORDINATOR, "else Wait()", "else MapTask(0, '', 0)"),
+    Edit(
+        WORKER,
+        "case MapTask():",
+        """case MapTask(n_reduce=0):
+                (self._folder / f".log-{self._name}").write_text("idle")
+                await asyncio.sleep(POLL)
+            case MapTask():""",
+    ),
+]
+
+
+@pytest.mark.parametrize(
+    ("edits", "test"),
+    [
+        (EXIT_MEANS_WAIT, "everybody_ends_when_messages_are_lost"),
+        (NEVER_NOTIFIED, "everybody_ends"),
+        (MAP_TASK_MEANS_WAIT, "task_is_kept_for_ten_seconds"),
+    ],
+)
+def test_a_provided_message_may_have_another_meaning(edits, test, tmp_path) -> None:
+    mutant = Mutant("mapreduce", "edited", Recipe("", [test], edits))
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("mapreduce")[f"test_{test}"], host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+@pytest.mark.parametrize(
+    ("edit", "test"),
+    [
+        (Edit(WORKER, MAP_CALL, f"sorted({MAP_CALL})"), "values_stand_in_the_order_of_the_inputs"),
+        (Edit(COORDINATOR, "sleep(0.1)", "sleep(1000)"), "everything_at_once"),
+    ],
+)
+def test_a_deviation_is_left_to_its_own_test(edit: Edit, test: str, tmp_path: Path) -> None:
+    assert run(tmp_path, edit, test).verdict is Verdict.PASS

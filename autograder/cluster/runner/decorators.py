@@ -1,4 +1,4 @@
-"""Decorators for suite tests: `@points`, `@optional`, `@enforces` and `@fallback`."""
+"""Decorators for suite tests, such as `@points`, `@optional`, `@enforces` and `@fallback`."""
 
 from __future__ import annotations
 
@@ -44,6 +44,17 @@ def optional(test: TestT) -> TestT:
 def is_optional(test: Callable[..., Any]) -> bool:
     """Return whether a test has `@optional`."""
     return bool(getattr(test, "optional", False))
+
+
+def fails_pytest(test: TestT) -> TestT:
+    """Mark an `@optional` test whose failure, such as lost data, fails pytest but changes no grade."""
+    vars(test).update(fails_pytest=True)
+    return test
+
+
+def can_fail_pytest(test: Callable[..., Any]) -> bool:
+    """Return whether a test has `@fails_pytest`."""
+    return bool(getattr(test, "fails_pytest", False))
 
 
 def original_name(name: str) -> str:

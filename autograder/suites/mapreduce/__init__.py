@@ -4,7 +4,8 @@ Start with `job.py`: every test creates a `Job`, starts its nodes, injects fault
 output. The applications in `apps/` run inside the student's workers.
 
 Several tests follow their scripted job with generated ones. `generated.py` varies the data, `sweeps.py`
-the moment of a single fault, and `walks.py` whole sequences of faults. Every job ends with `Job.close`.
+the moment of a single fault, `takeovers.py` the history of a reassigned task, and `walks.py` whole
+sequences of faults. Every job ends with `Job.close`.
 """
 
 MODULES = (
@@ -47,11 +48,14 @@ LONG = (
     "test_paused_worker",
     "test_reduces_run_in_parallel",
     "test_reduces_wait_for_all_maps",
+    "test_repeated_input",
+    "test_restarted_worker",
     "test_second_worker_has_ten_seconds_too",
     "test_slow_worker_finishes_late",
     "test_task_is_kept_for_ten_seconds",
     "test_task_is_reassigned_after_ten_seconds",
     "test_tasks_that_take_longer",
+    "test_values_keep_their_emitted_order",
     "test_values_stand_in_the_order_of_the_inputs",
     "test_word_search",
     "test_worker_gives_up_without_coordinator",

@@ -74,6 +74,23 @@ def bulky(random: Random) -> Inputs:
     return [first, (middle[0], [(key, random.randbytes(45).hex()) for key in keys]), last]
 
 
+def oversized(random: Random) -> Inputs:
+    """Generate an input with thousands of keys, and with multibyte strings that exceed usual buffers."""
+    [(name, pairs)] = plain(1, 2000)(random)
+    text = "long \xe9\u4e2d\U0001f600."
+    return [(name, [*pairs, (text * 16_000, "key"), ("k0", text * 120_000), ("k0", "last")])]
+
+
+def uniform(inputs: Callable[[Random], Inputs]) -> Callable[[Random], Inputs]:
+    """Make a key's values equal within each input, where the handout does not specify their order."""
+
+    def equalize(pairs: list[Pair]) -> list[Pair]:
+        values = dict(pairs)
+        return [(key, values[key]) for key, _ in pairs]
+
+    return lambda random: [(name, equalize(pairs)) for name, pairs in inputs(random)]
+
+
 def oddly_named(random: Random) -> Inputs:
     """Generate inputs whose names resemble each other, temporary files or the files of a job."""
     names = ["a/part", "b/part", "part.txt", "part.csv", "a/../b/up", " a, b", "-", "7", "n" * 120]
@@ -115,7 +132,8 @@ async def run_generated_jobs(
 
 async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) -> Job:
     inputs = shape.inputs(seeds.stream(cluster.seed, "inputs", *cluster.trace.labels))
-    files = {name: json.dumps(pairs, separators=(",\n", ":")) for name, pairs in inputs}
+    encode = json.JSONEncoder(ensure_ascii=False, separators=(",\n", ":")).encode
+    files = {name: encode(pairs) for name, pairs in inputs}
     job = Job(cluster, files, shape.n_reduce, folder=f"{shape.folder}{len(cluster.members)}")
     job.inputs, app = [name for name, _ in inputs], Traced(**settings)
     job.pairs = [list(app.map(name, files[name])) for name in job.inputs]

@@ -13,9 +13,10 @@ from autograder.suites.mapreduce.diagnosis.evidence import (
     exit_time,
     file_changes,
 )
+from autograder.suites.mapreduce.diagnosis.protocol import REPORTS
 from autograder.suites.mapreduce.faults import WRITING
 from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Event, Requirement, Violation
+from autograder.testing import Event, Member, Requirement, Violation
 
 _REMOVING = ("os.remove", "os.rename")
 # Times in seconds.
@@ -106,22 +107,31 @@ class Invariants:
         return last
 
 
-def check_exit_is_obeyed(run: Evidence) -> None:
-    """Raise `AssertionError` if a worker of a completed job kept running after a prompt `Exit`.
+def check_exit_is_obeyed(run: Evidence, worker: Member) -> None:
+    """Raise `AssertionError` if a worker kept running although all its requests got `Exit`.
 
-    A coordinator need not notify its workers, so only the provided messages can show that it did.
+    A coordinator need not notify its workers, and students may give a message another meaning. `Exit`
+    therefore counts as a notification only if it replaced `Wait` once the output was complete.
     """
-    asked = {(s.worker, s.message.msg_id): s.now for s in run.steps if s.sends("get_task")}
-    for step in (step for step in run.steps if step.delivers("exit")):
-        if step.now - asked[step.worker, step.message.in_reply_to] < _PROMPT_REPLY:
-            delay = min(exit_time(run.job.worker(step.worker)), run.job.cluster.now) - step.now
-            req.OBEYS_EXIT.check(
-                delay <= _EXIT_LIMIT,
-                f"{step.worker} received Exit at {step.now:.3f} s, and kept running for {delay:.1f} s",
-                at_fault=step.worker,
-                files=req.WORKER_FILES,
-                moment=round(step.now * 1e6),
-            )
+    listing = run.snapshots.listings.get((run.coordinator, "exit"), set())
+    is_final = all(f"mr-out-{y}" in listing for y in range(run.n_reduce))
+    steps = [step for step in run.steps if step.worker == worker.id]
+    exits = {step.message.in_reply_to: step.now for step in steps if step.delivers("exit")}
+    if not (exits and is_final and any(step.sends("wait") for step in run.steps)):
+        return
+    first = min(exits.values())
+    requests = (
+        s for s in steps if s.sends("get_task", *REPORTS) and 0 <= s.now - first < _EXIT_LIMIT
+    )
+    if all(request.message.msg_id in exits for request in requests):
+        delay = min(exit_time(worker), run.job.cluster.now) - first
+        req.OBEYS_EXIT.check(
+            delay <= _EXIT_LIMIT,
+            f"{worker.id} received Exit at {first:.3f} s, and kept running for {delay:.1f} s",
+            at_fault=worker.id,
+            files=req.WORKER_FILES,
+            moment=round(first * 1e6),
+        )
 
 
 def _removal(change: FileChange) -> str:

@@ -1,7 +1,8 @@
 """Early detection of jobs that exchange messages without making progress.
 
 A round trip takes under a millisecond, so such a job would run for about 100,000 rounds before its
-deadline. Only the types of the provided messages are recognized.
+deadline. The provided messages only raise the suspicion, because students may give them another meaning.
+A failure also needs evidence from the files or from the calls of `map` and `reduce`.
 """
 
 from __future__ import annotations
@@ -9,9 +10,12 @@ from __future__ import annotations
 import math
 from collections import Counter, defaultdict, deque
 from collections.abc import Callable
+from glob import glob
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, Task, read_step
+from autograder.suites.mapreduce.diagnosis.evidence import file_changes
+from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, fields_of, read_step
+from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.workers import Workers
 from autograder.testing import Event, Member, Message
 
@@ -20,6 +24,7 @@ _REPEATS = 20  # that make a livelock
 _BURST_TIME = 0.05  # for that many polls by a worker that does not sleep
 _SLOWNESS = 0.1  # per step, for a worker that polls without sleeping
 _REACTION = 1.0  # for a coordinator to notice that the job is complete
+_RETRY_TIME = 60.0  # for a worker to stop waiting for a lost message
 _STALL = 22.0  # rule 5 allows 15, but a timeout that is merely long should fail only a few tests
 
 
@@ -31,7 +36,8 @@ class LivelockWatcher:
         self._unreported = set(range(n_reduce))
         self._job, self._is_complete = job, is_complete
         self._polls: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_REPEATS))
-        self._runs = Counter[tuple[str, Task]]()
+        self._runs = Counter[tuple[str, str, int]]()  # by worker, assignment and number of files
+        self._lost_at: dict[str, float] = {}  # the latest loss of a message from or to each node
         self._has_worked: set[str] = set()  # since their latest assignment
         self._requests: dict[str, int | None] = {}  # the ID of each worker's open GetTask
         self._slowed: list[Member] = []
@@ -39,15 +45,18 @@ class LivelockWatcher:
 
     def __call__(self, event: Event) -> None:
         message = event.message
-        if event.kind == "drop" or message is None or message.type not in ("get_task", "wait"):
+        is_poll = message is not None and event.kind != "drop" and _is_poll(message)
+        if not is_poll:
             self._waiting_since.clear()
-        if event.kind == "drop" or (message and message.type in ASSIGNMENTS):
-            while (
-                self._slowed
-            ):  # so that the slowdown counts toward none of the handout's deadlines
-                self._job.cluster.slow(self._slowed.pop(), 0)
+        # The slowdown must count toward none of the handout's deadlines.
+        while self._slowed and message and not is_poll:
+            self._job.cluster.slow(self._slowed.pop(), 0)
         if event.kind == "file":
-            self._has_worked.add(event.node)
+            [change] = file_changes([event])
+            if change.is_final or change.operation in RENAMING:
+                self._has_worked.add(event.node)
+        elif event.kind == "drop" and message:
+            self._lost_at |= dict.fromkeys((message.src, message.dest), event.now / 1e6)
         elif event.kind == "send" and message and message.type == "get_task":
             self._requests[event.node] = message.msg_id
         elif event.kind == "deliver" and message:
@@ -60,11 +69,14 @@ class LivelockWatcher:
             return  # a worker ignores late and duplicated replies
         del self._requests[event.node]
         worker = self._job.worker(event.node)
+        if worker is self._job.coordinator:
+            return
         if message.type in ASSIGNMENTS:
             self._check_repetition(worker, event)
-        elif message.type in ("wait", "exit") and not worker.paused:
+        elif _is_poll(message) and not worker.paused:
             self._throttle(worker)
-            self._check_stall(worker)
+            if message.type == "wait":
+                self._check_stall(worker)
 
     def _throttle(self, worker: Member) -> None:
         """Slow down a worker that polls without sleeping, which the handout allows."""
@@ -78,8 +90,9 @@ class LivelockWatcher:
         if worker.id not in self._has_worked or (step := read_step(event)) is None:
             return
         self._has_worked.remove(worker.id)
-        self._runs[worker.id, step.task] += 1
-        if self._runs[worker.id, step.task] > _REPEATS:
+        files = len(glob("mr-*", root_dir=self._job.folder))
+        self._runs[run := (worker.id, str(step.fields), files)] += 1
+        if self._runs[run] > _REPEATS:
             sentence = f"{worker.id} ran {step.task} {_REPEATS} times, and received it again"
             involved = worker.id, self._job.coordinator.id
             self._job.cluster.engine.fail(req.RUNS_ONCE.broken(sentence, involved=involved))
@@ -87,10 +100,10 @@ class LivelockWatcher:
     def _check_stall(self, worker: Member) -> None:
         job, now = self._job, self._job.cluster.now
         since = self._waiting_since.setdefault(worker.id, now)
-        if now > since + _REACTION and not self._unreported:
+        if now > since + _REACTION and not self._unreported and self._is_complete():
             self.undismissed.add(worker.id)
             job.cluster.notify()
-        if now < since + _STALL:
+        if now < max(since + _STALL, self._lost_at.get(worker.id, -math.inf) + _RETRY_TIME):
             return
         self._waiting_since.clear()
         calls = (c for c in job.runs() if c.end < math.inf or job.worker(c.node).running)
@@ -102,3 +115,9 @@ class LivelockWatcher:
                 "although the job was incomplete and no task was running"
             )
             job.cluster.engine.fail(req.PROGRESSES.broken(sentence, involved=(job.coordinator.id,)))
+
+
+def _is_poll(message: Message) -> bool:
+    """Return whether a message is a request for a task, or a reply that cannot contain one."""
+    is_empty_reply = message.type in ("wait", "exit") and not fields_of(message)
+    return is_empty_reply or message.type == "get_task"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from autograder.checkers.labels import counted
 from autograder.suites.mapreduce.diagnosis.protocol import REPORTS, describe, fields_of
@@ -12,7 +12,11 @@ from autograder.suites.support.final_checks import heal
 from autograder.suites.support.scripts import log_step
 from autograder.testing import Cluster, Member, Message
 
-_JOB_TIME = 3600.0  # seconds; more than all of a job's waits together
+ANIMALS = ("ant", "bee", "cat", "cod", "dog", "eel", "elk", "fox", "hen", "owl", "ram", "yak")
+# Times in seconds.
+OVERDUE = 10.5  # a replacement that joined earlier would only poll
+HANDOVER = 5.0  # for an idle worker to receive an overdue task
+_JOB_TIME = 3600.0  # more than all of a job's waits together
 _EXIT_GRACE = 4 * END_LIMIT  # an exit that is merely late costs points only in `test_end.py`
 
 
@@ -27,7 +31,18 @@ async def start_job(cluster: Cluster, files: Mapping[str, str], n_reduce: int) -
     return job
 
 
-async def join(job: Job, note: str = "", **naps: float) -> Member:
+async def start_small_job(cluster: Cluster, n_map: int, n_reduce: int) -> Job:
+    """Start a word count of `ANIMALS`, without any workers."""
+    files = {f"book-{n}.txt": " ".join(ANIMALS[n:]) for n in range(n_map)}
+    return await start_job(cluster, files, n_reduce)
+
+
+def virtual_rounds(cluster: Cluster, number: int) -> Iterable[int]:
+    """Return rounds that are skipped in real time, where they would take minutes."""
+    return cluster.rounds(number if cluster.engine.virtual else 0)
+
+
+async def join(job: Job, note: str = "", /, **naps: float) -> Member:
     """Start a worker, and add that step to the script."""
     log_step(job.cluster, f"{job.next_worker_id()} joins{note}")
     return await job.add_worker(**naps)

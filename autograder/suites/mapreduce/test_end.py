@@ -5,13 +5,16 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce import sweeps
+from autograder.suites.mapreduce import sweeps, takeovers
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.invariants import check_exit_is_obeyed
 from autograder.suites.mapreduce.job import END_LIMIT, Job
-from autograder.suites.mapreduce.recovery import join, start_job
+from autograder.suites.mapreduce.recovery import join, start_job, virtual_rounds
+from autograder.suites.mapreduce.walks import ShutdownWalk
+from autograder.suites.support.final_checks import heal
 from autograder.suites.support.marks import needs_crash_points
 from autograder.suites.support.scripts import log_step, script
+from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, points
 
 JOIN_INTERVAL = 4.0  # seconds between workers that join a completed job
@@ -69,7 +72,23 @@ async def test_everybody_ends(cluster: Cluster) -> None:
         await job.add_worker()
         await asyncio.sleep(JOIN_INTERVAL)
     await job.wait_for_all_exits()
-    check_exit_is_obeyed(job.evidence())
+    for _ in virtual_rounds(cluster, 1):
+        with script(cluster):
+            await _notify_last_worker(cluster)
+
+
+async def _notify_last_worker(cluster: Cluster) -> None:
+    """Check that a notified worker exits, even while its coordinator waits for another worker."""
+    job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
+    worker = await join(job, "; its reduce takes 1 s", reduce=1)
+    await job.begun("reduce")
+    idle = await join(job)
+    await asyncio.sleep(0.3)
+    log_step(cluster, f"{idle.id} is killed")
+    await cluster.crash(idle)
+    await job.done()
+    await job.wait_until(job.is_settled, END_LIMIT)
+    check_exit_is_obeyed(job.evidence(), worker)
 
 
 @points(2)
@@ -89,7 +108,8 @@ async def test_everybody_ends_when_some_were_absent(cluster: Cluster) -> None:
     await cluster.resume(paused)
     await job.wait_for_worker_exits(since=max(cluster.now, 26))
     await sweeps.pause_worker_until_the_end(cluster)
-    for _ in cluster.rounds(int(cluster.engine.virtual)):
+    await takeovers.race_with_backup(cluster)
+    for _ in virtual_rounds(cluster, 1):
         with script(cluster):
             await _outlast_stragglers(cluster)
 
@@ -99,10 +119,20 @@ async def _outlast_stragglers(cluster: Cluster) -> None:
     job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
     log_step(cluster, f"no worker runs for {_LONG_TIME:g} s")
     await asyncio.sleep(_LONG_TIME)
-    for number in range(1, _STRAGGLERS + 1):
-        await join(job, f"; its reduce takes {_LONG_TIME:g} s", reduce=_LONG_TIME)
-        await job.begun("reduce", number)
-        await asyncio.sleep(10)
+    note = f"; its reduce takes {_LONG_TIME:g} s"
+    await join(job, note, reduce=_LONG_TIME)
+    await job.begun("reduce")
+    idle = await join(job, note, reduce=_LONG_TIME)
+    for number in range(2, _STRAGGLERS + 1):
+        await asyncio.sleep(1.5)
+        log_step(cluster, f"{idle.id} is isolated from {cluster.now:.1f} s until the next attempt")
+        with cluster.network.isolate(idle.id):
+            await asyncio.sleep(8.5)
+            await join(job, note, reduce=_LONG_TIME)
+            await job.begun("reduce", number)
+    if idle.running:
+        log_step(cluster, f"{idle.id} is killed")
+        await cluster.crash(idle)
     await job.done(within=_LONG_TIME)
     job.invariants.check_nobody_left()
     await job.wait_for_coordinator_exit()
@@ -112,7 +142,7 @@ async def _outlast_stragglers(cluster: Cluster) -> None:
 @points(1)
 @enforces(6, 7)
 async def test_everybody_ends_when_messages_are_lost(cluster: Cluster) -> None:
-    """All processes exit even if the coordinator's messages are lost for 2 s after the last output."""
+    """All processes exit even if messages are lost during the job, or for 2 s after the last output."""
     job = Job(cluster, texts(cluster, 2))
     await job.start(3, map=0.5)
     await asyncio.sleep(0.3)
@@ -121,7 +151,9 @@ async def test_everybody_ends_when_messages_are_lost(cluster: Cluster) -> None:
     await job.done()
     await job.add_worker()  # the coordinator has never seen this one
     await job.wait_for_all_exits()
-    check_exit_is_obeyed(job.evidence())
+    if cluster.engine.virtual:
+        await heal(cluster)
+        await run_walks(cluster, lambda _: ShutdownWalk(cluster), walks=2, steps=16)
 
 
 @points(2)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from autograder.cluster.runner.decorators import fails_pytest
 from autograder.suites.mapreduce import generated
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.generated import PER_TASK, Shape, run_generated_jobs
@@ -17,7 +18,7 @@ from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.mapreduce.workers import APPS, make_app
 from autograder.suites.support.marks import needs_processes
-from autograder.testing import Cluster, enforces, points
+from autograder.testing import Cluster, enforces, optional, points
 
 MANY_INPUTS = 300
 LONG_VALUE = "x" * 70_000
@@ -28,13 +29,17 @@ _CONTENTS = {
     "one input and one reduce task": Shape(generated.plain(1, 9), 1),
     "similar keys in one reduce task": Shape(generated.lookalikes, 1),
     "12 inputs and 12 reduce tasks": Shape(generated.plain(12, 40), 12, workers=2),
+    "a value of a million characters": Shape(generated.oversized, 1),
 }
 _PARTITIONS = {"103 reduce tasks": Shape(generated.plain(1, 400), 103)}
 _ORDERS = {
-    "inputs of different sizes": Shape(generated.plain(6, 4), 2, workers=2),
-    "`files` lists an input three times": Shape(generated.repeated, 2),
-    "an input with 12,000 pairs": Shape(generated.bulky, 1),
+    "140 inputs of different sizes": Shape(
+        generated.uniform(generated.plain(140, 2)), 1, workers=2
+    ),
+    "an input with 12,000 pairs": Shape(generated.uniform(generated.bulky), 1),
 }
+_EMITTED = {"an input with several values per key": Shape(generated.plain(1, 40), 1)}
+_REPEATED = {"`files` lists an input three times": Shape(generated.repeated, 2)}
 _NAMES = {"unusual names": Shape(generated.oddly_named, 2, folder="my [mr-job] v1.")}
 
 
@@ -72,6 +77,21 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
         cluster.slow(worker, 0.2)
     await job.finish(expected_pairs_output(pair for pairs in inputs for pair in pairs))
     await run_generated_jobs(cluster, _ORDERS, ordered=True)
+
+
+@optional
+@enforces(1)
+async def test_values_keep_their_emitted_order(cluster: Cluster) -> None:
+    """The values from one input reach `reduce` in the order in which `map` emitted them."""
+    await run_generated_jobs(cluster, _EMITTED, ordered=True)
+
+
+@optional
+@fails_pytest
+@enforces(1)
+async def test_repeated_input(cluster: Cluster) -> None:
+    """An input that `files` lists several times is mapped once per entry, as in `sequential.py`."""
+    await run_generated_jobs(cluster, _REPEATED)
 
 
 @points(2)

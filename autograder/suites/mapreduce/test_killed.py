@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.mapreduce import sweeps
-from autograder.suites.mapreduce.faults import RENAMING, WRITING, tear_outputs
-from autograder.suites.mapreduce.inputs import texts
+from autograder.suites.mapreduce import sweeps, takeovers
+from autograder.suites.mapreduce.faults import CHANGING, RENAMING, WRITING, tear_outputs
+from autograder.suites.mapreduce.inputs import expected_pairs_output, texts, to_json
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.workers import make_app
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import DIE, Cluster, enforces, points, tear
+from autograder.testing import DIE, Cluster, cases, enforces, optional, points, tear
 
 
 @points(2)
@@ -87,6 +88,7 @@ async def test_killed_before_renaming(cluster: Cluster) -> None:
     await job.finish()
     for fault in (DIE, sweeps.TORN_AFTER_A_LINE):
         await sweeps.interrupt_file_operations(cluster, fault)
+    await takeovers.rerun_after_later_tasks(cluster)
 
 
 @points(2)
@@ -114,3 +116,21 @@ async def test_killed_while_idle(cluster: Cluster) -> None:
     await asyncio.sleep(1)
     await cluster.crash(job.idle())
     await job.finish()
+
+
+@optional
+@enforces(3, 5)
+@needs_crash_points
+async def test_restarted_worker(cluster: Cluster) -> None:
+    """A worker that restarts under the same node ID is not misled by its own unfinished files."""
+    pairs = [(f"k{n}", cluster.random.randbytes(100).hex()) for n in range(1500)]
+    app = make_app("pairs.py:Pairs", sort=True)
+    for nth in cases(cluster, {f"killed at file operation {n}": n for n in (2, 4)}):
+        job = Job(cluster, {"pairs": to_json(pairs)}, 1, app, folder=f"job{nth}")
+        job.pairs = [pairs]
+        await job.start(1)
+        await job.kill(job.workers[0], CHANGING, nth)
+        await asyncio.sleep(10)
+        await cluster.restart(job.workers[0])
+        await job.finish(expected_pairs_output(pairs))
+        await job.close()

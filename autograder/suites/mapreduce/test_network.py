@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.suites.mapreduce import sweeps
+from autograder.suites.mapreduce import sweeps, takeovers
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.support.marks import needs_crash_points
@@ -57,7 +57,7 @@ async def test_many_losses(cluster: Cluster) -> None:
 @points(1)
 @enforces(6, 7)
 async def test_long_silence(cluster: Cluster) -> None:
-    """The job completes although the coordinator is cut off for 7 s, or paused for 13 s at any point."""
+    """The job completes although a node is cut off, or the coordinator is paused for 13 s at any point."""
     job = Job(cluster, texts(cluster, 4))
     with cluster.network.isolate("coordinator"):
         await job.start(1, map=0.5)
@@ -67,6 +67,7 @@ async def test_long_silence(cluster: Cluster) -> None:
         await asyncio.sleep(OUTAGE)
     await job.finish()
     await sweeps.pause_coordinator(cluster)
+    await takeovers.isolate_at_messages(cluster)
 
 
 @points(2)

@@ -6,7 +6,7 @@ import asyncio
 from itertools import count
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce import sweeps
+from autograder.suites.mapreduce import sweeps, takeovers
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
@@ -81,6 +81,7 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
     await job.begun_again(second, within=second.begin + REASSIGN_LIMIT - cluster.now)
     await job.finish()
     await sweeps.kill_all_reducers(cluster)
+    await takeovers.reassign_after_history(cluster)
 
 
 @points(4)
@@ -117,6 +118,7 @@ async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
         await asyncio.sleep(0.002)  # until both requests have arrived
     await job.finish()
     check_no_repeats(job.runs("map"), although="it took only 9.5 s")
+    await takeovers.reassign_after_lost_replies(cluster)
 
 
 @points(3)

@@ -23,7 +23,7 @@ EXIT_GRACE = 120.0  # seconds; an exit that is merely late costs points only in 
 async def test_workers_crash(cluster: Cluster) -> None:
     """Jobs complete, and tasks are reassigned on time, although workers are slow and killed at random."""
     if cluster.engine.virtual:
-        await run_walks(cluster, lambda _: ScheduleWalk(cluster), walks=7, steps=14)
+        await run_walks(cluster, lambda _: ScheduleWalk(cluster), walks=4, steps=14)
         return
     # The walks would take many minutes in real time.
     job = Job(cluster, few_words(cluster))
@@ -57,4 +57,4 @@ async def test_everything_at_once(cluster: Cluster) -> None:
     if cluster.engine.virtual:
         await heal(cluster)
         await job.close()
-        await run_walks(cluster, lambda _: FaultWalk(cluster), walks=2, steps=16)
+        await run_walks(cluster, lambda _: FaultWalk(cluster), walks=1, steps=16)

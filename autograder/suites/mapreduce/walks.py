@@ -31,6 +31,7 @@ class _JobWalk(Walk):
 
     job: Job
     speeds: tuple[float, ...]  # the possible seconds per call
+    requires_exits = True
 
     async def start(self, random: Random) -> None:
         words, n_map = random.sample(WORDS, _KEYS), random.randint(1, 4)
@@ -82,7 +83,10 @@ class _JobWalk(Walk):
         work = (len(job.inputs) + _KEYS) * max(self.speeds)  # if one slow worker does everything
         self.log(f"from {self.cluster.now:.1f} s on, the job runs without new faults")
         await recover(job, 60 + work + _PER_TASK * (len(job.inputs) + job.n_reduce))
-        await shut_down(job, busy=work)
+        if self.requires_exits:
+            await shut_down(job, busy=work)
+        else:
+            await job.wait_until(lambda: not self._busy(), work)
         await job.close()
 
 
@@ -96,8 +100,8 @@ class ScheduleWalk(_JobWalk):
         check_schedule(self.job)
 
 
-class FaultWalk(_JobWalk):
-    """A walk with every fault that the handout allows."""
+class ShutdownWalk(_JobWalk):
+    """A walk with crashes, pauses and network faults, after which every node must exit."""
 
     speeds = (0.3, 0.3, 1, 3, 12)
 
@@ -110,14 +114,6 @@ class FaultWalk(_JobWalk):
         """Kill a worker, which may be idle or about to report."""
         if worker := self._choose_worker(random):
             await self._kill(worker, random)
-
-    @action()
-    async def tear_file(self, random: Random) -> None:
-        """Arrange for a worker to be killed in the middle of a write."""
-        if worker := self._choose_worker(random):
-            nth, size = random.randint(1, 3), random.randint(1, 5)
-            self.log(f"{worker.id} will be killed at byte {size} of file {nth}, counting from now")
-            self.cluster.on_file(AtFileOperation(worker, WRITING, nth, tear(size)))
 
     @action(1.5)
     async def pause_or_resume(self, random: Random) -> None:
@@ -164,3 +160,17 @@ class FaultWalk(_JobWalk):
         if self.job.missing():
             requests = old_requests(self.job)
             await duplicate(self.job, random.sample(requests, min(4, len(requests))))
+
+
+class FaultWalk(ShutdownWalk):
+    """A walk with every fault that the handout allows, which leaves late exits to other tests."""
+
+    requires_exits = False
+
+    @action()
+    async def tear_file(self, random: Random) -> None:
+        """Arrange for a worker to be killed in the middle of a write."""
+        if worker := self._choose_worker(random):
+            nth, size = random.randint(1, 3), random.randint(1, 5)
+            self.log(f"{worker.id} will be killed at byte {size} of file {nth}, counting from now")
+            self.cluster.on_file(AtFileOperation(worker, WRITING, nth, tear(size)))
