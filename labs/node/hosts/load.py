@@ -78,7 +78,7 @@ def _find_sources(path: str) -> FileFinder:
     This is a `sys.path_hooks` entry. It raises `ImportError` outside the `register`ed directories.
     """
     for root, finder in _roots.items():
-        if path.startswith(root):
+        if path.startswith(root) and not path.endswith(".py"):  # `runpy` asks about files too
             return finder(path, (SourceOnlyLoader, [".py"]))
     raise ImportError
 
