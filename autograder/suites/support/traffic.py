@@ -7,8 +7,7 @@ from collections import Counter
 from collections.abc import Callable
 from contextlib import suppress
 
-from autograder.cluster.trace import Event
-from autograder.testing import Cluster, Message
+from autograder.testing import Cluster, Event, Message
 
 HOP = 0.001  # seconds in which the recipient of a message reacts, unless it sleeps
 

@@ -181,7 +181,7 @@ def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> No
     assert error["traceback"] == ["ChecksInterrupted: the checks were interrupted."]
     assert boards[0] == "lock: starting"
     tests = len(suite_of("lock"))
-    optional = "0 of 2 optional tests passed"
+    optional = f"0 of {len(suite_of('lock', optional=True)) - tests} optional tests passed"
     assert boards[1] == f"lock: 0 of {tests} tests passed, 0 of 100 points; {optional}; running"
     assert boards[-1].splitlines()[0].endswith("interrupted")
     assert boards[-1].count("FAIL") < tests
