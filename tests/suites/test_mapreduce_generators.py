@@ -1,6 +1,7 @@
 """Generated MapReduce jobs agree with `sequential.py`, and jobs without progress end early."""
 
 import json
+import shutil
 import sys
 from pathlib import Path
 from random import Random
@@ -23,9 +24,12 @@ MAP_STATE = "self._maps[request.number].state ="
 
 @pytest.mark.parametrize("generate", [generated.repeated, generated.lookalikes])
 def test_the_model_agrees_with_the_sequential_program(generate, tmp_path, monkeypatch) -> None:
-    library = SimpleNamespace(**run_path(str(SOLUTIONS / "mapreduce/app.py")))
+    # After an inline run, the import hook for `SOLUTIONS` makes `run_path` fail on the originals.
+    library = SimpleNamespace(**run_path(shutil.copy(SOLUTIONS / "mapreduce/app.py", tmp_path)))
     monkeypatch.setitem(sys.modules, "mapreduce.app", library)
-    sequential = run_path(str(SOLUTIONS / "mapreduce/sequential.py"))["sequential"]
+    sequential = run_path(shutil.copy(SOLUTIONS / "mapreduce/sequential.py", tmp_path))[
+        "sequential"
+    ]
     inputs, app = generate(Random(0)), Traced(sort=False, named=True)
     for name, pairs in inputs:
         (tmp_path / name).write_text(json.dumps(pairs), encoding="utf-8")
