@@ -11,6 +11,7 @@ from autograder.catalog import LABS, REPOSITORY
 from autograder.cluster.runner.runs import Test
 from autograder.suites.exactly_once import test_losses as once_losses
 from autograder.suites.exactly_once import test_memory as once_memory
+from autograder.suites.exactly_once import test_sessions as once_sessions
 from autograder.suites.gossip import test_log, test_unique_ids
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit
 from autograder.suites.kv import test_losses as kv_losses
@@ -109,6 +110,34 @@ def root(tmp_path: Path) -> Path:
 )
 def test_slow_clerks_and_a_locking_server_pass(test: Test, root: Path) -> None:
     outcome = run_on(root, test)
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+def test_clerk_may_free_a_reply_with_a_get(tmp_path: Path) -> None:
+    edit = "return reply.old", 'await self.get("")\n        return reply.old'
+    files = {"exactly_once/clerk.py": replaced(solution("exactly_once/clerk.py"), edit)}
+    outcome = run_on(write_root(tmp_path, files), once_losses.test_two_hundred_losses)
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+FINISHES_CANCELED_CALL = """
+class Clerk(Clerk):
+    unfinished = None
+
+    async def _call(self, request):
+        if self.unfinished:
+            await super()._call(self.unfinished)
+        self.unfinished = request
+        reply = await super()._call(request)
+        self.unfinished = None
+        return reply
+"""
+
+
+def test_clerk_may_finish_a_canceled_call_first(tmp_path: Path) -> None:
+    files = {"exactly_once/clerk.py": solution("exactly_once/clerk.py") + FINISHES_CANCELED_CALL}
+    seed = 178052507809264  # cancels two equal calls in a row
+    outcome = run_on(write_root(tmp_path, files), once_sessions.test_given_up, seed)
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 

@@ -11,8 +11,10 @@ MODULES = (
 
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
+    "test_any_text",
     "test_clerks_of_two_processes",
     "test_copies_after_a_thousand_clerks",
+    "test_many_keys",
     "test_memory_of_gets",
     "test_memory_of_large_appends",
     "test_memory_of_large_puts",

@@ -15,6 +15,7 @@ from autograder.suites.support.clerk_walk import (
     LOST_REPLY,
     LOST_REQUEST,
     ClerkWalk,
+    ExtremeWalk,
     run_clerk_walks,
 )
 from autograder.suites.support.store_models import AppendModel
@@ -24,6 +25,7 @@ from autograder.testing import Cluster, Event, Requirement
 
 CLERK = "exactly_once/clerk.py:Clerk"
 _SERVER = "server"
+_CROWD = 140  # clerks in one process
 _MAX_REPLIES = 500  # prompt ones to one operation, after which its clerk is in a livelock
 _REQUIREMENTS = {
     Breach.OVERDUE: req.RETRY_INTERVAL,
@@ -62,15 +64,17 @@ async def walk_clerks(
     walks: int,
     also: Mapping[Breach, Requirement] | None = None,
     cancels: bool = False,
+    extreme: bool = False,
 ) -> None:
-    """Start three clerks and run walks on them, unless time is real. `also` adds harmless breaches."""
+    """Start clerks and run walks on them, unless time is real. `also` adds harmless breaches."""
     if cluster.engine.virtual:
         requirements = {**_REQUIREMENTS, **(also or {})}
         contract = ClerkContract(
             requirements, AppendModel, deduplicates=True, refusal=None, cancels=cancels
         )
-        clerks = await cluster.clients(3, CANCELABLE, 1, clerk=CLERK, server=_SERVER)
-        await run_clerk_walks(cluster, contract, clerks, [_SERVER], walks, walk=_RepeatingWalk)
+        walk, number = (ExtremeWalk, _CROWD) if extreme else (_RepeatingWalk, 3)
+        clerks = await cluster.clients(number, CANCELABLE, 1, clerk=CLERK, server=_SERVER)
+        await run_clerk_walks(cluster, contract, clerks, [_SERVER], walks, walk=walk)
 
 
 def check_one_id_per_write(cluster: Cluster) -> None:
@@ -126,6 +130,8 @@ def _first_requests(cluster: Cluster) -> Iterator[tuple[Operation, Call]]:
     for call in Wire(cluster, _SERVER).calls:
         sent[id(call.operation)].append(call)
     for operation in cluster.history:
+        if operation.error is not None:  # perhaps canceled while it finished an earlier, equal call
+            continue
         calls = sent[id(operation)]
         if len({call.body for call in calls}) == 1 and is_pending(operation, calls[0].sent):
             body = calls[0].body

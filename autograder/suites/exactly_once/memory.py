@@ -4,12 +4,17 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
+from functools import partial
+from random import Random
 
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import Clerk, Store
+from autograder.suites.exactly_once.server_walks import DuplicateWalk, walk_server
+from autograder.suites.support.memory_walk import LeakMonitor, long_string
 from autograder.testing import Requirement
 
 _BURST = 500  # clerks whose requests arrive together
+_LONG_KEY = long_string("key")
 
 
 @asynccontextmanager
@@ -52,3 +57,42 @@ def batches(clerks: list[Clerk], size: int = _BURST) -> Iterator[list[Clerk]]:
     """Split the clerks into batches of at most `size`."""
     for first in range(0, len(clerks), size):
         yield clerks[first : first + size]
+
+
+class _MemoryWalk(DuplicateWalk):
+    """A walk with long strings, none of which the server needs in the end."""
+
+    def __init__(self, system: Store, number: int, monitor: LeakMonitor) -> None:
+        super().__init__(system, number)
+        self._monitor = monitor
+
+    async def start(self, random: Random) -> None:
+        await super().start(random)
+        self._id = "{walk:_>24}/{clerk:_>5}"  # 30 characters, as the handout promises
+        self.values = "", "a", long_string(f"a{self.number}")
+        await self.run(self.new("c6", ("append", self.keys[0], long_string(f"b{self.number}"))))
+
+    async def verify(self) -> None:
+        random, key, new_key = Random(self.number), self.keys[0], f"new{self.number}"
+        for client in self.clients[1:]:
+            await self.run(self.new(client, ("append", key, ".")))
+        for each in [*self.model.contents]:
+            await self.run(self.new("c7", ("put", each, "")))
+        endings = (
+            *(("get", each) for each in (key, new_key, _LONG_KEY)),
+            *(("put", each, "") for each in (key, _LONG_KEY)),
+            *(("append", each, "") for each in (key, new_key)),
+        )
+        for client, last in {sent.client: sent for sent in self.outcomes}.items():
+            if last.command[0] == "append" and self.outcomes[last]:  # the server may keep the reply
+                await self.run(self.new(client, random.choice(endings)))
+                if random.random() < 0.5:
+                    await self._deliver(last)
+        await self._monitor.check()
+
+
+async def walk_memory(store: Store, walks: int) -> None:
+    """Run walks that detect a key, value or reply that is kept too long. The server must be `TIDY`."""
+    store.cluster.count_rounds()  # a leak adds up over the walks
+    monitor = LeakMonitor(partial(_idle_memory, store), req.BOUNDED_MEMORY)
+    await walk_server(store, partial(_MemoryWalk, monitor=monitor), walks, steps=4)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from random import Random
 
 from autograder.suites.exactly_once import requirements as req
@@ -60,6 +61,29 @@ class DuplicateWalk(ServerWalk):
                 await asyncio.sleep(DELIVERY_TIME)
         return requests
 
+    def draw(self, random: Random, client: str, key: str | None = None) -> Sent:
+        """Favor requests that change nothing, for which a server might skip its table."""
+        if key is not None or random.random() < 0.65:
+            return super().draw(random, client, key)
+        key = random.choice((self.keys[0], f"new{self.number}.{len(self.outcomes)}"))
+        value = self.model.outcome(("get", key))
+        return self.new(
+            client, random.choice((("get", key), ("put", key, value), ("append", key, "")))
+        )
+
+    @action(3)
+    async def retry_after_writes(self, random: Random) -> None:
+        """Let others write a key between a request, often a new clerk's first, and its retry."""
+        client = random.choice((self.clients[0], f"c{100 + len(self.outcomes)}"))
+        await self.run(sent := self.draw(random, client))
+        key = sent.command[1]
+        for other in self.clients[1 : random.randint(2, 3)]:
+            await self.run(
+                self.new(other, self.model.write(random, key, random.choice(self.values)))
+            )
+        await self._deliver(sent)
+        await self.run(self.new("c5", ("get", key)))
+
     @action(4, always=True)
     async def proceed(self, random: Random) -> None:
         """Send the first clerk's next request, so that one clerk has a long history."""
@@ -85,7 +109,7 @@ class DuplicateWalk(ServerWalk):
         for request in answered or requests:
             await request.expect(self.outcomes[sent], within=self.reply_limit)
 
-    @action(3)
+    @action(4, always=True)
     async def cancel(self, random: Random) -> None:
         """Let a clerk's next request overtake that of a canceled write."""
         client = random.choice((self.clients[0], random.choice(self.clients)))
@@ -138,12 +162,18 @@ class DuplicateWalk(ServerWalk):
 
 
 class OutageWalk(DuplicateWalk):
-    """A walk with long outages of the network."""
+    """A walk with long outages. A clerk retries through any outage, so its entry must never expire."""
 
     @action(3, always=True)
     async def idle(self, random: Random) -> None:
         """Deliver nothing for a long time."""
-        minutes = random.choice((2, 11, 30, 30))
+        await self._wait(random.choice((2, 11, 30, 30)))
+
+    async def verify(self) -> None:
+        await self._wait(30 * self.number)
+        await super().verify()
+
+    async def _wait(self, minutes: int) -> None:
         self.log(f"{minutes} minutes pass")
         self.cluster.allow(self.cluster.now + 60 * minutes + 3_600)
         async with self.system.paused(self.system.server):  # which skips its periodic timers
@@ -179,7 +209,9 @@ async def _optional_outcome(request: Request) -> Outcome | None:
     return None
 
 
-async def walk_server(store: Store, walk: type[DuplicateWalk], walks: int) -> None:
+async def walk_server(
+    store: Store, walk: Callable[[Store, int], DuplicateWalk], walks: int, steps: int = 14
+) -> None:
     """Run walks on the student's server, unless time is real."""
     if store.cluster.engine.virtual:
-        await run_walks(store.cluster, lambda number: walk(store, number), walks, steps=14)
+        await run_walks(store.cluster, lambda number: walk(store, number), walks, steps)

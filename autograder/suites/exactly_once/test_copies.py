@@ -66,7 +66,7 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
         await asyncio.sleep(2)
     await append
     await other.must_get("k", "defg")
-    await walk_server(store, DuplicateWalk, walks=26)
+    await walk_server(store, DuplicateWalk, walks=22)
 
 
 @points(4)

@@ -11,6 +11,7 @@ from autograder.suites.exactly_once.harness import Clerk, run_concurrently, star
 from autograder.suites.support.appends import unique
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.rates import longest_gap, send_times
 from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, enforces, points
 
@@ -93,11 +94,12 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     await one.must_get("k", "a", VERY_MANY * LOSS_LIMIT)
     store.lose_requests(1)
     await one.must_get("k", "a", LOSS_LIMIT)
-    pause = max(map(store.longest_pause, ("append", "put", "get")))
+    types = "append", "put", "get"  # together, because a write may also send a get
+    pause = longest_gap(sorted(time for type in types for time in send_times(cluster, type)))
     req.RETRY_INTERVAL.check(
         pause < LOSS_LIMIT, f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
     )
-    await walk_clerks(cluster, 12, {Breach.LONG_PAUSE: req.RETRY_INTERVAL})
+    await walk_clerks(cluster, 8, {Breach.LONG_PAUSE: req.RETRY_INTERVAL}, extreme=True)
 
 
 @points(3)

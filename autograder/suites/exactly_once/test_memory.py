@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import TIDY, start_server
-from autograder.suites.exactly_once.memory import batches, limit_growth
+from autograder.suites.exactly_once.memory import batches, limit_growth, walk_memory
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
@@ -65,7 +65,7 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
 @enforces(6)
 @needs_processes
 async def test_memory_of_large_appends(cluster: Cluster) -> None:
-    """A 10 MiB reply is kept only until its clerk's next request arrives, whatever its type and number."""
+    """The server keeps no large request, and a large reply only until any next request of its clerk."""
     store = await start_server(cluster, 3, step=3, program=TIDY)
     one, other, third = store.clerks
     async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES, emptied="k"):
@@ -75,6 +75,7 @@ async def test_memory_of_large_appends(cluster: Cluster) -> None:
         await other.get("j")
         await third.must_append("k", ".", old=f"{LARGE}.")
         await third.put("k", "")
+    await walk_memory(store, 24)
 
 
 @points(3)

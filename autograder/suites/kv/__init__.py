@@ -21,6 +21,7 @@ LONG = (
     "test_killed_clients",
     "test_large_values",
     "test_memory_of_many_clients",
+    "test_memory_of_missing_keys",
     "test_nonsense",
     "test_one_request_is_enough",
     "test_overtaken_put",
@@ -28,5 +29,6 @@ LONG = (
     "test_paused_server",
     "test_server_hears_and_is_not_heard",
     "test_server_is_heard_and_does_not_hear",
+    "test_silent_server_is_not_hammered",
     "test_two_hundred_losses",
 )

@@ -6,14 +6,16 @@ import asyncio
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
-from autograder.suites.kv.walks import CrowdedWalk, walk_clerks
+from autograder.suites.kv.walks import walk_clerks
 from autograder.suites.support.clerk_contract import Breach
+from autograder.suites.support.clerk_walk import ExtremeWalk
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
 from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
 
 MANY = 200
 VERY_MANY = 1_100  # enough retries to exceed the recursion limit or overflow a doubling timeout
+_WARM_UP = 30  # operations after which an adaptive timeout is short
 SLACK = 0.1  # seconds that a clerk may need to send a retry, in addition to the retry interval
 
 
@@ -96,7 +98,7 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
             f"a clerk waited {pause:.1f} s between two {name} requests; "
             f"the limit is {MAX_RETRY_INTERVAL:g} s",
         )
-    await walk_clerks(store, 10, {Breach.LONG_PAUSE}, walk=CrowdedWalk)
+    await walk_clerks(store, 8, {Breach.LONG_PAUSE}, walk=ExtremeWalk)
 
 
 @points(2)
@@ -106,7 +108,9 @@ async def test_silent_server_is_not_hammered(cluster: Cluster) -> None:
     store = await start_clerks(cluster, clerks=2)
     getter, putter = store.clerks
     await putter.must_put("x", "a", 0)
-    await getter.must_get("x", "a", 1)
+    for version in range(_WARM_UP):
+        await getter.must_get("x", "a", 1)
+        await putter.must_put("z", "a", version)
     with cluster.network.isolate(getter.address):
         await putter.must_put("x", "b", 1)
     cut = cluster.network.isolate(store.endpoint.id)

@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, STALE, start, start_clerks
-from autograder.suites.kv.walks import walk_clerks
+from autograder.suites.kv.walks import PaceWalk, walk_clerks
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, enforces, points, rules, within
@@ -57,7 +57,7 @@ async def test_pace(cluster: Cluster) -> None:
         f"{2 * OPERATIONS} operations took {taken:.2f} s with no message lost; "
         f"the limit is {2 * OPERATIONS / MIN_RATE:g} s",
     )
-    begin = cluster.now
+    begin, limit = cluster.now, 0.0
     for done in range(3, MIN_RATE + 3, 3):  # a clerk that starts slowly has a second to catch up
         await _fail_three_ways(clerk, "x")
         taken, limit = cluster.now - begin, done / MIN_RATE + 0.01
@@ -122,7 +122,7 @@ async def _walk_for_pace(cluster: Cluster) -> None:
         await clerk.must_get("z", "b", 2)
     if store.requests("get", "put") == before + 2:
         also.add(Breach.EXTRA_REQUEST)
-    await walk_clerks(store, 6, also)
+    await walk_clerks(store, 4, also, walk=PaceWalk)
 
 
 async def count_operations(cluster: Cluster, operation: Callable[[int], Awaitable[object]]) -> int:

@@ -9,15 +9,15 @@ from autograder.suites.kv.harness import (
     RECOVERY_LIMIT,
     RETRIED,
     TIDY,
-    Store,
     start_clerks,
     start_server,
 )
+from autograder.suites.kv.walks import walk_memory
 from autograder.suites.support import races
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, First, enforces, is_request, points
+from autograder.testing import Cluster, First, enforces, is_request, optional, points
 
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),
@@ -36,9 +36,9 @@ DELIVERY_TIME = 0.001  # seconds until a put has reached the server
 # for uncollected garbage, such as exceptions in reference cycles.
 WARM_UP_ROUNDS = 4
 VALUE_SIZE = 1_000  # bytes
+_SHORT_SIZE = 60  # bytes
 REJECTED_PUTS = 17  # puts with an old version in each round
 MAX_GROWTH = 128_000  # bytes: 40 per client after the warm-up; correct servers need at most 46,000
-_LARGE, _LARGE_ROUNDS = "-" * 100_000, 24
 
 
 @points(3)
@@ -149,7 +149,8 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
         clerks = store.clerks[first : first + KEYS]
         async with asyncio.TaskGroup() as group:
             for n, clerk in enumerate(clerks):
-                group.create_task(clerk.must_put(f"{n}", f"{version:0{VALUE_SIZE}}", version))
+                value = clerk.id.ljust(VALUE_SIZE if n % 4 == 0 else _SHORT_SIZE, "-")
+                group.create_task(clerk.must_put(f"{n}", value, version))
         async with asyncio.TaskGroup() as group:
             for n, clerk in enumerate(clerks[:REJECTED_PUTS]):
                 value = f"{clerk.id} {'-' * VALUE_SIZE}"
@@ -160,32 +161,16 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
     req.BOUNDED_MEMORY.check(
         grown <= MAX_GROWTH,
         f"the server's memory grew by {grown / 1e3:.0f} kB while {puts:,} successful puts of "
-        f"{VALUE_SIZE:,} bytes each ({puts * VALUE_SIZE / 1e3:.0f} kB in all) overwrote the same "
+        f"{_SHORT_SIZE} or {VALUE_SIZE:,} bytes each overwrote the same "
         f"{KEYS} keys; they came from {puts:,} clients, and {rounds * REJECTED_PUTS:,} other puts "
         f"were rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
     )
-    await _check_long_strings_are_freed(store)
+    await walk_memory(store, 24)
 
 
-async def _check_long_strings_are_freed(store: Store) -> None:
-    """Detect even one old value or request for each key, which the small values above cannot show."""
-    cluster, clerk, before = store.cluster, store.clerks[0], 0
-    await clerk.must_put(_LARGE, "a", 0)
-    for n in range(WARM_UP_ROUNDS + _LARGE_ROUNDS):
-        if n == WARM_UP_ROUNDS:
-            before = cluster.memory(store.server)
-        key, value = f"large {n}", f"{n}{_LARGE}"
-        await clerk.must_put(key, value, 0)
-        await clerk.must_get(key, value, 1)
-        await clerk.must_put(key, "a", 1)
-        for version in (0, 3):
-            await clerk.must_put(key, value, version, Result.REJECTED)
-        await clerk.must_get(_LARGE, "a", 1)
-        await cluster.ask(store.server, "collect_garbage_for_the_test")
-    grown, limit = cluster.memory(store.server) - before, _LARGE_ROUNDS * len(_LARGE) // 2
-    req.BOUNDED_MEMORY.check(
-        grown <= limit,
-        f"the server's memory grew by {grown / 1e3:.0f} kB for {_LARGE_ROUNDS} new keys with the "
-        f"value 'a'; their previous values, some rejected puts and some gets had "
-        f"{len(_LARGE) / 1e3:.0f} kB each; the limit is {limit / 1e3:.0f} kB",
-    )
+@optional
+@enforces(6)
+@needs_processes
+async def test_memory_of_missing_keys(cluster: Cluster) -> None:
+    """A get or a rejected put of a missing key leaves nothing in the server's memory."""
+    await walk_memory(await start_server(cluster, clerks=CLERKS, program=TIDY), 10, misses=True)

@@ -11,7 +11,8 @@ from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import Store
 from autograder.suites.support import races
 from autograder.suites.support.clerk_contract import Breach, ClerkContract
-from autograder.suites.support.clerk_walk import LOST_REPLY, ClerkWalk, run_clerk_walks
+from autograder.suites.support.clerk_walk import LARGE, LOST_REPLY, ClerkWalk, run_clerk_walks
+from autograder.suites.support.memory_walk import LeakMonitor, long_string
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.requests import UNAVAILABLE, Request
 from autograder.suites.support.scripted_store import Fate
@@ -37,6 +38,10 @@ CONTRACT = ClerkContract(
     min_pace=200,
 )
 WITH_REFUSALS = replace(CONTRACT, refusal=UNAVAILABLE, may_raise_refusal=True)
+_LOSSY_CALLS = 4  # for each loss, if every tenth message is lost
+_LOSSY_LIMIT = _LOSSY_CALLS * 2 / 3  # seconds for these calls
+_LOSSY_ROUNDS = 25  # within which an adaptive timeout must have recovered
+_LONG_KEY = long_string("key")
 _HARMLESS = {
     Breach.WRONG_REJECTION: req.RIGHT_REJECTION,
     Breach.MAYBE_AFTER_SUCCESS: req.NO_MAYBE_AFTER_SUCCESS,
@@ -87,6 +92,32 @@ class ConcurrentWalk(ClerkWalk):
     async def write_elsewhere(self, random: Random) -> None:
         await super().write_elsewhere(random)
 
+    @action(2, always=True)
+    async def repeat_after_faults(self, random: Random) -> None:
+        """Run an operation with faults, and again after a write that changes its outcome."""
+        command = self.store.model.draw_early(random, self.keys[0], random.choice(self.values))
+        await self.store.finish(self.begin(command, self._faults(random)))
+        self._write(random, self.keys[0], random.choice(self.values))
+        await self.store.finish(self.begin(command))
+
+    @action(4, always=True)
+    async def compete(self, random: Random) -> None:
+        """Start gets of one key, or puts of one version, each while the last one awaits a reply."""
+        key, tasks = self.keys[0], list[asyncio.Task[None]]()
+        command = random.choice((("get", key), self._draw(random)))
+        for value in random.sample(self.values, random.randint(2, 3)):
+            if tasks and random.random() < (0.8 if command[0] == "get" else 0.2):
+                self._write(random, command[1], value)
+            if command[0] == "put":
+                command = *command[:2], value, command[3]
+            delay = random.choice((0.008, 0.03, 0.08))
+            late = Fate(f"a reply delayed by {delay:g} s", replies=(delay,))
+            fates = [*self._faults(random)[: random.randint(0, 2)], late]
+            is_concurrent = not all(task.done() for task in tasks)
+            tasks.append(self.begin(command, fates, is_concurrent=is_concurrent))
+            await self._await_attempts(tasks[-1], random.choice((1, len(fates))))
+        await self.store.finish(*tasks)
+
 
 class CancelingWalk(ClerkWalk):
     """A walk in which calls are often canceled."""
@@ -96,15 +127,38 @@ class CancelingWalk(ClerkWalk):
         await super().cancel(random)
 
 
-class CrowdedWalk(ClerkWalk):
-    """Walks of which the first ends with a large backlog of calls, and the second with a large put."""
+class PaceWalk(ClerkWalk):
+    """Walks that end with a slow server or a long value, after which the clerk must regain its pace."""
 
     async def verify(self) -> None:
+        random = Random(self.number)
         if self.number == 1:
-            await self.run_crowd(Random(0), size=130, losses=3)
-        elif self.number == 2:
-            await self.store.finish(self.begin(("put", "large", "-" * 2**20, 0), [LOST_REPLY]))
+            for version in (0, 1, 1):
+                await self._run_once(("put", "large", LARGE[:300_000], version))
+                self._commands.pop()  # too costly to repeat
+        elif self.number % 2 == 0:
+            for delay in (1.5, 3.0):
+                await self.run_with_slow_server(random, delay)
+            for name in ("get", "put"):
+                await self._check_lossy_pace(random, name)
         await super().verify()
+
+    async def _check_lossy_pace(self, random: Random, name: str) -> None:
+        self.log(f"{self.clerk} calls {name} in a loop, and every tenth message is lost")
+        began = self.cluster.now
+        for _ in range(_LOSSY_ROUNDS):
+            deadline = self.cluster.now + _LOSSY_LIMIT
+            for n in range(_LOSSY_CALLS):
+                put, get = self._write_and_get(random, self.keys[0], "a")
+                command, fates = get if name == "get" else put, [] if n else [LOST_REPLY]
+                await self.store.finish(self.store.start(self.clerk, command, fates))
+            if self.cluster.now <= deadline:
+                return
+        raise req.LOSSY_PACE.broken(
+            f"{self.clerk}'s {_LOSSY_ROUNDS * _LOSSY_CALLS} {name}s took "
+            f"{self.cluster.now - began:.0f} s; the limit is {_LOSSY_ROUNDS * _LOSSY_LIMIT:.0f} s",
+            at_fault=self.clerk.id,
+        )
 
 
 class BusyWalk(ClerkWalk):
@@ -115,6 +169,9 @@ class BusyWalk(ClerkWalk):
         """Refuse many attempts, between other faults."""
         fates = [self._fault(random), *self._refusals() * 12, self._fault(random)]
         await self.store.finish(self.begin(self._draw(random), fates))
+
+    async def crowd(self, random: Random) -> None:
+        """Omit this action, because `test_two_hundred_losses` reports the pauses in a crowd."""
 
     def _faults(self, random: Random) -> list[Fate]:
         fates = [self._fault(random) for _ in range(random.randint(0, 2))]
@@ -160,6 +217,61 @@ class _ServerWalk(ServerWalk):
             self.log(f"{max(self.idle_times):g} s pass")
             await self.pass_time(max(self.idle_times))
         await super().verify()
+
+
+class _MemoryWalk(_ServerWalk):
+    """A walk with new clients and long strings, none of which the server needs in the end."""
+
+    def __init__(self, store: Store, number: int, monitor: LeakMonitor, misses: bool) -> None:
+        super().__init__(store, number, exact_errors=False)
+        self.clients = [clerk.id for clerk in store.clerks[4 * number : 4 * number + 4]]
+        self.model.contents[_LONG_KEY] = "a", 1
+        self._monitor = monitor
+        self._long_key = long_string(f"missing {number}") if misses else _LONG_KEY
+
+    async def start(self, random: Random) -> None:
+        await super().start(random)
+        self.values = tuple(long_string(f"{letter}{self.number}") for letter in "ab")
+
+    @action(3, always=True)
+    async def write(self, random: Random) -> None:
+        """Put a new value up to three times, to one key or to both."""
+        value = long_string(f"c{self.number}.{len(self.outcomes)}")
+        for key in random.choices(self.keys, k=random.randint(1, 3)):
+            await self.run(
+                self.new(random.choice(self.clients), self.model.write(random, key, value))
+            )
+
+    async def verify(self) -> None:
+        random, key = Random(self.number), self.keys[0]
+        for each in dict.fromkeys(self.keys):
+            await self.run(self.new(self.clients[0], ("get", each)))
+            overwrite = self.model.write(random, each, "a" * (self.number % 2))
+            await self.run(self.new(self.clients[0], overwrite))
+        for command in (
+            ("put", key, self.values[0], 1_000 * (self.number % 2)),
+            ("put", self._long_key, self.values[1], 3),
+            ("get", self._long_key),
+        ):
+            await self.run(self.new(random.choice(self.clients), command))
+        await self._monitor.check()
+
+
+async def walk_memory(store: Store, walks: int, misses: bool = False) -> None:
+    """Run walks that detect even one old value or request for each key. The server must be `TIDY`.
+
+    Only with `misses` are missing keys long, because the handout does not forbid entries for them.
+    """
+    cluster = store.cluster
+
+    async def measure() -> int:
+        await cluster.ask(store.server, "collect_garbage_for_the_test")
+        return cluster.memory(store.server)
+
+    await store.clerks[0].must_put(_LONG_KEY, "a", 0)
+    cluster.count_rounds()  # a leak adds up over the walks
+    monitor = LeakMonitor(measure, req.BOUNDED_MEMORY)
+    await run_walks(cluster, lambda n: _MemoryWalk(store, n, monitor, misses), walks, steps=5)
 
 
 async def walk_server(store: Store, walks: int) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Sequence
 from contextlib import suppress
-from itertools import groupby
+from itertools import cycle, groupby
 from pathlib import Path
 from random import Random
 
@@ -20,10 +20,13 @@ from autograder.testing import Cluster, Session
 CANCELABLE = f"{Path(__file__).parents[1]}/support/apps/cancelable.py:Clerk"
 LOST_REQUEST = Fate("a lost request", executes=())
 LOST_REPLY = Fate("a lost reply", replies=())
+LARGE = "-" * 2**20
 _UNHURRIED = Fate("a reply after 9 ms", replies=(0.0085,))
 _DELAYS = 0.03, 0.08, 0.15, 0.3, 0.7, 1.2, 3.0  # seconds, on both sides of the usual timeouts
 _IN_FLIGHT = 0.002  # seconds for a round trip
 _CROWD = 12  # concurrent calls
+_BACKLOG = 260  # concurrent calls of one clerk
+_BACKED_OFF = 6  # losses after which a typical timeout has reached its limit
 _BURST = 10  # calls in a row
 _DAY = 86_400.0  # seconds
 
@@ -34,7 +37,7 @@ class ClerkWalk(Walk):
     def __init__(self, store: ScriptedStore, clerks: Sequence[Session], number: int) -> None:
         super().__init__(store.cluster)
         self.store, self.contract, self.clerks, self.number = store, store.contract, clerks, number
-        self.clerk = clerks[number % len(clerks)]
+        self.clerk = clerks[number % len(clerks[:3])]  # any others only join crowds
         self._new_keys = 0
         self._commands: list[Command] = []
 
@@ -178,9 +181,20 @@ class ClerkWalk(Walk):
     async def run_crowd(self, random: Random, size: int, losses: int) -> None:
         """Run concurrent operations on different keys, each of which loses its first attempts."""
         fates = [random.choice((LOST_REQUEST, LOST_REPLY))] * losses
-        self.log(f"{self.clerk} starts {size} calls at once, each with {_describe(fates)}")
+        clerks = cycle([self.clerk] if self.contract.overlaps else self.clerks)
+        who = f"{self.clerk} starts" if self.contract.overlaps else "different clerks start"
+        self.log(f"{who} {size} calls at once, each with {_describe(fates) or 'no fault'}")
         commands = [self.store.model.draw(random, f"{self.keys[0]} {n}", "a") for n in range(size)]
-        await self.store.finish(*(self.store.start(self.clerk, each, fates) for each in commands))
+        await self.store.finish(*(self.store.start(next(clerks), each, fates) for each in commands))
+
+    async def run_with_slow_server(self, random: Random, delay: float) -> None:
+        """Run a write and a get whose replies are all late, which raises an adaptive timeout."""
+        fates = [Fate(f"a reply delayed by {delay:g} s", replies=(delay,))] * _BACKED_OFF
+        for command in self._write_and_get(random, self.keys[0], "a"):
+            await self.store.finish(self.begin(command, fates))
+
+    def _write_and_get(self, random: Random, key: str, value: str) -> list[Command]:
+        return [self.store.model.write(random, key, value), ("get", key)]
 
     async def _run_once(self, command: Command, fates: Sequence[Fate] = ()) -> None:
         before = self.store.requests
@@ -246,6 +260,28 @@ class ClerkWalk(Walk):
             late.append(Fate("Deposed (not executed)", (), error=DEPOSED))
             rare.append(Fate(f"Deposed (executed {delay:g} s later)", (delay,), error=DEPOSED))
         return random.choice(4 * common + 2 * late + rare)
+
+
+class ExtremeWalk(ClerkWalk):
+    """Walks that end with an outage, in the first few with many calls, long strings or a slow server."""
+
+    async def verify(self) -> None:
+        random, key, value = Random(self.number), self.keys[0], "a"
+        match self.number:
+            case 1:
+                size = _BACKLOG if self.contract.overlaps else len(self.clerks)
+                await self.run_crowd(random, size, _BACKED_OFF)
+            case 2:
+                value = LARGE
+            case 3:
+                key = LARGE[: len(LARGE) // 2]
+            case 4 | 5:
+                for delay in (0.7, 1.5, 3.0, 4.5):
+                    await self.run_with_slow_server(random, delay)
+        fates = [LOST_REPLY, *[LOST_REQUEST] * (_BACKED_OFF - 1)]
+        for command in self._write_and_get(random, key, value):
+            await self.store.finish(self.begin(command, fates))
+        await super().verify()
 
 
 def _describe(fates: Sequence[Fate]) -> str:

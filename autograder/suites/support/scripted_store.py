@@ -19,13 +19,19 @@ from autograder.suites.support.clerk_contract import (
 )
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import OK, OLD_REQUEST, TIMEOUT, Outcome, describe
+from autograder.suites.support.requests import (
+    OK,
+    OLD_REQUEST,
+    TIMEOUT,
+    Outcome,
+    describe,
+    is_result,
+)
 from autograder.suites.support.store_models import Command, VersionedModel
 from autograder.testing import Cluster, Event, Message, Session, Violation
 from labs.node import MalformedRequest, RPCError
 
 _SLACK = 0.1  # seconds that a clerk may need to send a retry
-_FEW = 3  # concurrent calls; with more, a clerk may make their attempts take turns
 _RECENT = 20  # calls
 # A clerk is in a livelock after this many replies without a fault or the end of a call.
 _MAX_RESULTS, _MAX_REFUSALS = 20, 1_000
@@ -71,7 +77,6 @@ class ScriptedStore:
         self._ids: set[tuple[str, int]] = set()
         self._table: dict[str, tuple[int, Outcome]] = {}
         self._active = 0.0  # the time of the last request or reply
-        self._crowded = -1.0  # the last time with more than `_FEW` calls
         self._note_progress()
 
     def start(self, clerk: Session, command: Command, fates: Sequence[Fate]) -> asyncio.Task[None]:
@@ -99,7 +104,7 @@ class ScriptedStore:
         self._note_progress()
         del self.pending[call]
         for breach, expected in breaches(self.contract, call):
-            self.report(breach, f"{_ending(outcome)}; expected {expected}", call)
+            self.report(breach, f"{_ending(outcome, call.is_canceled)}; expected {expected}", call)
 
     async def finish(self, *tasks: asyncio.Task[None]) -> None:
         """Wait for operations, one of which must end or meet a fault every `patience` seconds."""
@@ -152,8 +157,6 @@ class ScriptedStore:
 
     def _note_progress(self) -> None:
         self._progress, self._results, self._refusals = self.cluster.now, 0, 0
-        if len(self.pending) > _FEW:
-            self._crowded = self.cluster.now
 
     def _equal_calls(self, process: str, command: Command) -> list[ClerkCall]:
         calls = self._calls_by_key.get(str(command[1]), ())  # a wrong clerk may send any key
@@ -207,14 +210,11 @@ class ScriptedStore:
         self.cluster.notify()
 
     def _check_pause(self, call: ClerkCall, now: float) -> None:
-        """Check the time since a call's last attempt, or since any, if calls may be taking turns."""
+        """Check the time since a call's last attempt, or since any, if it may be waiting for a twin."""
         if not call.attempts:
             return
         last, limit = call.attempts[-1], self.contract.max_pause
-        takes_turns = call.twins or len(self.pending) > _FEW or self._crowded >= last.sent
-        pause = now - max(
-            last.sent, last.received, self.resumed, self._active if takes_turns else 0
-        )
+        pause = now - max(last.sent, last.received, self.resumed, self._active if call.twins else 0)
         if pause > limit + _SLACK:
             problem = f"sent no request for {pause:.1f} s; expected a retry within {limit:g} s"
             self.report(Breach.LONG_PAUSE, problem, call)
@@ -286,7 +286,9 @@ def _outcome_of(body: dict[str, Any]) -> Outcome:
     return next((body[name] for name in ("code", "value", "old") if name in body), OK)
 
 
-def _ending(outcome: Outcome) -> str:
+def _ending(outcome: Outcome, is_canceled: bool) -> str:
+    if is_canceled and not is_result(outcome):
+        return "was canceled"
     if outcome == OK:
         return "returned normally"
     return f"{'raised' if isinstance(outcome, int) else 'returned'} {describe(outcome)}"

@@ -142,6 +142,7 @@ class ServerWalk(Walk):
         self.log(str(get := self.new(clients[0], ("get", key))))
         request = await self.send(get)
         self.outcomes[get] = seen = await request.outcome(self.reply_limit)
+        model = self.model
         for order in permutations(batch):
             model = self.store(self.model.contents)
             if all(
