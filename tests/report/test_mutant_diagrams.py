@@ -61,9 +61,9 @@ CASES = [
         "lease/lost_lease_is_put_blindly",
         "test_many_want_a_lost_lease",
         [
-            "get c → ",
+            "get b10 → ",
             "(from c",
-            "…, version 2",
+            "…, version 4",
             "then ① acquire returns",
             "then ② acquire returns",
         ],

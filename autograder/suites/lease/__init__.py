@@ -4,6 +4,8 @@ MODULES = ("test_leases", "test_lost_leases", "test_clocks", "test_doubts")
 
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
+    "test_newcomers",
+    "test_release_by_another",
     "test_every_put_is_a_maybe",
     "test_long_lease",
     "test_acquire_given_up",

@@ -82,6 +82,13 @@ class Holders(Contenders):
         self.store.policy = all_late(seconds)
         self._latency = seconds
 
+    async def set_duration(self, seconds: float) -> None:
+        """Change the duration of the leases. The test must use new names from now on."""
+        self.seconds = seconds
+        for client in self.clients:
+            if client.member.running:
+                await client.invoke("set_duration", str(seconds))
+
     def extend(self, limit: float) -> float:
         """Return the time limit `limit` plus `REPLIES` reply delays, to allow for a slow store."""
         return limit + REPLIES * self._latency

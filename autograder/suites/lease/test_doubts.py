@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+from typing import NamedTuple
 
-from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, Holders, start
+from autograder.suites.lease.harness import SECONDS, STORE_LATENCY, Holders, start
 from autograder.suites.lease.walk import lease_walks
-from autograder.suites.lock.critical_sections import Client
+from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client
 from autograder.suites.support.fake_store import (
     HandledRequest,
     ReplyMode,
@@ -17,16 +18,28 @@ from autograder.suites.support.fake_store import (
     unreliable,
 )
 from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_pauses
-from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.walks import run_walks
-from autograder.testing import Cluster, enforces, points, rules, within
+from autograder.testing import Cluster, cases, enforces, points, rules, within
 
 MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
 
 
+class _Race(NamedTuple):
+    seconds: float  # the lease's duration
+    maybe: bool = False
+    late_reply: bool = False
+
+
+_RACES = {
+    "the reply to a read just before the expiry is late": _Race(SECONDS, late_reply=True),
+    "the lease lasts 0.7 s": _Race(0.7),
+    "the lease lasts 200.5 s, and all puts raise Maybe": _Race(200.5, maybe=True),
+    "the lease lasts 2,000 s": _Race(2_000.0),
+}
+
+
 @points(5)
 @enforces(1, 4)
-@needs_virtual_time
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     """The lease has one holder at a time, over hundreds of holds, even if every put raises `Maybe`."""
     holders = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=4)
@@ -34,21 +47,23 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     for _ in cluster.rounds(MANY_HOLDS):
         await holders.must_acquire(holders.clients[0], "a")
         await holders.release(holders.clients[0], "a")
-    new_walk = lease_walks(holders, maybes=True)
-    await lose_races(cluster, new_walk)
-    await sweep_cancellations(cluster, new_walk)
-    await sweep_pauses(cluster, new_walk)
+    if cluster.engine.virtual:
+        new_walk = lease_walks(holders, maybes=True)
+        await lose_races(cluster, new_walk)
+        await sweep_cancellations(cluster, new_walk)
+        await sweep_pauses(cluster, new_walk)
 
 
 @points(5)
 @enforces(1, 4)
-@needs_virtual_time
 async def test_unreliable_store(cluster: Cluster) -> None:
     """At most one client holds the lease, despite `Maybe`, delays, expiries and canceled acquires."""
     holders = await start(cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=4)
     with cluster.network.rule(rules.delay(0.0, 0.02)):
         await holders.all_visit("a", 1.0)
-    await run_walks(cluster, lease_walks(holders, cancels=True, maybes=True), walks=28, steps=12)
+    if cluster.engine.virtual:
+        new_walk = lease_walks(holders, cancels=True, maybes=True)
+        await run_walks(cluster, new_walk, walks=28, steps=12)
 
 
 @points(5)
@@ -67,41 +82,64 @@ async def test_many_want_a_lost_lease(cluster: Cluster) -> None:
         await asyncio.sleep(0.1)
     what = "all four clients have held the lease of the crashed holder"
     await within(6 * SECONDS, asyncio.gather(*visits), what)
-    holders.set_latency(STORE_LATENCY)  # the loser's put now raises PreconditionFailed
-    await _race(holders, "b", others[0], others[1:3])
-    await _race(holders, "c", others[3], others[1:3], late_reply=True)
+    for race in cases(cluster, _RACES):
+        if cluster.engine.virtual or race.seconds <= SECONDS:
+            await _race(holders, others[0], others[1:3], *race)
 
 
 async def _race(
-    holders: Holders, name: str, holder: Client, clients: list[Client], late_reply: bool = False
+    holders: Holders,
+    holder: Client,
+    clients: list[Client],
+    seconds: float,
+    maybe: bool,
+    late_reply: bool,
 ) -> None:
-    """Crash a holder, and check that two clients acquire its lease in turn.
+    """Pause a holder, and check that two clients acquire its lease in turn, and then the holder again.
 
     With `late_reply`, one client reads the lease just before it expires, and gets the reply only
     after the other client has had time to acquire it.
     """
-    cluster = holders.cluster
+    cluster, name = holders.cluster, f"b{seconds:.0f}"
+    latency = STORE_LATENCY if late_reply else min(0.03, seconds / 100)
+    cluster.allow(cluster.now + 3 * seconds)
+    await holders.set_duration(seconds)
+    holders.set_latency(latency)
     await holders.must_acquire(holder, name)
-    await cluster.crash(holder.member)
-    expiry = cluster.now + SECONDS
+    await asyncio.sleep(seconds / 5)
+    await holders.release(holder, name)
+    await holders.must_acquire(holder, name)
+    await cluster.pause(holder.member)
+    expiry = cluster.now + seconds
 
     def policy(asked: HandledRequest) -> ReplyMode:
         is_late = asked.client == clients[0].member.id and expiry - 0.5 <= asked.now < expiry
-        return ReplyMode(late=1.5 if is_late else STORE_LATENCY)
+        return ReplyMode(maybe, 1.5 if late_reply and is_late else latency)
 
-    if late_reply:
-        holders.store.policy = policy
+    holders.store.policy = policy
     racers = {asyncio.create_task(holders.acquire(client, name)): client for client in clients}
+    if seconds > SECONDS:  # skip most of the polling
+        await asyncio.sleep(PROGRESS_LIMIT)
+        for client in clients:
+            await cluster.pause(client.member)
+        await asyncio.sleep(expiry - 1 - cluster.now)
+        for client in clients:
+            await cluster.resume(client.member)
     race = asyncio.wait(racers, return_when=asyncio.FIRST_COMPLETED)
-    what = "one of two waiting clients acquires the lease of the crashed holder"
-    done, _ = await within(holders.extend(EXPIRY_LIMIT) + 1.5 * late_reply, race, what)
+    what = "one of two waiting clients acquires the lease of the paused holder"
+    limit = expiry - cluster.now + PROGRESS_LIMIT + 1.5 * late_reply
+    done, _ = await within(holders.extend(limit), race, what)
     winner = next(task for task in racers if task in done)
     winner.result()
-    if late_reply:
-        await asyncio.sleep(2.0)
+    await asyncio.sleep(2.0 if late_reply else 3 * latency)  # the loser sees the new holder
     await holders.release(racers.pop(winner), name)
     [(waiting, loser)] = racers.items()
     await holders.must_get(waiting, loser)
+    await holders.release(loser, name)
+    await cluster.resume(holder.member)
+    await holders.release(holder, name)
+    await holders.must_acquire(holder, name)
+    await holders.release(holder, name)
 
 
 @points(3)

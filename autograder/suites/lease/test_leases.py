@@ -23,7 +23,8 @@ from autograder.suites.support.fake_store import (
     all_late,
     no_faults,
 )
-from autograder.suites.support.lock_walks import sweep_cancellations
+from autograder.suites.support.lock_driver import late_put
+from autograder.suites.support.lock_walks import sweep_cancellations, sweep_turnover
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, First, Message, cases, enforces, points, rules, within
@@ -101,8 +102,7 @@ async def test_names_are_independent(cluster: Cluster) -> None:
         await holders.must_acquire(client, name)
         await holders.release(client, name)
     await holders.still_waits(waiting, three, cluster.now)
-    late = First(1, lambda message: (message.src, message.type) == (one.member.id, "put"), (0.5,))
-    with cluster.network.rule(late, what=f"the next put of {one.member.id} is delayed by 0.5 s"):
+    with late_put(cluster, one.member.id, 0.5):
         releasing = asyncio.create_task(holders.release(one, NAME))
         await asyncio.sleep(0.1)
         await holders.must_acquire(two, "b")
@@ -140,15 +140,29 @@ async def test_release_by_another(cluster: Cluster) -> None:
     waiting = await holders.must_wait(two, "a", cluster.now + 1)
     await holders.release(three, "a")
     await holders.must_get(waiting, two)
+    await two.invoke("discard", "a")  # its next object has the same clerk, but holds nothing
+    await within(PROGRESS_LIMIT, two.invoke("release", "a"), f"{two.id}'s release returns")
+    await holders.must_wait(two, "a", cluster.now + 0.1)
 
 
 @points(2)
 @enforces(1, 7)
-@needs_virtual_time
 async def test_acquire_given_up(cluster: Cluster) -> None:
     """Neither a canceled `acquire` nor a later call on its object frees a lease that a client holds."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
-    await sweep_cancellations(cluster, lease_walks(holders))
+    if cluster.engine.virtual:
+        await sweep_cancellations(cluster, lease_walks(holders))
+    await holders.set_duration(LONG_LEASE)
+    one, two, three = holders.clients
+    with late_put(cluster, two.member.id, FAR_DELAY):
+        canceled = asyncio.create_task(two.invoke("acquire_in_vain", "a"))
+        await asyncio.sleep(0.01)
+        await holders.must_acquire(one, "a")
+        with req.CANCEL_ENDS.checking(at_fault=two.id):
+            what = f"{two.id}'s canceled acquire returns"
+            await within(FAR_DELAY + PROGRESS_LIMIT, canceled, what)
+    await holders.release(two, "a", FAR_DELAY + PROGRESS_LIMIT)  # it may wait for the delayed put
+    await holders.must_wait(three, "a", cluster.now + 0.5)
 
 
 @points(2)
@@ -193,17 +207,40 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
     store = FakeStore(cluster)
     holders = await start(cluster, store, clients=3, seconds=1.5)
     one, two, _ = holders.clients
-    await run_walks(cluster, lease_walks(holders, max_rate=MAX_REQUEST_RATE), walks=12, steps=6)
+    if cluster.engine.virtual:
+        new_walk = lease_walks(holders, max_rate=MAX_REQUEST_RATE)
+        await run_walks(cluster, new_walk, walks=12, steps=6)
+        await sweep_turnover(cluster, new_walk)
+
+    async def check_rate(seconds: float) -> None:
+        with req.REQUEST_RATE.checking():
+            await store.check_request_rate(MAX_REQUEST_RATE, seconds, two.member.id)
+
     await holders.must_acquire(one, "a")
     waiting = asyncio.create_task(holders.must_wait(two, "a", cluster.now + 1.25))
-    with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, 1.25)
+    await check_rate(1.25)
     await waiting
-    one, two = (await start(cluster, store, clients=2, seconds=LONG_LEASE)).clients
+    await cluster.restart(two.member)  # so that only its next acquire sends requests
+    await holders.release(one, "a")
+    await holders.set_duration(LONG_LEASE)
     await holders.must_acquire(one, "b")
-    await holders.must_wait(two, "b", cluster.now + 1)
-    await cluster.pause(two.member)
-    await asyncio.sleep(FAR_DELAY)
-    await cluster.resume(two.member)
-    with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, 1.25)
+    expiry = cluster.now + LONG_LEASE
+    acquiring = await holders.must_wait(two, "b", cluster.now + 1)
+    for until, seconds in ((cluster.now + FAR_DELAY, 1.25), (expiry - 1.5, 3.0)):
+        await cluster.pause(two.member)
+        await asyncio.sleep(until - cluster.now)
+        await cluster.resume(two.member)
+        await check_rate(seconds)
+        if not cluster.engine.virtual:
+            return
+    await holders.release(one, "b")
+    await holders.must_get(acquiring, two)
+    await holders.release(two, "b")
+    # The waiter loses a race with Maybe. Other tests check the outcome of its call.
+    store.policy = lambda asked: ReplyMode(asked.client == two.member.id and not asked.applied)
+    with late_put(cluster, two.member.id, PROGRESS_LIMIT + 1):
+        losing = asyncio.create_task(cluster.sessions[1].invoke("acquire", "c"))
+        await asyncio.sleep(0.01)
+        await holders.must_acquire(one, "c")
+    await asyncio.wait([losing], timeout=PROGRESS_LIMIT + 1)
+    await check_rate(1.25)

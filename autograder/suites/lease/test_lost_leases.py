@@ -9,9 +9,8 @@ from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY
 from autograder.suites.lease.walk import lease_walks
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
 from autograder.suites.support.fake_store import Policy, ReplyMode, ThrottlingStore
-from autograder.suites.support.lock_walks import sweep_pauses
-from autograder.suites.support.marks import needs_virtual_time
-from autograder.testing import Cluster, enforces, points
+from autograder.suites.support.lock_walks import sweep_pauses, sweep_timeouts
+from autograder.testing import Cluster, First, Message, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store
 SLOWER = 1.5
@@ -19,13 +18,14 @@ LATE = EXPIRY_LIMIT + 1  # a message delay in seconds that outlasts the lease
 
 SHORT_LEASE = 5.0  # seconds
 NEWCOMERS = 12  # clients that arrive one after another
-WAITERS = 12
+WAITERS = 70
 
 
 @points(6)
 @enforces(1, 2)
 async def test_killed_holder(cluster: Cluster) -> None:
     """A waiting client acquires a crashed holder's lease when it expires, and not before."""
+    cluster.same_pids = True
     holders = await start(
         cluster, ThrottlingStore(cluster), clients=4, processes=4, latency=STORE_LATENCY
     )
@@ -75,7 +75,7 @@ async def test_newcomers(cluster: Cluster) -> None:
 @points(2)
 @enforces(2)
 async def test_killed_while_they_waited(cluster: Cluster) -> None:
-    """A released lease is acquired within five seconds, even if a dozen earlier waiters have crashed."""
+    """A released lease is acquired within five seconds, even if dozens of earlier waiters have crashed."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=2 * WAITERS)
     one, dead, two = holders.clients[:3]
     await holders.must_acquire(one, "a")
@@ -83,7 +83,8 @@ async def test_killed_while_they_waited(cluster: Cluster) -> None:
     for client in holders.clients:
         if client.member is dead.member:
             waiting.append(asyncio.create_task(holders.acquire(client, "a")))
-            await asyncio.sleep(0.02)
+            await asyncio.sleep(0.002)
+    await holders.must_acquire(dead, "b")  # the waiters must not block the rest of their process
     await cluster.crash(dead.member)
     await holders.release(one, "a")
     await holders.must_acquire(two, "a")
@@ -136,11 +137,31 @@ def delay_applied_puts(seconds: float) -> Policy:
 
 @points(2)
 @enforces(3)
-@needs_virtual_time
 async def test_still_after_the_put(cluster: Cluster) -> None:
     """A client that stalls at any message neither blocks the next holder nor takes its token."""
-    holders = await start(cluster, ThrottlingStore(cluster), clients=3)
-    await sweep_pauses(cluster, lease_walks(holders))
+    store = ThrottlingStore(cluster)
+    holders = await start(cluster, store, clients=3)
+    if cluster.engine.virtual:
+        new_walk = lease_walks(holders)
+        await sweep_pauses(cluster, new_walk)
+        await sweep_timeouts(cluster, new_walk)
+        return
+    one, two, _ = holders.clients  # in real time, try only the most telling message
+
+    def is_after_the_put(message: Message) -> bool:
+        return message.src == one.member.id and any(request.applied for request in store.requests)
+
+    what = f"the first message of {one.member.id} after its put is delayed by {LATE:g} s"
+    cluster.network.rule(First(1, is_after_the_put, delays=(LATE,)), what=what)
+    holders.set_latency(STORE_LATENCY)
+    acquiring = asyncio.create_task(holders.acquire(one, "a"))
+    await asyncio.sleep(0.5)
+    if acquiring.done():
+        await cluster.pause(one.member)  # so that it cannot renew the lease
+    await holders.must_acquire(two, "a", EXPIRY_LIMIT)
+    await asyncio.sleep(LATE - SECONDS)
+    await holders.release(two, "a")
+    await holders.must_get(acquiring, one)
 
 
 @points(5)

@@ -19,6 +19,7 @@ LONG = (
     "test_long_hold",
     "test_killed_holder",
     "test_release_given_up",
+    "test_stores_are_independent",
     "test_pace",
     "test_waiting_costs_little",
 )

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
+from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, CriticalSections, start
 from autograder.suites.lock.walk import lock_walks
-from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe
-from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses
+from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
+from autograder.suites.support.lock_driver import late_put
+from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses, sweep_timeouts
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.scripts import script
 from autograder.suites.support.walks import run_walks
@@ -17,7 +18,7 @@ from autograder.testing import Cluster, enforces, optional, points, rules, withi
 LONG_HOLD = 30.0  # seconds
 LATENCY = 0.03  # seconds per reply during the long hold
 POLLS = 1_200  # enough for a slowly growing pause between polls to reach 5 s
-POLLING_TIME = 22.0  # seconds; long enough for many programs to poll a thousand times
+POLLING_TIME = 6.0  # seconds
 HOUR = 3_000.0  # seconds; close to an hour
 FAR_DELAY = 10.0  # seconds
 REPLIES = 30  # round trips to a distant store that one acquire or release may take
@@ -25,7 +26,6 @@ REPLIES = 30  # round trips to a distant store that one acquire or release may t
 
 @points(4)
 @enforces(1, 2)
-@needs_virtual_time
 async def test_long_hold(cluster: Cluster) -> None:
     """A lock stays with its holder whichever client is paused, and is free for all once it is released."""
     store = ThrottlingStore(cluster, all_late(LATENCY))
@@ -33,11 +33,11 @@ async def test_long_hold(cluster: Cluster) -> None:
     one, two, three = sections.clients
     await sections.must_enter(one, "a")
     await cluster.pause(one.member)
-    cluster.allow(3 * HOUR)
+    cluster.allow(4 * HOUR)
     began = cluster.now
     entering = await sections.must_wait(two, "a", LONG_HOLD)
     with req.KEEPS_POLLING.checking(at_fault=two.id):
-        while len(store.requests) < POLLS and cluster.now < HOUR:
+        while cluster.engine.virtual and len(store.requests) < POLLS and cluster.now < HOUR:
             store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT, LATENCY)
             await sections.still_waits(two, "a", entering, PROGRESS_LIMIT)
         store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT, LATENCY)
@@ -52,7 +52,30 @@ async def test_long_hold(cluster: Cluster) -> None:
     await sections.leave(two, "a")
     await within(3 * PROGRESS_LIMIT, visit, sections.describe_waiters)
     await sections.must_enter(one, "a")
-    await sweep_pauses(cluster, lock_walks(sections, store))
+    if cluster.engine.virtual:
+        store.policy = no_faults
+        await _pass_hours(cluster, sections)
+        await sweep_pauses(cluster, lock_walks(sections, store))
+
+
+async def _pass_hours(cluster: Cluster, sections: CriticalSections) -> None:
+    """Check the usual deadlines after objects have held, awaited or not used a lock for an hour."""
+    one, two, _ = sections.clients
+    await sections.must_enter(one, "unused")
+    await sections.leave(one, "unused")
+    await sections.must_enter(one, "awaited")
+    entering = await sections.must_wait(two, "awaited", 0.1)
+    await cluster.pause(two.member)  # to avoid simulating an hour of polling
+    await asyncio.sleep(HOUR)
+    await cluster.resume(two.member)
+    await sections.still_waits(two, "awaited", entering, 0.1)
+    await sections.leave(one, "awaited")
+    await sections.must_get(two, "awaited", entering)
+    await sections.leave(two, "awaited")
+    await sections.leave(one, "a")
+    for name in ("a", "awaited", "unused"):
+        await sections.must_enter(one, name)
+        await sections.leave(one, name)
 
 
 @points(4)
@@ -61,11 +84,11 @@ async def test_long_hold(cluster: Cluster) -> None:
 async def test_killed_holder(cluster: Cluster) -> None:
     """No client acquires a lock whose holder has discarded it or crashed, because it may only be slow."""
     cluster.same_pids = True
-    sections = await start(cluster, ThrottlingStore(cluster), clients=2, processes=2)
-    one, two = sections.clients
+    sections = await start(cluster, ThrottlingStore(cluster), clients=3, processes=2)
+    one, two, neighbor = sections.clients
     await sections.must_enter(one, "a")
     await one.invoke("forget", "a")
-    await asyncio.sleep(1)
+    await sections.must_wait(neighbor, "a", 1.0)
     await cluster.crash(one.member)
     entering = await sections.must_wait(two, "a", POLLING_TIME)
     await cluster.pause(two.member)  # to avoid simulating an hour of polling
@@ -92,10 +115,10 @@ async def test_killed_after_the_release(cluster: Cluster) -> None:
 @enforces(1, 5)
 @needs_virtual_time
 async def test_far_away_from_the_store(cluster: Cluster) -> None:
-    """Even if messages take ten seconds, a lock has one holder at a time, and `release` frees it."""
+    """However long its messages take, a lock has one holder at a time, and `release` frees it."""
     store = ThrottlingStore(cluster)
-    sections = await start(cluster, store, clients=2, processes=2)
-    one, two = sections.clients
+    sections = await start(cluster, store, clients=3, processes=2)
+    one, two, _ = sections.clients
     far = rules.delay(FAR_DELAY, FAR_DELAY)
     sections.timeout = REPLIES * 2 * FAR_DELAY
     with cluster.network.rule(far, among={one.member.id}):
@@ -111,17 +134,32 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
     # If the release has taken effect, a delayed message may still keep the waiter from seeing that.
     sections.timeout = PROGRESS_LIMIT + FAR_DELAY * (store.contents() != held)
     await sections.must_get(two, "a", entering)
+    await sections.leave(two, "a")
+    await sweep_timeouts(cluster, lock_walks(sections, store))
 
 
 @points(2)
 @enforces(1, 5)
-@needs_virtual_time
 async def test_wait_given_up(cluster: Cluster) -> None:
     """Neither a canceled `acquire` nor a later call on its object frees a lock that a client holds."""
     store = ThrottlingStore(cluster)
-    new_walk = lock_walks(await start(cluster, store, clients=3), store, cancels=True)
-    await sweep_cancellations(cluster, new_walk)
-    await run_walks(cluster, new_walk, walks=55, steps=14)
+    sections = await start(cluster, store, clients=3)
+    if cluster.engine.virtual:
+        new_walk = lock_walks(sections, store, cancels=True)
+        await sweep_cancellations(cluster, new_walk)
+        await run_walks(cluster, new_walk, walks=55, steps=14)
+    one, two, three = sections.clients
+    with late_put(cluster, two.member.id, PROGRESS_LIMIT + 1):
+        canceled = asyncio.create_task(two.invoke("wait_in_vain", "a"))
+        await asyncio.sleep(0.05)
+        entering = asyncio.create_task(sections.enter(one, "a"))
+        with req.CANCEL_ENDS.checking(at_fault=two.id):
+            await within(3 * PROGRESS_LIMIT, canceled, f"{two.id}'s canceled acquire returns")
+    await asyncio.wait([entering], timeout=1)
+    if entering.done():  # the lock may have become unavailable
+        entering.result()
+        await asyncio.sleep(PROGRESS_LIMIT + 1)
+        await sections.must_wait(three, "a", 0.2)
 
 
 @points(4)
@@ -149,7 +187,6 @@ async def test_release_by_another(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(5)
-@needs_virtual_time
 async def test_release_twice(cluster: Cluster) -> None:
     """A second `release` has no effect, whatever the other clients do and however late messages are."""
     store = ThrottlingStore(cluster)
@@ -167,17 +204,18 @@ async def test_release_twice(cluster: Cluster) -> None:
         await sections.must_get(three, "a", entering)
         await sections.leave(three, "a")
         await sections.must_release(three, "a")  # the lock must stay free
-    await run_walks(cluster, lock_walks(sections, store), walks=40, steps=14)
+    if cluster.engine.virtual:
+        await run_walks(cluster, lock_walks(sections, store), walks=40, steps=14)
 
 
 @optional
 @enforces(5)
 @needs_virtual_time
 async def test_release_given_up(cluster: Cluster) -> None:
-    """Repeating a canceled `release` never frees the lock of the next holder."""
+    """Repeating a canceled `release` frees the lock, but never the lock of the next holder."""
     store = ThrottlingStore(cluster)
     new_walk = lock_walks(await start(cluster, store, clients=3), store)
-    for number in cluster.rounds(12):
+    for number in cluster.rounds(18):
         with script(cluster):
             walk = new_walk(number)
             one, two, _ = walk.add_name()
@@ -185,6 +223,8 @@ async def test_release_given_up(cluster: Cluster) -> None:
             await walk.must_acquire(one)
             await walk.call(one, "release", messages=number % 6)
             await walk.cancel(one)
+            if number >= 12:
+                await walk.call(one, "release")
             await walk.finish_leftovers()
             await walk.call(two, "acquire")
             await walk.call(one, "release")

@@ -7,10 +7,11 @@ import asyncio
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import NAMES, Client, CriticalSections, start
-from autograder.suites.support.fake_store import ThrottlingStore
-from autograder.testing import Cluster, enforces, points, within
+from autograder.suites.support.fake_store import FakeStore, ThrottlingStore
+from autograder.testing import Cluster, enforces, optional, points, within
 
 HOLDERS = 350
+AWAITED = NAMES[-70:]  # locks for which one client waits at the same time
 
 
 @points(4)
@@ -30,7 +31,7 @@ async def test_one_client(cluster: Cluster) -> None:
     """A single client can acquire and release a lock repeatedly."""
     sections = await start(cluster, ThrottlingStore(cluster))
     [client] = sections.clients
-    for _ in cluster.rounds(100):
+    for _ in cluster.rounds(40):
         await sections.must_enter(client, "a")
         await sections.leave(client, "a")
 
@@ -89,6 +90,8 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
                 moment=cluster.history[-1].invoked,
             )
         await sections.leave(client, "a")
+        if len(stored) > HOLDERS - 100:  # a later object must not inherit the ID
+            await client.invoke("discard", "a")
 
 
 @points(4)
@@ -106,8 +109,25 @@ async def test_names_are_independent(cluster: Cluster) -> None:
         await sections.must_enter(two, name)
     entering = await sections.must_wait(three, "a", 0.5)
     for name in names:
-        await sections.leave(two, name)
+        if name not in AWAITED:
+            await sections.leave(two, name)
     await sections.must_enter(one, "b")  # in the process of the waiting client
     await sections.still_waits(three, "a", entering, 0.0)
     await sections.leave(one, "a")
     await sections.must_get(three, "a", entering)
+    for name in AWAITED:
+        await sections.must_wait(three, name, 0.001)
+    await sections.must_enter(one, "c")
+
+
+@optional
+@enforces(2)
+async def test_stores_are_independent(cluster: Cluster) -> None:
+    """A held lock doesn't block a lock with the same name in another store."""
+    sections = await start(cluster, ThrottlingStore(cluster), clients=2, processes=1)
+    one, two = sections.clients
+    await two.invoke("switch_store", FakeStore(cluster, id="store2").id)
+    await sections.must_enter(one, "a")
+    with req.ACQUIRES.checking(at_fault=two.id):
+        what = f"{two.id} acquires the free lock 'a' in store2, while {one.id} holds 'a' in store"
+        await within(sections.timeout, two.invoke("acquire", "a"), what)

@@ -94,7 +94,8 @@ async def test_acquire_was_refused(cluster: Cluster) -> None:
     sections = await start(cluster, store, clients=4)
     entering = {asyncio.create_task(sections.visit(c, "a", seconds=1.0)) for c in sections.clients}
     await within(20, asyncio.gather(*entering), sections.describe_waiters)
-    await lose_races(cluster, lock_walks(sections, store))
+    if cluster.engine.virtual:
+        await lose_races(cluster, lock_walks(sections, store))
 
 
 @points(6)

@@ -21,10 +21,11 @@ from autograder.suites.support.fake_store import (
     all_late,
     no_faults,
 )
-from autograder.suites.support.marks import needs_virtual_time
+from autograder.suites.support.lock_driver import late_put
+from autograder.suites.support.lock_walks import sweep_turnover
 from autograder.suites.support.requests import OK
 from autograder.suites.support.walks import run_walks
-from autograder.testing import Cluster, First, enforces, points
+from autograder.testing import Cluster, enforces, points
 
 SECONDS = 2.0
 MIN_RATE = 5  # acquisitions per second by ten clients together; each holds the lock for 10 ms
@@ -51,41 +52,36 @@ async def test_pace(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(6)
-@needs_virtual_time
 async def test_waiting_costs_little(cluster: Cluster) -> None:
     """A client that waits for a lock sends the store at most 200 requests in any second."""
     store = FakeStore(cluster, lambda asked: ReplyMode(maybe=asked.error != OK))
     sections = await start(cluster, store, clients=2 * CLIENTS_PER_PROCESS)
     policy = store.policy
-    await run_walks(cluster, lock_walks(sections, store, True, MAX_REQUEST_RATE), 25, steps=8)
+    if cluster.engine.virtual:
+        new_walk = lock_walks(sections, store, True, MAX_REQUEST_RATE)
+        await run_walks(cluster, new_walk, walks=25, steps=8)
+        await sweep_turnover(cluster, new_walk)
     store.policy = policy
     one = sections.clients[0]
     other = await fastest_poller(sections, store, one, sections.clients[1::2])
-    late = First(
-        1,
-        lambda message: (message.src, message.type) == (other.member.id, "put"),
-        (PROGRESS_LIMIT + 1,),
-    )
-    with cluster.network.rule(
-        late, what=f"a put of {other.member.id} is delayed by {PROGRESS_LIMIT + 1:g} s"
-    ):
+    with late_put(cluster, other.member.id, PROGRESS_LIMIT + 1):
         entering = asyncio.create_task(sections.enter(other, "a"))
         await asyncio.sleep(HOLD_TIME)
         await sections.must_enter(one, "a")  # the delayed put is now rejected and raises Maybe
     with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, PROGRESS_LIMIT + 3)
+        await store.check_request_rate(MAX_REQUEST_RATE, PROGRESS_LIMIT + 3, other.member.id)
     await sections.leave(one, "a")
     await sections.must_get(other, "a", entering)
     waiting = asyncio.create_task(sections.must_wait(one, "a", HOLD))
     with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, HOLD)
+        await store.check_request_rate(MAX_REQUEST_RATE, HOLD, one.member.id)
     await waiting
     store.policy = all_late(STALL)  # the store stalls
     with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, STALL)
+        await store.check_request_rate(MAX_REQUEST_RATE, STALL, one.member.id)
     store.policy = no_faults
     with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, HOLD)
+        await store.check_request_rate(MAX_REQUEST_RATE, HOLD, one.member.id)
 
 
 async def fastest_poller(

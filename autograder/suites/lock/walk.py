@@ -36,7 +36,7 @@ class LockWalk(ContenderWalk):
                 self._writes_before[handle] = self.writes
             return entered
         await sections.release(client, name)
-        if self._writes_before.pop(handle, None) == self.writes and not handle.canceled:
+        if not handle.canceled and self._writes_before.pop(handle, None) == self.writes:
             await asyncio.sleep(0.001)  # it may have passed the lock on within its process
             if sections.holder(name) is None:
                 raise req.RELEASE_FREES.broken(

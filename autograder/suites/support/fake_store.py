@@ -137,19 +137,20 @@ class FakeStore:
         """Return all pairs of a key and its value."""
         return frozenset((key, entry.value) for key, entry in self._entries.items())
 
-    async def check_request_rate(self, most: int, seconds: float) -> None:
+    async def check_request_rate(self, most: int, seconds: float, client: str = "") -> None:
         """Check for `seconds` that the one waiting client sends at most `most` requests per second.
 
         A single second may have a quarter more, because a client may poll quickly when it starts to
-        wait.
+        wait. If `client` is set, only the requests from that process count.
         """
         before = len(self.requests)
+        times: list[float] = []
         for waited in range(math.ceil(seconds)):
             await asyncio.sleep(min(1, seconds - waited))
-            if len(self.requests) - before > most * seconds:  # the mean can no longer be met
+            times = [each.now for each in self.requests[before:] if client in ("", each.client)]
+            if len(times) > most * seconds:  # the mean can no longer be met
                 seconds = min(seconds, waited + 1)
                 break
-        times = [request.now for request in self.requests[before:]]
         mean = len(times) / seconds
         assert mean <= most, (
             f"the store received {mean:.0f} requests per second while one client waited, "

@@ -9,13 +9,14 @@ from __future__ import annotations
 
 import asyncio
 from abc import abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 from autograder.suites.support.fake_store import FakeStore, HandledRequest, ReplyMode
 from autograder.suites.support.traffic import HOP, Stepper
 from autograder.suites.support.walks import Walk
-from autograder.testing import Cluster, Message, Requirement, Session, within
+from autograder.testing import Cluster, First, Message, Requirement, Session, within
 
 CANCELED = "canceled"  # the applications' result for a call that the test has canceled
 PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
@@ -24,7 +25,16 @@ ALL = 40  # messages; enough for a call that does not have to wait
 _SLEEP = 0.6  # seconds that the driver waits for a sleeping call's next request
 _WARM_UP = 5  # requests after which a call has noticed that the store is fast again
 _MAX_BACKLOG = 60  # messages
+_LONGEST_TIMEOUT = 700.0  # seconds that the driver waits for a call to retry
 _DAY = 86_400.0  # seconds
+
+
+@contextmanager
+def late_put(cluster: Cluster, process: str, seconds: float) -> Iterator[None]:
+    """Delay the first put that a process sends during a block."""
+    late = First(1, lambda message: (message.src, message.type) == (process, "put"), (seconds,))
+    with cluster.network.rule(late, what=f"a put of {process} is delayed by {seconds:g} s"):
+        yield
 
 
 @dataclass(eq=False)
@@ -174,6 +184,29 @@ class LockDriver(Walk):
         if (message := held().get(operation)) and message.number not in self._delayed:
             self._delayed.add(message.number)
             self.log(f"{self._describe(message)} is delayed")
+
+    async def overtake_message(self, handle: Handle, messages: int) -> bool:
+        """Delay a call's next message behind some later ones, and return whether the call sent any.
+
+        If `messages` is 0, all retries are delayed too, until the call may have run out of attempts.
+        """
+        stepper = self.stepper
+        await stepper.until(lambda: not handle.pending or self._next(handle), _SLEEP)
+        if not (handle.pending and (late := self._next(handle))):
+            return False
+        stepper.straggler, began = late, self.cluster.now
+        if retries := await stepper.until(lambda: self._next(handle), _LONGEST_TIMEOUT):
+            self.log(f"{handle.label} sends another request after {self.cluster.now - began:.1f} s")
+            await self.advance(handle.operation, messages)
+            if not messages:
+                await self.pass_time(_LONGEST_TIMEOUT)
+        stepper.straggler = None
+        self.log(f"{self._describe(late)} arrives {self.cluster.now - began:.1f} s late")
+        await stepper.deliver(late)
+        return retries
+
+    def _next(self, handle: Handle) -> Message | None:
+        return self.stepper.held().get(handle.operation)
 
     def leftovers(self) -> list[int | None]:
         """Return the operations that have a held message, apart from acquires that are still wanted."""

@@ -1,10 +1,10 @@
-"""The generated scenarios that the labs `lock` and `lease` share: a random walk and three sweeps."""
+"""The generated scenarios that the labs `lock` and `lease` share: a random walk and several sweeps."""
 
 from __future__ import annotations
 
 import asyncio
 from abc import abstractmethod
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from itertools import product, starmap
 from random import Random
 from typing import NamedTuple
@@ -20,6 +20,7 @@ from autograder.testing import Cluster, Requirement, cases, within
 
 _MESSAGES = (0, 1, 2, 2, 3, 3, 4, 5, ALL, ALL, ALL, ALL)  # delivered in one step of a walk
 _LOST_RACES = 35
+_SHORT_HOLDS = (0.003, 0.012, 0.06)  # seconds
 _SAMPLE = 0.04  # seconds of polling that show whether a whole second is worth measuring
 
 
@@ -137,16 +138,19 @@ class ContenderWalk(LockDriver):
                 await self.call(handle, "acquire")
             self.log("the clients poll a store that replies promptly")
             await self.stepper.flow()
-            await self._check_rate(*self.rate_limit)
+            await self.check_rate(asyncio.sleep, _SAMPLE)
             self.stepper.stepping = True
         await super().verify()
 
-    async def _check_rate(self, requirement: Requirement, most: int) -> None:
-        sent = self.stepper.requests
-        for seconds in (_SAMPLE, 1):
-            before = sent.copy()
+    async def check_rate(self, activity: Callable[[float], Awaitable[None]], sample: float) -> None:
+        """Count requests during `sample` seconds of an activity and, if there are many, a whole second."""
+        assert self.rate_limit
+        (requirement, most), sent = self.rate_limit, self.stepper.requests
+        for seconds in (sample, 1):
+            before, running = sent.copy(), asyncio.ensure_future(activity(seconds))
             await asyncio.sleep(seconds)
             counts = {each: sent[each.operation] - before[each.operation] for each in self.handles}
+            await running
             busiest = max(counts, key=counts.__getitem__)
             if counts[busiest] <= BURST_FACTOR * most * seconds or busiest.pending != "acquire":
                 return
@@ -246,6 +250,66 @@ async def sweep_pauses(cluster: Cluster, new_walk: NewWalk) -> None:
             await asyncio.sleep(HOP)
             await walk.advance(slow.operation)
             await walk.verify()
+
+
+async def sweep_timeouts(cluster: Cluster, new_walk: NewWalk) -> None:
+    """Delay each message of a call until it retries, and deliver it at each point of the retry."""
+    points = [*product(["acquire"], range(6)), *product(["release"], range(4))]
+    scenarios = [*product(points, (2, 0, 1, 3, 4, ALL), (False, True))]
+    patient = set()  # the points at which the program has no timeout
+    for number in cluster.rounds(len(scenarios)):
+        (method, point), overtakers, has_rival = scenarios[number]
+        if (method, point) in patient:
+            continue
+        with script(cluster):
+            walk = new_walk(number)
+            slow, rival, _ = walk.add_name()
+            walk.maybe = walk.maybes and seeds.stream(cluster.seed, "late", number).random() < 0.5
+            if method == "release":
+                await walk.must_acquire(slow)
+            walk.begin(slow, method)
+            await asyncio.sleep(HOP)
+            await walk.advance(slow.operation, point)
+            if not await walk.overtake_message(slow, overtakers):
+                patient.add((method, point))
+            if has_rival:
+                await walk.call(rival, "acquire")
+            await walk.verify()
+
+
+async def sweep_turnover(cluster: Cluster, new_walk: NewWalk) -> None:
+    """Measure the request rate of a waiter that keeps finding the lock acquired anew."""
+    for number in cluster.rounds(len(_SHORT_HOLDS)):
+        with script(cluster):
+            await _watch_turnover(new_walk(number), _SHORT_HOLDS[number])
+
+
+async def _watch_turnover(walk: ContenderWalk, hold: float) -> None:
+    holder, waiter, _ = walk.add_name()
+    cluster, process = walk.cluster, waiter.session.member.id
+
+    async def take_turns(seconds: float) -> None:
+        end, steps = cluster.now + seconds, len(cluster.trace.script)
+        while holder.holds and cluster.now < end:
+            requests = cluster.network.hold(lambda message: message.src == process)
+            await asyncio.sleep(HOP / 2)  # for a request that is already in flight
+            for method in ("release", "acquire"):
+                if not holder.pending:  # a lock may serve the waiter first
+                    await asyncio.wait([walk.begin(holder, method)], timeout=_SAMPLE)
+            requests.stop()
+            requests.release()
+            if holder.holds:
+                del cluster.trace.script[steps:]
+            await asyncio.sleep(hold)
+
+    await walk.must_acquire(holder)
+    await walk.stepper.flow()
+    walk.begin(waiter, "acquire")
+    walk.log(f"{holder.label} releases and reacquires after every {hold * 1000:g} ms")
+    await take_turns(2 * _SAMPLE)  # so that the waiter can adapt
+    await walk.check_rate(take_turns, max(_SAMPLE, 2 * hold))
+    walk.stepper.stepping = True
+    await walk.verify()
 
 
 async def lose_races(cluster: Cluster, new_walk: NewWalk) -> None:

@@ -60,6 +60,7 @@ class Stepper(Traffic):
     def __init__(self, cluster: Cluster) -> None:
         super().__init__(cluster)
         self.stepping = False
+        self.straggler: Message | None = None  # a held message that later ones overtake
         self._hold = cluster.network.hold(lambda message: self.stepping)
 
     @property
@@ -68,8 +69,9 @@ class Stepper(Traffic):
         return len(self._hold.messages)
 
     def held(self) -> dict[int | None, Message]:
-        """Return the oldest held message of each operation."""
-        return {self.operation_of(message): message for message in reversed(self._hold.messages)}
+        """Return the oldest held message of each operation, apart from the straggler."""
+        messages = reversed(self._hold.messages)
+        return {self.operation_of(each): each for each in messages if each is not self.straggler}
 
     async def deliver(self, message: Message) -> None:
         """Deliver a held message, and let its recipient react."""

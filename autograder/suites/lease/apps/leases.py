@@ -71,6 +71,10 @@ class Leases:
         """Drop the reference to the named lease, so that the next call creates a new object."""
         self._leases.pop(name, None)
 
+    async def set_duration(self, seconds: str) -> None:
+        """Set the duration of the leases whose objects are created from now on."""
+        self._seconds = float(seconds)
+
     async def release(self, name: str) -> None:
         """Release the named lease."""
         await self._lease(name).release()

@@ -24,12 +24,17 @@ class Locks:
         self._clerk = shared or load(clerk)(node, store)
         if share:
             vars(node)["clerk"] = self._clerk
+        self._node = node
         self._locks: dict[str, Any] = {}
         self._calls: dict[str, Any] = {}  # the tasks that `cancel` can still cancel
 
     async def acquire(self, name: str) -> str | None:
         """Acquire the named lock, or return "canceled"."""
         return await self._call(name, self._lock(name).acquire())
+
+    async def switch_store(self, store: str) -> None:
+        """Give the objects that are created from now on a clerk for another store."""
+        self._clerk = type(self._clerk)(self._node, store)
 
     async def cancel(self, name: str) -> None:
         """Cancel the pending call on the named lock."""
