@@ -1442,6 +1442,7 @@ NAMES: dict[str, str] = {
     "suites.replicated.test_once": "_CALLER",
     "suites.replicated.test_snapshots": "ODD=_UNUSUAL_STRINGS RETRY=RETRY_LIMIT",
     "suites.shards.harness": "LOG=autograder.suites.support.fake_log:FAKE_LOG",
+    "suites.shards.moving_shard": "MovingShard=autograder.suites.shards._released:MovingShard",
     "suites.shards.played": "Board=ConfigStore Groups=FakeGroups",
     "suites.shards.played_moves": "Carried=MoveCheckingGroups _decode",
     "suites.shards.stage": """
@@ -1456,6 +1457,7 @@ NAMES: dict[str, str] = {
     "suites.shards.test_mover": """
         ADMINISTRATOR=autograder.suites.shards.controller_harness:_ADMINISTRATOR
         LONG=_LONG_OUTAGE MANY=_MANY_GROUPS SHORT=_SHORT_OUTAGE SOON=CHANGE_LIMIT""",
+    "suites.shards.test_movers": "paused=autograder.suites.shards._released:paused",
     "suites.shards.test_moves": """
         ALL=_ALL_GROUPS COME_AND_GO=_JOINS_AND_LEAVES LATE=_DUPLICATE_DELAY OFTEN=_OPERATIONS
         _OWN SLOW=_STEP_DELAY SLOWED=_DELAYED_STEPS_LABEL SLOWER=_FREEZE_DELAY
@@ -1467,6 +1469,7 @@ NAMES: dict[str, str] = {
         LARGE=_LARGE_VALUE LONG=_LONG_STRING SHORT=_MAX_SNAPSHOT TEXTS=_UNUSUAL_STRINGS""",
     "suites.shards.test_spread": """
         CHANGES=autograder.suites.shards.assignments:_CHANGES
+        Change=autograder.suites.shards.assignments:Change
         MOST=autograder.suites.shards.assignments:_MAX_GROUPS
         SPREADER=autograder.suites.shards.assignments:_SPREADER change_often=random_changes""",
     "suites.shards.town": """

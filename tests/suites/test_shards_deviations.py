@@ -40,6 +40,11 @@ DEVIATIONS = {
         "each_key_has_its_group",
         "clerk_follows_a_shard dead_group_is_left",
     ),
+    "WrongGroup without the log": (
+        stored("shards/follower_says_wrong_group"),
+        "only_the_log_knows",
+        "refused_stays_refused wrong_group_is_no_answer late_steps",
+    ),
     "a needless Maybe": (
         stored("shards/maybe_as_in_kv"),
         "put_across_a_move",
@@ -55,3 +60,15 @@ def test_a_deviation_fails_only_its_own_test(deviation, tmp_path):
     assert run_on(root, suite[f"test_{own}"], USUAL_SEED, host="inline").failure
     for other in others.split():
         assert not run_on(root, suite[f"test_{other}"], USUAL_SEED, host="inline").seen, other
+
+
+@pytest.mark.parametrize(
+    ("file", "old", "new", "test", "seed"),
+    [
+        ("clerk", "_PAUSE = 0.05", "_PAUSE = 0.6", "put_across_a_move", 82693036389417),
+        ("mover", "return False", "await asyncio.sleep(12)", "several_move_at_once", USUAL_SEED),
+    ],
+)
+def test_a_program_may_pause_before_a_retry(file, old, new, test, seed, tmp_path):
+    root = apply(edited(f"shards/{file}.py", old, new), SOLUTIONS, tmp_path / "root")
+    assert not run_on(root, suite_of("shards")[f"test_{test}"], seed, host="inline").seen

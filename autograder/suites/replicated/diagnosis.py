@@ -147,7 +147,7 @@ def _missing_result(
     is_denied = error.outcome == UNAVAILABLE and is_logged_write
     if exchange.was_deposed:
         return req.DEPOSED_IS_UNSURE if is_denied else req.DEPOSED_REPLIES
-    if ["filled", True] in exchange.reports:
+    if ["filled", True] in exchange.reports and not is_denied:
         return req.SURVIVES_FULL_DISK
     has_rejected = any(each.error in (MISSING, MISMATCH) for each in cluster.history)
     ran_alone = len(exchange.places("submitted")) == 1 and _applied_new_entry(exchange)

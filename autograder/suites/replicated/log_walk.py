@@ -17,6 +17,7 @@ from autograder.suites.replicated.services import ServiceGroup
 from autograder.suites.support.fake_raft import Server, Step, apply_after
 from autograder.suites.support.requests import (
     DEPOSED,
+    REPLY_LIMIT,
     UNAVAILABLE,
     Outcome,
     Request,
@@ -178,6 +179,42 @@ class LogWalk(Walk):
         await self._settle()
         await self._pad(random)
 
+    @action(1.5)
+    async def relay_snapshot(self, random: Random) -> None:
+        """Pass the state from leader to leader, in snapshots that no write has brought on."""
+        group = self.group
+        if not group.max_log or group.size == 1:
+            return
+        for hop in range(3):
+            await (self.execute(random) if hop == 1 else self._settle())
+            last, follower = group.last, await group.follower()
+            self.log(f"gets of a long key fill {group.leader.id}'s log")
+            for _ in range(3):
+                if group.leader.saved.last <= last:
+                    await group.read(group.max_log * "k")
+            await follower.order(("follow", group.term), *self._snapshot_for(follower))
+            await self._elect(follower, random)
+
+    @action()
+    async def refuse_entry(self, random: Random) -> None:
+        """Have a full disk refuse one entry, while another one waits in the log."""
+        group = self.group
+        if not group.max_log or group.size == 1 or self._short_logs or self._full:
+            return
+        await self._settle()
+        await self._send(self.draw(random))
+        self.log(f"the disk of {group.leader.id} is full during the next request")
+        await group.leader.order(("fill", True, True))
+        request = await self._submit(self.draw(random), may_fail=True)
+        await group.leader.order(("fill", False))
+        await request.ends_within(REPLY_LIMIT)  # a server may also retry until there is space
+        waiting, refused = self._open
+        await group.finish(waiting.request, request)
+        is_logged_write = waiting.request.index and "get" not in waiting.args
+        waiting.may_fail = not is_logged_write or await waiting.request.outcome() != UNAVAILABLE
+        refused.may_fail = True
+        await self._settle()
+
     @action()
     async def toggle_disk(self, random: Random) -> None:
         """Make the leader's disk too full for snapshots, or free all disks."""
@@ -274,9 +311,9 @@ class LogWalk(Walk):
         if self.group.size == 1:
             await self._settle()
 
-    async def _submit(self, args: Args) -> Request:
+    async def _submit(self, args: Args, may_fail: bool = False) -> Request:
         group, now = self.group, self.cluster.now
-        must_wait = group.size > 1 and not self.may_skip_log(args)
+        must_wait = group.size > 1 and not (may_fail or self.may_skip_log(args))
         self.log(f"{group.leader.id} receives {group.describe(args)}")
         self.sent.append(args)
         request = await group.send(*args)

@@ -60,6 +60,10 @@ class ServiceGroup(ScriptedGroup):
     async def pad(self) -> None:
         """Fill the log with one large put that no check depends on, to bring on a snapshot."""
 
+    async def read(self, key: str) -> None:
+        """Execute a get whose result no check depends on."""
+        await self.do("get", key)
+
     async def take_snapshot(self) -> None:
         """Execute large puts until the leader has taken a snapshot."""
         await self.catch_up(self.leader)
@@ -178,6 +182,10 @@ class OnceGroup(ServiceGroup):
     async def pad(self) -> None:
         """Fill the log with one large put of the key "padding"."""
         await self.expect(self.operation("pat", "put", "padding", self.padding), OK)
+
+    async def read(self, key: str) -> None:
+        """Execute a get of a client that never writes."""
+        await self.do(*self.operation("reader", "get", key))
 
     async def expect_value(self, key: str, value: str, because: str) -> None:
         """Read a key, which must have this value."""

@@ -183,6 +183,15 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
         await run(group, clerk, GET, _DEFAULT_LIMIT)
         for kind in 5 * [*_KINDS.values()]:
             await _run_in_one_request(group, clerk, kind)
+    for seconds in cases(cluster, {"after a silent leader": 0, "after a slow election": 5}):
+        for leader in group.servers[1:4]:
+            await asyncio.sleep(_IN_FLIGHT)
+            group.silent, group.leader = {group.leader or ""} - {leader}, None
+            await (operation := await begin(group, clerk, GET)).ends_within(seconds)
+            group.leader = leader
+            await _expect(group, clerk, operation, GET, _DEFAULT_LIMIT)
+            group.silent = set()
+            await _run_in_one_request(group, clerk, _PUT)
     for seconds in cases(cluster, {"after five idle minutes": _PAUSE_TIME}):
         for leader in group.servers[1:3]:
             group.leader = leader

@@ -118,7 +118,11 @@ async def test_all_are_killed(cluster: Cluster) -> None:
     await workload.run_during(cut_power(workload))
     if isinstance(group := workload.group, OwnGroup):
         clerk, versions = _first_clerk(group), count()
-        await group.check_snapshots(lambda: clerk.put("padding", PADDING, next(versions)))
+        await group.check_snapshots(
+            lambda: clerk.put(
+                "padding", cluster.random.randbytes(len(PADDING)).hex(), next(versions)
+            )
+        )
 
 
 @points(4)

@@ -12,6 +12,7 @@ from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
 from autograder.suites.replicated.scenarios import SCENARIOS, create_key
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
 from autograder.suites.replicated.store_walks import walk_servers
+from autograder.suites.support.fake_raft import Server
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, REPLY_LIMIT, Request
 from autograder.suites.support.scripted_group import (
     LOG_STATES,
@@ -269,6 +270,7 @@ async def test_disk_is_full(cluster: Cluster) -> None:
 
 async def _disk_full_at_a_follower(group: KVGroup) -> None:
     follower = await group.follower()
+    was_eager = await _snapshots_every_command(group, follower)  # another test reports that
     await follower.order(("follow", group.term), ("fill", True))
     for _ in range(6):
         await group.do("get", PADDING)
@@ -279,6 +281,22 @@ async def _disk_full_at_a_follower(group: KVGroup) -> None:
         await group.do("get", "x")
         await group.catch_up(follower)
     group.check_log_size(follower)
+    req.FEW_SNAPSHOTS.check(
+        was_eager or not await _snapshots_every_command(group, follower),
+        f"since its disk was full, {follower.id} takes a snapshot after every command; expected about "
+        f"one for every {MAX_LOG:,} bytes",
+        at_fault=follower.id,
+    )
+
+
+async def _snapshots_every_command(group: KVGroup, server: Server) -> bool:
+    await group.catch_up(server)
+    earlier, commands = len(server.snapshots), 12
+    for _ in range(commands):
+        await group.read(MAX_LOG // 5 * "k")
+        await group.catch_up(server)
+        group.check_log_size(server)
+    return len(server.snapshots) - earlier >= commands
 
 
 async def _disk_full_for_snapshots(group: KVGroup, outage: float = 0.0) -> None:
@@ -306,7 +324,7 @@ async def _disk_full_for_snapshots(group: KVGroup, outage: float = 0.0) -> None:
     await asyncio.sleep(1.5)  # it may retry after some time, or with one of the next commands
     while len(server.snapshots) == earlier and cluster.now < end:
         await group.do("get", "x")  # so small that these alone need no snapshot
-        await asyncio.sleep(0.5)
+        await asyncio.sleep(1.5 if outage else 0.5)
     req.RETRIES_SNAPSHOT.check(
         len(server.snapshots) > earlier,
         f"{server.id} took no snapshot in the {RETRY_LIMIT:g} s after its disk had space again; expected "

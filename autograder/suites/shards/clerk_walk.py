@@ -66,7 +66,7 @@ class RoutingWalk(Walk):
         self._seen_leaving: set[tuple[int, str]] = set()
         self._shutdowns = 0
         self._outages: set[str] = set()  # the groups that were down during the pending operation
-        self._began = 0.0
+        self._began, self._first_config = 0.0, 0  # of the pending operation
 
     async def start(self, random: Random) -> None:
         """Give each group four shards, and choose the keys."""
@@ -195,6 +195,7 @@ class RoutingWalk(Walk):
         if kind.outcome == OK:
             self._entries[key] = kind.args[0], kind.args[1] + 1
         self._outages, self._began = {*self._groups.silent}, self.cluster.now
+        self._first_config = self._config.number
         self._pending = harness.begin(kind, shard_of(key), key), kind
         self._found.add(shard_of(key))
         self._note_moves()
@@ -235,7 +236,10 @@ class RoutingWalk(Walk):
         """Return the seconds in which the clerk must find the shard, which a group now serves."""
         down = len(self._outages) + self._shutdowns
         waited = self.cluster.now - self._began  # a clerk may back off after timeouts
-        return round(down * FAILOVER_LIMIT + 2 * waited, 1) if down else FIND_LIMIT
+        if down:
+            return round(down * FAILOVER_LIMIT + 2 * waited, 1)
+        # A clerk may complete its search for an earlier move before it notices the latest one.
+        return FIND_LIMIT * (1 if self._config.number == self._first_config else 2)
 
     def _note_moves(self) -> None:
         """Excuse extra requests for a moving shard, and in the operation that follows one on it."""

@@ -31,7 +31,7 @@ _USERS = Path(__file__).parent / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"
 _KEYS = [key_in(shard) for shard in range(SHARDS)]
 CHANGE_LIMIT = 300.0  # seconds within which a reconfiguration must complete, whatever the faults
-_CALM_CHANGE_LIMIT = 30.0  # the same without random faults; four controllers may take 5 s each
+_CALM_CHANGE_LIMIT = 30.0  # the same without random faults; `test_mover.py` allows 5 s
 _CALM_FIND_LIMIT = 5.0  # seconds for a clerk to find a shard once nothing fails or moves
 _BUSY_TIME = 10.0  # seconds of a reconfiguration after which clients pause, to save CPU time
 
@@ -101,7 +101,8 @@ class Deployment:
             f"{mover.id}'s {name}({group!r}) returns" if group else f"{mover.id}'s {name}() returns"
         )
         began = self.cluster.now
-        limit = _CALM_CHANGE_LIMIT if self.calm_since <= began else CHANGE_LIMIT
+        is_calm = self.calm_since <= began and self.config_store.store.policy is no_faults
+        limit = _CALM_CHANGE_LIMIT if is_calm else CHANGE_LIMIT
         self._changes.append(began)
         try:
             with req.COMPLETES.checking(involved=[mover.id]):
@@ -145,12 +146,17 @@ class Deployment:
         config = self.config_store.config
         return config is not None and group in config.groups
 
-    def unmoved_shard(self, group: str) -> int | None:
-        """Return a shard that a group keeps during the reconfiguration in progress, if there is one."""
-        if (config := self.config_store.config) is None:
-            return None
-        kept = {*config.shards_of(group)} & {*(config.before or config).shards_of(group)}
-        return min(kept, default=None)
+    def unmoved_shard(self, group: str) -> int:
+        """Return a shard that a group keeps during the reconfiguration in progress."""
+        config = self.config_store.config
+        assert config is not None and config.before is not None, (  # noqa: PT018
+            "1 s after a reconfiguration began with a group down, the stored configuration has no "
+            "`before`; expected the reconfiguration to be in progress"
+        )
+        both = zip(config.before.owners, config.owners, strict=False)
+        kept = [shard for shard, owners in enumerate(both) if owners == (group, group)]
+        assert kept, f"all shards of group {group} move; expected it to keep its share"
+        return kept[0]
 
     def check(self) -> None:
         """Check that the clients' history is linearizable."""

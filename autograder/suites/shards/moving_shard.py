@@ -1,4 +1,4 @@
-"""The check of a late step for a shard that has returned to its group."""
+"""Checks of late steps and late duplicates for a shard that has moved."""
 
 from __future__ import annotations
 
@@ -7,12 +7,16 @@ from contextlib import suppress
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import key_in
 from autograder.suites.shards.scripted import NO_FAULTS, Get, ShardGroup, Step
+from autograder.suites.support import scripted_group
 from autograder.suites.support.requests import (
     MISSING,
+    OK,
     WRONG_GROUP,
     Outcome,
     RequestFailed,
 )
+
+_OTHER_CLIENTS = 1_050  # clients that write between a put and its duplicate
 
 
 async def check_late_step(
@@ -39,3 +43,24 @@ async def check_late_step(
                     moment=moment,
                 )
         raise
+
+
+async def check_old_clients(old: ShardGroup, new: ShardGroup, shard: int) -> None:
+    """Require that groups still deduplicate a put after a long time and many other clients."""
+    await old.create(shard)
+    first = await old.write("eldest", key_in(shard), "a", 0)
+    guests = [f"guest{n}" for n in range(_OTHER_CLIENTS)]
+    crowd = [old.clients.put(name, key_in(shard, f"{name}-"), "", 0) for name in guests]
+    for start in range(0, len(crowd), 50):
+        await old.finish(*[await old.send(put) for put in crowd[start : start + 50]])
+    await scripted_group.pause(old)
+    await old.write("ann", key_in(shard), "b", 1)
+    same = "that was the reply to the original"
+    because = f"{same}, half an hour and {_OTHER_CLIENTS:,} other clients ago"
+    await old.check(first, OK, because=because)
+    await old.give(shard, new)
+    await scripted_group.install_snapshot(new)
+    await new.check(first, OK, because=because)
+    for put in crowd[::-262]:
+        await new.check(Get(put.key), ("", 1), because="the key had that value before the move")
+        await new.check(put, OK, because=same)

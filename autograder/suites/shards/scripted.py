@@ -22,6 +22,7 @@ from autograder.suites.support.requests import (
     MISSING,
     OK,
     UNAVAILABLE,
+    WRONG_GROUP,
     Outcome,
     Request,
     RequestFailed,
@@ -227,9 +228,21 @@ async def start_groups(cluster: Cluster, *names: str) -> list[ShardGroup]:
 
 
 async def _once(group: ShardGroup, operation: Operation) -> Request:
+    is_behind = bool(group.leader.catch_up_orders(group.log))
     request = await group.send(operation)
     await group.finish(request)
+    if is_behind and await _is_early_refusal(request):
+        await group.finish(request := await group.send(operation))
     return request
+
+
+async def _is_early_refusal(request: Request) -> bool:
+    """Return whether a server replied WrongGroup without the log. A clerk would simply retry."""
+    return request.index is None and await request.outcome() == WRONG_GROUP
+
+
+async def _is_retried(request: Request) -> bool:
+    return await request.outcome() in (*RETRYABLE, WRONG_GROUP)  # see `test_only_the_log_knows`
 
 
 async def _twice(group: ShardGroup, operation: Operation) -> Request:
@@ -237,7 +250,7 @@ async def _twice(group: ShardGroup, operation: Operation) -> Request:
     group.cluster.injected("each request arrives twice")
     first, second = await group.send(operation), await group.send(operation)
     await group.finish(first, second)
-    return second
+    return await _once(group, operation) if await _is_early_refusal(second) else second
 
 
 async def _after_failed_attempts(group: ShardGroup, operation: Operation) -> Request:
@@ -246,12 +259,12 @@ async def _after_failed_attempts(group: ShardGroup, operation: Operation) -> Req
     Return the first attempt that a client would not retry, or else the last one.
     """
     request = group.request(await group.follower(), operation)
-    if await request.outcome() not in RETRYABLE:
+    if not await _is_retried(request):
         return request
     request = await group.send(operation)
     await group.elect(group.leader, no_op=False)
     await group.finish(request)
-    return await _once(group, operation) if await request.outcome() in RETRYABLE else request
+    return await _once(group, operation) if await _is_retried(request) else request
 
 
 class Condition(NamedTuple):

@@ -8,7 +8,7 @@ from itertools import islice
 from random import Random
 
 from autograder.checkers.history import format_call
-from autograder.suites.shards.configs import key_in, shard_of
+from autograder.suites.shards.configs import SHARDS, key_in, shard_of
 from autograder.suites.shards.scripted import (
     DELIVERIES,
     Get,
@@ -19,14 +19,30 @@ from autograder.suites.shards.scripted import (
     state_of,
 )
 from autograder.suites.support import scripted_group
-from autograder.suites.support.requests import MISMATCH, MISSING, OK, WRONG_GROUP, Outcome, Request
-from autograder.suites.support.scripted_group import Transition
+from autograder.suites.support.requests import (
+    MISMATCH,
+    MISSING,
+    OK,
+    WRONG_GROUP,
+    Outcome,
+    Request,
+    RequestFailed,
+)
+from autograder.suites.support.scripted_group import ScriptedGroup, Transition
 from autograder.suites.support.server_walk import Sent, ServerWalk
 from autograder.suites.support.store_models import draw_values
-from autograder.suites.support.walks import Walk, action
+from autograder.suites.support.walks import Walk, action, run_walks
 
 _KEY_PREFIXES = "k", "K ", "", "a:b/", '"\\', "\xe9", "_"
 _NUMBER_GAPS = 1, 1, 1, 7, 1_000  # a clerk's other puts go to other shards
+_LAST_STEPS = 12  # of a script, which are listed even if they seem unrelated to the failure
+
+
+async def _relay_snapshot(group: ScriptedGroup) -> None:
+    await scripted_group.install_snapshot(group)
+    await group.do(Get("unused"))
+    await scripted_group.install_snapshot(group)
+
 
 Faults = Mapping[str, Transition]  # by description
 _FAILOVERS: Faults = {
@@ -37,6 +53,7 @@ _FAILOVERS: Faults = {
 _SNAPSHOTS: Faults = {
     "takes a snapshot": scripted_group.compact,
     "installs a snapshot at a follower, and elects it": scripted_group.install_snapshot,
+    "passes a snapshot to a new leader, and that leader's snapshot back": _relay_snapshot,
 }
 # The number of steps and the faults of each kind of walk. Short walks give short reports.
 WALKS: dict[str, tuple[int, Faults]] = {
@@ -101,6 +118,7 @@ class MovingShardsWalk(Walk):
         self._replies: dict[Put, Outcome] = {}
         self._last_group = groups[0]  # the group that has changed its state last
         self._random = Random(0)  # for the final checks
+        self._logged: dict[int, Operation] = {}  # by position in the script
 
     async def start(self, random: Random) -> None:
         """Choose the groups and keys, and begin the first reconfiguration."""
@@ -217,6 +235,25 @@ class MovingShardsWalk(Walk):
                 for key in shard.keys:
                     await self._get(group, key, self._random)
 
+    def shorten_script(self) -> None:
+        """Omit the earlier requests that are least likely to explain the failure of the last one."""
+        script, last = self.cluster.trace.script, self._logged[max(self._logged)]
+        firsts = {operation: position for position, operation in reversed(self._logged.items())}
+        omitted = {
+            position
+            for position, operation in self._logged.items()
+            if position < len(script) - _LAST_STEPS
+            and not (
+                _is_related(operation, last)
+                and (position == firsts[operation] or operation == last)
+            )
+        }
+        if len(omitted) > 1:
+            script[:] = [
+                f"(not listed: {len(omitted)} earlier gets, duplicates and requests for other data)",
+                *(step for position, step in enumerate(script) if position not in omitted),
+            ]
+
     def _choose_shard(self, random: Random) -> _Shard:
         return random.choice([*self._shards.values()])
 
@@ -310,8 +347,10 @@ class MovingShardsWalk(Walk):
         overlapping = []
         if random.random() < 0.2 and (similar := self._similar(group, operation)):
             other = random.choice(similar)
+            self._logged[len(self.cluster.trace.script)] = other
             self.log(f"{self._name(group, other)}, and is committed with the next request")
             overlapping.append(await group.send(other))
+        self._logged[len(self.cluster.trace.script)] = operation
         self.log(f"{self._name(group, operation)}{label}")
         request = await DELIVERIES[label](group, operation)
         await group.finish(*overlapping)
@@ -346,3 +385,29 @@ class MovingShardsWalk(Walk):
     def _describe_owner(self, key: str) -> str:
         owner = self._owner(key)
         return f"{f'group {owner.name}' if owner else 'no group'} has shard {shard_of(key)}"
+
+
+def _is_related(earlier: Operation, failed: Operation) -> bool:
+    if isinstance(failed, Step):
+        return isinstance(earlier, Step) and earlier.shard == failed.shard
+    if isinstance(earlier, Step):
+        return earlier.shard == shard_of(failed.key)
+    return isinstance(earlier, Put) and (
+        earlier.key == failed.key or earlier.client == failed.client
+    )
+
+
+async def walk_shards(groups: Sequence[ShardGroup], steps: int, faults: Faults) -> None:
+    """Run a walk for each pair of shards, on groups that have none."""
+    cluster, number = groups[0].cluster, SHARDS // 2
+    shards, walks = cluster.random.sample(range(SHARDS), SHARDS), list[MovingShardsWalk]()
+
+    def new_walk(n: int) -> Walk:
+        walks.append(MovingShardsWalk(groups, shards[n - 1 :: number], faults))
+        return walks[-1]
+
+    try:
+        await run_walks(cluster, new_walk, number, steps)
+    except RequestFailed:
+        walks[-1].shorten_script()
+        raise

@@ -108,6 +108,8 @@ async def test_each_key_has_its_group(cluster: Cluster) -> None:
     first = harness.clerk
     await _visit_shards(harness)
     harness.clerk = first
+    for _ in cluster.rounds(100):
+        await harness.run_directly(_PUT, 0)
     for text in (TEXTS[n] for n in cluster.rounds(len(TEXTS))):
         await invoke(first, "put", text, text, 0).expect(OK, because="the key did not exist")
         await invoke(first, "get", text).expect(
@@ -304,9 +306,37 @@ async def test_clerk_never_gives_up(cluster: Cluster) -> None:
         await harness.wait_long(operation, "the group that has the shard is down")
         groups.silent = set()
         await harness.end(operation, kind, LONG_WAIT)
+    outages = {
+        "the old group stays down": _lose_old_group,
+        "the configuration is late": _delay_config,
+    }
+    for outage in cases(cluster, outages):
+        await outage(harness)
     groups.silent, operation = {groups.owners[0]}, harness.begin(_PUT, 0)
     await outlast(cluster, harness.clerk.member, operation)
     await operation.expect_pending("the shard's group is down")
     groups.silent = set()
     await await_backoff(cluster, harness.clerk.member, operation)
     await harness.end(operation, _PUT, FAILOVER_LIMIT)
+
+
+async def _lose_old_group(harness: ClerkHarness) -> None:
+    groups, [(old, new)] = harness.groups, await harness.announce(0)
+    groups.owners[0], groups.silent = "", {old}
+    operation = harness.begin(_PUT, 0)
+    for _ in range(10):
+        await harness.wait(operation, LONG_WAIT / 5, "no group has the shard")
+    await groups.await_lull(1.0)
+    groups.owners[0] = new
+    await harness.end(operation, _PUT, 2 * FAILOVER_LIMIT)  # a search may have just missed it
+    groups.silent = set()
+    await harness.settle()
+
+
+async def _delay_config(harness: ClerkHarness) -> None:
+    await _move(harness, 0)
+    store = harness.config_store.store.id
+    with harness.cluster.network.hold(lambda reply: reply.src == store) as hold:
+        await (operation := harness.begin(GET, 0)).ends_within(LONG_WAIT)
+    hold.release()
+    await harness.end(operation, GET, 2 * LONG_WAIT)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from itertools import count
 from pathlib import Path
 from random import Random
@@ -78,9 +79,10 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
         await deployment.groups["B"].crash(server)
         changing = asyncio.ensure_future(deployment.change(controller, name, "C"))
         await asyncio.sleep(1.0)
-        shard = deployment.unmoved_shard("A")  # an unbalanced `spread` may leave it none
-        key = key_in(shard or 0, name)
-        for version in range(0 if shard is None else _OPERATIONS):
+        key = ""
+        with suppress(AssertionError):  # an unbalanced `spread` may move all of its shards, or none
+            key = key_in(deployment.unmoved_shard("A"), name)
+        for version in range(_OPERATIONS if key else 0):
             begin = cluster.now
             await clerk.must_put(key, f"v{version}", version)
             took = cluster.now - begin

@@ -9,7 +9,7 @@ from functools import partial
 
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
-from autograder.suites.shards.moving_shard import check_late_step
+from autograder.suites.shards.moving_shard import check_late_step, check_old_clients
 from autograder.suites.shards.scripted import (
     NO_FAULTS,
     RETRYABLE,
@@ -21,7 +21,7 @@ from autograder.suites.shards.scripted import (
     conditions,
     start_groups,
 )
-from autograder.suites.shards.server_walk import WALKS, Faults, MovingShardsWalk, StoreWalk
+from autograder.suites.shards.server_walk import WALKS, Faults, StoreWalk, walk_shards
 from autograder.suites.support import scripted_group, store_models
 from autograder.suites.support.marks import needs_processes
 from autograder.suites.support.raft_calls import excerpt
@@ -32,7 +32,6 @@ from autograder.testing import Cluster, cases, enforces, points, variants
 _LONG_STRING = 20_000  # characters of a key or a value
 _MAX_SNAPSHOT = 5_000  # limit on a snapshot's characters once the long keys and values are deleted
 _LARGE_VALUE = 400_000  # characters of a value that is large enough to measure in memory
-_OTHER_CLIENTS = 1_050  # clients that write between a put and its duplicate
 _UNUSUAL_STRINGS = *store_models.TEXTS, " a ", "A", "a", "config", "ann"
 _INVARIANTS = "What must always hold"
 _SAME_REPLY = "that was the reply to the original"
@@ -104,7 +103,15 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
             (install, OK),
             (Get(key), ("late", 3)),
         )
-        await old.delete(shard, freeze.config)
+        if shard % 4:
+            await old.delete(shard, freeze.config)
+        back = next(old.clients.configs)
+        await commit_together(
+            old,
+            (Step("install", shard, back, await new.freeze(shard, back)), OK),
+            (put("ann", key, "back", 3), OK),
+            (Get(key), ("back", 4)),
+        )
 
 
 @points(1)
@@ -159,27 +166,7 @@ async def test_everything_travels(cluster: Cluster) -> None:
         await new.check(Get(x), ("v2", 3), because="only duplicates have arrived since the move")
         await new.write("ann", x, "v3", 3)
     old.condition = new.condition = NO_FAULTS
-    await _check_old_clients(old, new, shard=1)
-
-
-async def _check_old_clients(old: ShardGroup, new: ShardGroup, shard: int) -> None:
-    """Require that groups still deduplicate a put after a long time and many other clients."""
-    await old.create(shard)
-    first = await old.write("eldest", key_in(shard), "a", 0)
-    guests = [f"guest{n}" for n in range(_OTHER_CLIENTS)]
-    crowd = [old.clients.put(name, key_in(shard, f"{name}-"), "", 0) for name in guests]
-    for start in range(0, len(crowd), 50):
-        await old.finish(*[await old.send(put) for put in crowd[start : start + 50]])
-    await scripted_group.pause(old)
-    await old.write("ann", key_in(shard), "b", 1)
-    because = f"{_SAME_REPLY}, half an hour and {_OTHER_CLIENTS:,} other clients ago"
-    await old.check(first, OK, because=because)
-    await old.give(shard, new)
-    await scripted_group.install_snapshot(new)
-    await new.check(first, OK, because=because)
-    for put in crowd[::-262]:
-        await new.check(Get(put.key), ("", 1), because="the key had that value before the move")
-        await new.check(put, OK, because=_SAME_REPLY)
+    await check_old_clients(old, new, shard=1)
 
 
 @points(2)
@@ -217,6 +204,7 @@ async def test_any_text_travels(cluster: Cluster) -> None:
     """Any string, even the empty one, works as a key or a value and is preserved by moves and snapshots."""
     old, new = await start_groups(cluster, "A", "B")
     values = dict(zip(_UNUSUAL_STRINGS, reversed(_UNUSUAL_STRINGS), strict=True))
+    values["large"] = "".join(_UNUSUAL_STRINGS) * 500
     for shard in range(SHARDS):
         await old.install(shard, 9)
     for key, value in values.items():
@@ -367,12 +355,7 @@ async def test_late_steps(cluster: Cluster) -> None:
 @variants(kind=WALKS)
 async def test_shard_travels_back_and_forth(cluster: Cluster, kind: tuple[int, Faults]) -> None:
     """While shards move at random, no duplicate of any earlier step or put changes anything."""
-    groups = await start_groups(cluster, "A", "B", "C")
-    steps, faults = kind
-    shards, walks = cluster.random.sample(range(SHARDS), SHARDS), SHARDS // 2
-    await run_walks(
-        cluster, lambda n: MovingShardsWalk(groups, shards[n - 1 :: walks], faults), walks, steps
-    )
+    await walk_shards(await start_groups(cluster, "A", "B", "C"), *kind)
 
 
 @points(2)
@@ -380,15 +363,18 @@ async def test_shard_travels_back_and_forth(cluster: Cluster, kind: tuple[int, F
 async def test_deleted_is_gone(cluster: Cluster) -> None:
     """Deleted keys and values take no space in a group's snapshots."""
     a, b = await start_groups(cluster, "A", "B")
-    for shard, _ in conditions(a, b):
-        await a.create(shard)
+    for shard, other in conditions(a, b):
+        await a.create(shard, other)
+        await a.write("bob", key_in(other), _MAX_SNAPSHOT * "b", 0)
         await a.write("ann", key_in(shard, _LONG_STRING * "k"), "a", 0)
         await a.write("ann", key_in(shard), _LONG_STRING * "a", 0)
         await a.do(Get(key_in(shard)))
         moved = next(a.clients.configs)
         state = await a.freeze(shard, moved)
         await b.install(shard, moved, state)
+        await a.freeze(other, moved)
         await a.delete(shard, moved)
+        await a.delete(other, moved)
         await _check_snapshot_size(a)
         gone = next(a.clients.configs)  # to a group that the test does not start
         await b.freeze(shard, gone)
@@ -416,26 +402,33 @@ async def _check_snapshot_size(group: ShardGroup) -> None:
 @enforces(5)
 @needs_processes
 async def test_memory_is_freed(cluster: Cluster) -> None:
-    """Deleted values take no space in a server's memory."""
+    """Deleted keys and values take no space in the memory of a leader or of a former leader."""
     [group] = await start_groups(cluster, "A")
-    sizes = []
+    sizes = {server: list[int]() for server in (group.leader, await group.follower())}
     for shard in range(SHARDS):
         await group.create(shard)
+        await group.write("ann", key_in(shard, _LARGE_VALUE * "k"), "a", 0)
         await group.write("ann", key_in(shard), _LARGE_VALUE * "a", 0)
         await group.do(Get(key_in(shard)))
         away, back, gone = (next(group.clients.configs) for _ in range(3))
         state = await group.freeze(shard, away)
+        await scripted_group.fail_over(group)
         await group.delete(shard, away)
         await group.install(shard, back, state)
         await group.freeze(shard, gone)
         await group.delete(shard, gone)
-        sizes.append(cluster.memory(group.leader.member))
-    kept, deleted = sizes[-1] - sizes[0], (SHARDS - 1) * _LARGE_VALUE
-    req.FREES_SPACE.check(
-        kept <= deleted / 2,
-        f"A1's memory grew by {kept:,} bytes while it stored and deleted values of {deleted:,} bytes; "
-        f"expected at most {deleted // 2:,}",
-    )
+        await group.install(shard, back, state)  # a late duplicate
+        await scripted_group.install_snapshot(group)  # so the first leader never applies a delete
+        for server, history in sizes.items():
+            history.append(cluster.memory(server.member))
+    for server, history in sizes.items():
+        kept, deleted = history[-1] - history[0], (SHARDS - 1) * _LARGE_VALUE
+        req.FREES_SPACE.check(
+            kept <= deleted / 2,
+            f"{server.id}'s memory grew by {kept:,} bytes while its group stored and deleted keys "
+            f"and values of {2 * deleted:,} bytes; expected at most {deleted // 2:,}",
+            at_fault=server.id,
+        )
 
 
 @points(3)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
+import zlib
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from typing import Any
@@ -144,7 +145,8 @@ class OwnGroup(Group):
             raft.applied[n][1] for n in range(raft.last_snapshot + 1, last + 1) if n in raft.applied
         ]
         length = sum(len(str(command)) for command in held)
-        if length > _MEASURABLE and size < length / 4:  # any encoding takes more
+        least = len(zlib.compress(ascii(held).encode())) / 2  # even a compressed log takes more
+        if length > _MEASURABLE and size < least:
             problem = (
                 f"{server.id}'s log_size is {size:g}, although its log holds {len(held)} commands of "
                 f"{length:,} characters in total; expected the size in bytes"
