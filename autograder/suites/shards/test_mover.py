@@ -24,6 +24,7 @@ from autograder.suites.support.fake_store import (
 from autograder.suites.support.requests import OK
 from autograder.testing import (
     Cluster,
+    Member,
     Message,
     cases,
     enforces,
@@ -87,25 +88,38 @@ async def test_dead_group_is_awaited(cluster: Cluster) -> None:
     harness = ControllerHarness(cluster)
     controller = await harness.start_controller("AB")
     groups, store = harness.groups, harness.config_store.store
-    for name, members, step in (("join", "ABC", "freeze"), ("leave", "AB", "install")):
+    for name, step in zip(("join", "leave", "join"), STEPS, strict=True):
         before, requests, reads = harness.config, groups.requests, len(store.requests)
         with harness.down_at(step):
             changing = harness.begin(controller, name, "C")
             await asyncio.sleep(_LONG_OUTAGE)
         for down in sorted(groups.silent):  # none, if an unbalanced `spread` has moved no shard
-            await changing.expect_pending(because := f"group {down} is down")
             sent = max(groups.requests - requests, len(store.requests) - reads) / _LONG_OUTAGE
             if sent > _MAX_RATE:
                 raise changing.failure(
                     f"sent {sent:.0f} requests per second; expected at most {_MAX_RATE}",
                     req.CONTROLLER_RATE,
                 )
-            await outlast(cluster, controller, changing)
+            if step != "delete":  # the next test requires that the controller waits for a delete
+                await outlast(cluster, controller, changing)
+                await changing.expect_pending(f"group {down} is down")
             await groups.await_lull(0.5)
-            await changing.expect_pending(because)
         groups.silent = set()
         await changing.expect(OK, within=CHANGE_LIMIT)
-        harness.check(members, before)
+        harness.check(groups_after("AB", name, "C"), before)
+    for type in cases(cluster, {f"the store's {t} is late": t for t in ("get_ok", "put_ok")}):
+        await _change_with_late_reply(harness, controller, type)
+
+
+async def _change_with_late_reply(
+    harness: ControllerHarness, controller: Member, type: str
+) -> None:
+    name = "leave" if "C" in harness.config.groups else "join"
+    with harness.cluster.network.hold(lambda reply: reply.type == type) as hold:
+        await (changing := harness.begin(controller, name, "C")).ends_within(_LONG_OUTAGE)
+    hold.release()
+    await changing.expect(OK, within=2 * _LONG_OUTAGE)
+    harness.check(groups_after("AB", name, "C"))
 
 
 @points(1)
