@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from abc import ABC, abstractmethod
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from random import Random
 
 from autograder.suites.gossip.calls import Body
@@ -48,7 +48,11 @@ class Contract(ABC):
     def burst(self, random: Random, size: int) -> list[Body]:
         """Generate small updates, of which none hides the loss of another."""
 
-    def boundary_updates(self, node: str) -> list[Body]:
+    def related_updates(self, random: Random) -> list[Body]:
+        """Generate a series in which later updates may seem to make earlier ones redundant."""
+        return [self.update(random) for _ in range(3)]
+
+    def boundary_updates(self, node: str) -> Iterable[Body]:
         """Return updates for a node that cover the unusual keys and values, in case no walk drew them."""
         return []
 

@@ -64,6 +64,10 @@ class PNCounterContract(CounterContract):
 
     signs = 1, -1
 
+    def related_updates(self, random: Random) -> list[Body]:
+        first = random.choice(self.signs) * self._amount
+        return [{"type": "add", "delta": delta} for delta in (first, -first, -first, 0)]
+
     def boundary_updates(self, node: str) -> list[Body]:
         own = (
             add for add in calls_of(self.cluster, "add") if add.node == node and add.acknowledged

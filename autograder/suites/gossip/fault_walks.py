@@ -57,7 +57,10 @@ class CrashWalk(Walk):
     async def request(self, node: Member, body: Body, note: str = "") -> None:
         """Send a request, and check that it fails only if the contract allows that."""
         self.log(f"{node.id} receives {describe(body)}{note}")
-        error, contract = await self.attempt(node, body), self.contract
+        self._check_available(node, body, await self.attempt(node, body))
+
+    def _check_available(self, node: Member, body: Body, error: RPCError | None) -> None:
+        contract = self.contract
         if error and node.running and not contract.may_fail(body, error):
             is_silent = isinstance(error, CallTimeout)
             observed = f"no result within {contract.timeout:g} s" if is_silent else repr(error)
@@ -71,8 +74,12 @@ class CrashWalk(Walk):
         bodies, self.has_backlog = self.contract.burst(random, size), True
         self.log(f"{node.id} receives up to {size} requests like {describe(bodies[0])}")
         for first in range(0, size, _AT_ONCE):
-            calls = (self.attempt(node, body) for body in bodies[first : first + _AT_ONCE])
-            if any(await asyncio.gather(*calls)):
+            batch = bodies[first : first + _AT_ONCE]
+            errors = await asyncio.gather(*(self.attempt(node, body) for body in batch))
+            if self.cluster.engine.virtual:  # in real time, a busy machine can delay a burst
+                for body, error in zip(batch, errors, strict=True):
+                    self._check_available(node, body, error)
+            if any(errors):
                 return False
         return True
 
@@ -204,14 +211,16 @@ class NetworkWalk(CrashWalk):
     @action(1.5)
     async def cut(self, random: Random) -> None:
         node = self.pick(random).id
-        rest = other_servers(self.cluster, node)
         peer = random.choice([name for name in self.cluster.members if name != node])
-        cuts = (
+        link = rules.partition([node], [peer]), f"messages between {node} and {peer} are lost"
+        self.install(*random.choice((*self._one_way_cuts(node), link)))
+
+    def _one_way_cuts(self, node: str) -> list[tuple[rules.Rule, str]]:
+        rest = other_servers(self.cluster, node)
+        return [
             (rules.cut([node], rest), f"messages from {node} to servers are lost"),
             (rules.cut(rest, [node]), f"messages from servers to {node} are lost"),
-            (rules.partition([node], [peer]), f"messages between {node} and {peer} are lost"),
-        )
-        self.install(*random.choice(cuts))
+        ]
 
     @action(0.7)
     async def reorder(self, random: Random) -> None:
@@ -316,6 +325,36 @@ class NetworkWalk(CrashWalk):
         await self.sleep(0.6)
         await self.restart(busy, lose_power=True)
         await self.request(busy, self.contract.update(random))
+
+    async def recover_as_bystander(self, random: Random) -> None:
+        """Restart an up-to-date node in a long partition, after which no update prompts a repair."""
+        writer, bystander = random.sample(self.nodes, 2)
+        await self.request(writer, self.contract.burst(random, 1)[0])
+        await self.sleep(2.5)
+        self.isolate(bystander)
+        await self.restart(bystander, lose_power=True)
+        await self.request(bystander, self.contract.query(random))
+        await self.sleep(12)
+
+    async def recover_with_updates(self, random: Random) -> None:
+        """Restart the only node that has some updates twice, because a recovery may rewrite its files."""
+        self.isolate(node := self.pick(random))
+        for body in self.contract.related_updates(random):
+            await self.request(node, body)
+        await self.restart(node)
+        await self.restart(node, lose_power=True)
+        await self.sleep(random.choice((0.6, 2.5, 6)))
+
+    async def recover_in_brief_outages(self, random: Random) -> None:
+        """Begin several incarnations with a similar update, and heal while it may still be pending."""
+        node = self.pick(random)
+        for cut in None, *self._one_way_cuts(node.id):
+            if cut:
+                self.install(*cut)
+            await self.restart(node)
+            await self.request(node, self.contract.burst(random, 1)[0])
+            await self.heal(random)
+            await self.sleep(1.2)
 
     async def retry_after_outage(self, random: Random) -> None:
         """Repeat the updates that an isolated node received, after it has had time to give up."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from functools import partial
 from random import Random
 
@@ -25,10 +25,11 @@ _STEPS = 16
 _PAUSE_POINTS = 4
 _PAUSE = 1.2  # seconds, which outlast the default timeout of a call to a service
 _EVICTS_WITHIN, _COMPACTS_WITHIN = 130, 530  # updates
+_Sequence = Callable[[NetworkWalk, Random], Awaitable[None]]
 
 
 def with_generated_scenarios(
-    program: str, nodes: int, walks: int = 7, backlog: int = 1030
+    program: str, nodes: int, walks: int = 5, backlog: int = 1030
 ) -> Callable[[Test], Test]:
     """Give a test a second variant, which runs the generated scenarios in a new cluster.
 
@@ -59,28 +60,42 @@ async def _run(cluster: Cluster, program: str, nodes: int, walks: int, backlog: 
     if not cluster.engine.virtual:  # all scenarios would exceed a run's limit on real time
         await run_walks(cluster, new_walk, 1, _STEPS)
         return
+    if nodes > 1:  # first, while no node has an update of its own
+        run.validator.allow(4 * _STEPS, nodes)
+        await _run_sequences(contract, [NetworkWalk.recover_as_bystander], first=0)
     await run_walks(cluster, new_walk, walks, _STEPS)
     for point in pause_points(cluster, _PAUSE_POINTS if nodes > 1 else 0):
         random = seeds.stream(cluster.seed, "pause", point.number)
         await _pause_update(new_walk(walks + point.number), point, random)
     if nodes > 1:
-        await _run_conflicts(contract, first=walks + _PAUSE_POINTS + 1)
+        run.validator.allow(4 * _STEPS, nodes)
+        await _run_sequences(
+            contract, _sequences_for(program_of(cluster)), first=walks + _PAUSE_POINTS + 1
+        )
     run.validator.allow(backlog, nodes)
     with script(cluster):
         await _Growth(new_walk(0), backlog).run()
 
 
-async def _run_conflicts(contract: Contract, first: int) -> None:
-    """Run the sequences that a walk would rarely draw, or would repair with its next steps."""
+def _sequences_for(program: str) -> list[_Sequence]:
+    sequences: list[_Sequence]
+    if program in ("counter", "log_on_lin_kv"):
+        sequences = [NetworkWalk.delay_across_restart] * 2
+    else:
+        sequences = [NetworkWalk.diverge, NetworkWalk.diverge, NetworkWalk.recover_with_updates]
+    if program in ("counter", "log_on_lin_kv", "log_efficient"):  # an update waits for a server
+        sequences.append(NetworkWalk.recover_in_brief_outages)
+    return [*sequences, NetworkWalk.retry_after_outage]
+
+
+async def _run_sequences(contract: Contract, sequences: list[_Sequence], first: int) -> None:
+    """Run sequences that a walk would rarely draw, or would repair with its next steps."""
     cluster = contract.cluster
-    uses_service = program_of(cluster) in ("counter", "log_on_lin_kv")
-    conflict = NetworkWalk.delay_across_restart if uses_service else NetworkWalk.diverge
-    scenarios = conflict, conflict, conflict, NetworkWalk.retry_after_outage
-    for number in cluster.rounds(len(scenarios)):
+    for number in cluster.rounds(len(sequences)):
         with script(cluster):
             walk = NetworkWalk(contract, first + number)
-            await walk.start(random := seeds.stream(cluster.seed, "conflict", number))
-            await scenarios[number](walk, random)
+            await walk.start(random := seeds.stream(cluster.seed, "sequence", walk.number))
+            await sequences[number](walk, random)
             await walk.verify()
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from random import Random
 from typing import Any
 
@@ -63,9 +64,11 @@ class LogContract(Contract):
     def burst(self, random: Random, size: int) -> list[Body]:
         return [{"type": "send", "key": self._keys[0], "msg": 1000 + n} for n in range(size)]
 
-    def boundary_updates(self, node: str) -> list[Body]:
-        pairs = zip(_KEYS, _MESSAGES, strict=True)
-        return [{"type": "send", "key": key.format(1), "msg": message} for key, message in pairs]
+    def boundary_updates(self, node: str) -> Iterator[Body]:
+        for key, message in zip(_KEYS, _MESSAGES, strict=True):
+            yield {"type": "send", "key": key.format(1), "msg": message}
+        latest = {key: sends[-1][0] for key, sends in stored_sends(self.cluster).items()}
+        yield {"type": "commit_offsets", "offsets": latest}
 
     def check_replies(self) -> None:
         check_messages(self.cluster)

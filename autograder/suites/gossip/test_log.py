@@ -50,7 +50,7 @@ async def test_log_committed_offsets(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 4, section="Logs")
-@with_generated_scenarios(NODE, nodes=1)
+@with_generated_scenarios(NODE, nodes=1, walks=7)
 async def test_log_after_crashes(cluster: Cluster) -> None:
     """Acknowledged messages and commits survive crashes, and no offset is assigned twice."""
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")] * 2

@@ -77,7 +77,7 @@ async def test_refused_transaction(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(3, 4, section="Transactions")
-@with_generated_scenarios(STORE, nodes=1)
+@with_generated_scenarios(STORE, nodes=1, walks=7)
 async def test_crashes(cluster: Cluster) -> None:
     """Acknowledged transactions survive a crash, and others are applied completely or not at all."""
     load = Load(concurrency=4, rate=100, time_limit=3, calm=1, interval=0.4, timeout=0.5)

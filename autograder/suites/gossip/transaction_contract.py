@@ -60,6 +60,15 @@ class _TransactionContract(Contract):
     def burst(self, random: Random, size: int) -> list[Body]:
         return [{"type": "txn", "txn": [["w", key, key]]} for key in islice(self._new_keys, size)]
 
+    def related_updates(self, random: Random) -> list[Body]:
+        """Overwrite the ends of a large transaction, all of a small one and half of another."""
+        first, *middle, last, extra = islice(self._new_keys, _WIDE)
+        key_sets = [first, *middle, last], [first], [first, last], [last, extra]
+        return [
+            {"type": "txn", "txn": [["w", key, value] for key in keys]}
+            for value, keys in enumerate(key_sets, start=1)
+        ]
+
     def boundary_updates(self, node: str) -> list[Body]:
         writes = (
             ["w", key, new] for key, value in enumerate(self.values, 500) for new in (5, value)
