@@ -230,13 +230,19 @@ class Audit:
             return f". {operation.client} had not called acquire before"
         return f". The object's previous call was {describe(own[-1])}"
 
-    def long_wait(self, message: str = "") -> Mistake | None:
-        """Explain why an acquire has missed its deadline. The timeout's `message` may name its lock."""
+    def long_wait(self) -> Mistake | None:
+        """Explain why an acquire has missed its deadline."""
         history, now = self._wire.cluster.history, self._wire.cluster.engine.now
         pending = [o for o in history if o.name == "acquire" and o.returned is None]
         if not (waiters := [*filter(self._is_running, pending)]):
             return None
-        waiter = ([each for each in waiters if short(each.args[0]) in message] or waiters)[-1]
+        last_calls = {(o.client, o.args): o for o in history if o.name in ("acquire", "release")}
+        held = {
+            o.args
+            for o in last_calls.values()
+            if o.name == "acquire" and o.returned and o.result != CANCELED and self._is_running(o)
+        }
+        waiter = ([each for each in waiters if each.args not in held] or waiters)[-1]
         calls = [call for call in self._wire.calls if call.operation is waiter]
         if not calls:
             return self._blame(Cause.STILL_WAITING, f"{describe(waiter)} has sent no request")
@@ -336,9 +342,7 @@ def find_mistake(
     is_traceable = not wrong_reply and all(call.operation for call in wire.calls)
     audit = Audit(wire, requirements) if is_traceable else None
     if timed_out(error) and record_of(error) is None:
-        return (audit.long_wait(str(error)) if audit else None) or Mistake(
-            requirements[Cause.STILL_WAITING]
-        )
+        return (audit.long_wait() if audit else None) or Mistake(requirements[Cause.STILL_WAITING])
     evidence = evidence_of(error)
     if not audit or [operation.name for operation in evidence] != ["acquire", "acquire"]:
         return None
