@@ -205,7 +205,7 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
     clock = option.clock or CLOCKS[option.host][0]
     lines = [f"root: {option.root}, host: {option.host}, clock: {clock}"] if option.root else []
     lines.append(f"autograder: {current_version()}")
-    if option.usepdb:
+    if getattr(option, "usepdb", False):
         lines.append("--pdb stops in the autograder. To debug a node, use --break-at instead")
     return lines
 

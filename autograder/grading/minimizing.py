@@ -40,7 +40,8 @@ def can_defer(item: pytest.Item) -> bool:
     option = lab_options(item.config)
     is_xdist = hasattr(item.config, "workerinput") and not option.forked_workers
     is_alone = len(item.session.items) == 1
-    return not (is_xdist or is_alone or option.maxfail or option.usepdb or _IN_BROWSER)
+    stops_early = option.maxfail or item.config.getoption("usepdb", False)  # its plugin may be off
+    return not (is_xdist or is_alone or stops_early or _IN_BROWSER)
 
 
 class DeferredSearches:

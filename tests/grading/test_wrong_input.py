@@ -104,3 +104,10 @@ def test_a_fruitless_search_counts_and_a_script_gets_it(tmp_path):
     output = run_tests(tmp_path, ROUNDS, "--root=solutions", "--seeds=1", "--host=inline")
     runs = Counter(re.findall(r"began (\d)", output))
     assert [n for n in runs if runs[n] > 2] == ["1"]  # the second run records the state
+
+
+def test_failures_are_reported_without_the_debugger_plugin(tmp_path):
+    options = "--root=solutions", "--seeds=1", "--host=inline", "-p", "no:debugging"
+    output = run_tests(tmp_path, UNREPEATABLE, *options)
+    assert "a failure of PROGRESS" in output
+    assert "AttributeError" not in output
