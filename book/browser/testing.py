@@ -211,6 +211,7 @@ class _Reporter:
             "atFault": fields.get("at fault", ""),
             "warning": fields.get("warning", ""),
             "faults": fields.get("faults", ""),
+            "steps": fields.get("steps", ""),
             "code": fields.get("code", ""),
             "rule": rule and {"lab": rule.lab, "key": rule.key},
             "isInvariant": rule is not None and rule.section == INVARIANTS,

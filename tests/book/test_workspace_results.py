@@ -86,7 +86,7 @@ def test_the_gravest_problem_is_shown_with_its_own_rule(tab):
     def failure(title, rank, events):
         problem = {"title": title, "gravity": [0, rank], "preference": [0, rank, events]}
         problem |= {"atFault": f"<c{events}>", "rule": {"lab": "lock", "key": "6"}}
-        problem["code"] = "await self.clerk.put()"
+        problem |= {"code": "await self.clerk.put()", "steps": "1. c1 calls release"}
         overview = {"total": "breaks safety", "counts": "", "rules": {"Broken": "6"}}
         return {"verdict": "FAIL", "problem": problem, "overview": overview}
 
@@ -98,6 +98,7 @@ def test_the_gravest_problem_is_shown_with_its_own_rule(tab):
     assert tab.page.locator("#test-list .problem").all_inner_texts()[:2] == ["Unsafe", "Stall"]
     assert "<c5>" in tab.text("#details")
     assert "await self.clerk.put()" in tab.text("#details")
+    assert "1. c1 calls release" in tab.text("#details")
     tab.click("Rule 6")
     assert "Polling" in tab.text("#step .revealed")
 

@@ -72,7 +72,7 @@ export function showDetails(name, result, step, run) {
   pane.scrollTop = 0;
   if (!name) return;
   const { guarantee, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
-  const { expected = guarantee, atFault, warning, faults, code } = result?.problem ?? {};
+  const { expected = guarantee, atFault, warning, faults, steps, code } = result?.problem ?? {};
   const help = helpLinks(name, failed ? result : undefined, step);
   if (lab.terminal.includes(name)) help.push(terminalNote([name]));
   else buttons.append(runButton("Run only this test", () => run([name])));
@@ -90,6 +90,7 @@ export function showDetails(name, result, step, run) {
     faults && field("Faults", element("p", "", faults.replaceAll("\n", "; "))),
     !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
     help.length && element("p", "help", ...help),
+    steps && field("Steps", block(steps)),
     code && field("Code", block(code)),
     expected !== guarantee && field("Test", element("p", "", ...withCode(guarantee))),
     result?.details && field("Details", block(result.details)),
