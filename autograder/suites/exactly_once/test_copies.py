@@ -155,7 +155,7 @@ async def test_everything_twice(cluster: Cluster) -> None:
     store = await start(cluster, 5)
 
     async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(8):
+        for n in cluster.rounds(12):
             await clerk.append("k", unique(clerk.id, n))
 
     await run_concurrently(store.clerks, work)
