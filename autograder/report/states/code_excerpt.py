@@ -104,9 +104,8 @@ def _without_noise(lines: list[SourceLine]) -> list[SourceLine]:
         are_clauses = all(_CLAUSE.fullmatch(e.text) for e in (each, following))
         return each.text.strip() == "try:" or (are_clauses and _indent(each) == _indent(following))
 
-    return [each for each, following in pairwise(lines) if not is_noise(each, following)] + lines[
-        -1:
-    ]
+    kept = [each for each, following in pairwise(lines) if not is_noise(each, following)]
+    return kept + lines[-1:]
 
 
 def _indent(source: SourceLine) -> int:
@@ -184,7 +183,8 @@ class _Calls:
         if not (delays := self._delays.get((call.owner, source))):
             return ""
         bounds = dict.fromkeys(f"{each / 1e6:.4g}" for each in (min(delays), max(delays)))
-        return f"its timer of {' to '.join(bounds)} s expired {counted(len(delays), 'time')} so far"
+        times = counted(len(delays), "time")
+        return f"its timer of {' to '.join(bounds)} s expired {times} before the failure"
 
     def _waiting(self, call: _Call, source: SourceLine) -> str:
         states, place = self._states, f"{source.function}, {source.file}:{source.number}"
