@@ -84,6 +84,16 @@ def _run_unless_too_long(active, test):
     return None if len(outcome.trace.events) > TOO_MANY_EVENTS else outcome
 
 
+def _first_variant(test):
+    """Return a test without its later variants, which may be too long to compare."""
+
+    async def first(cluster):
+        await variants_of(test)[0].test(cluster)
+
+    first.__name__ = test.__name__
+    return first
+
+
 @pytest.mark.parametrize(("root", "host", "tests"), list(_solutions()))
 def test_recording_changes_no_trace_or_history(root, host, tests, runner_for):
     def order(test):
@@ -93,7 +103,7 @@ def test_recording_changes_no_trace_or_history(root, host, tests, runner_for):
     usable = [test for test in tests if needs_processes.mark not in getattr(test, "pytestmark", ())]
     compared = 0
     active = runner_for(root, host)
-    for test in sorted(usable, key=order):
+    for test in [*sorted(usable, key=order), *map(_first_variant, usable)]:
         with recording(active) as runs:
             outcome = _run_unless_too_long(active, test)
             if outcome is None:

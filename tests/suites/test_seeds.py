@@ -24,13 +24,13 @@ def pytest_configure():
 @pytest.mark.parametrize(("asked", "runs"), [(1, 1), (SEEDS, 1), (4, 2), (200, 67)])
 def test_a_long_test_gets_a_third_and_others_all(asked: int, runs: int) -> None:
     assert runs_of("lease", "test_long_lease", asked) == runs
-    assert runs_of("lease", "test_newcomers", asked) == asked
+    assert runs_of("lease", "test_many_clients", asked) == asked
 
 
 def test_pytest_uses_the_reduced_seed_count(tmp_path: Path) -> None:
     (tmp_path / "counting.py").write_text(COUNTING, encoding="utf-8")
-    options = ["-p", "counting", "-s", "--host", "inline", "-k", "long_lease or newcomers"]
+    options = ["-p", "counting", "-s", "--host", "inline", "-k", "long_lease or many_clients"]
     command = [sys.executable, "-m", "pytest", str(SOLUTIONS / "lease"), *options]
     done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, timeout=120)
     assert "test_long_lease 1\n" in done.stdout
-    assert "test_newcomers 3\n" in done.stdout
+    assert "test_many_clients 3\n" in done.stdout
