@@ -74,7 +74,7 @@ def test_pytest_lists_the_tests_that_cannot_run() -> None:
     code, output = on_windows("pytest", *suites, "-k", "killed or memory", *options)
     assert code == 0, output
     assert "host: inline" in output
-    assert output.partition("tests that cannot run on this system")[2].count("\ntest_") == 1
+    assert output.partition("tests that cannot run on this system")[2].count("\ntest_") == 2
 
 
 @pytest.mark.slow
