@@ -150,8 +150,9 @@ def test_the_longest_line_of_all_stubs_does_not_wrap(browser, address):
 def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(browser, address):
     with open_workspace(browser, address, python=False) as tab:
         tab.open("kv_lab.html")
-        bar = tab.page.locator(".live-bar", has_text="test_memory_of_many_clients measures")
+        note = "test_memory_of_many_clients and test_memory_of_missing_keys measure"
+        bar = tab.page.locator(".live-bar", has_text=note)
         bar.get_by_role("link").click()
         tab.editor.wait_for()
-        assert "test_memory_of_many_clients measures" in tab.text("#step")
+        assert note in tab.text("#step")
         assert tab.text("#progress") == "0 of 38 tests passed"
