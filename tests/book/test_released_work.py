@@ -37,7 +37,8 @@ def test_saved_code_results_and_progress_are_restored(browser, address, saved, t
         files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
         assert tab.export(tmp_path / "work.zip") == files
         assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/18"]
-        assert tab.text("#summary").strip() == "3 of 18 passed"  # and not "before your last edit"
+        summary = tab.text("#summary").strip()
+        assert summary == "3 of 18 required tests passed"  # and not "before your last edit"
         for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
             tab.page.get_by_role("button", name=f"{test['name']}, ").click()
             shown = tab.page.locator("#details").text_content()
