@@ -1,6 +1,6 @@
 """The limit on a group's data, which keeps its snapshot small enough for one message.
 
-The leader refuses a request before it enters the log. Commands and their results are unchanged, so the
+The leader rejects a request before it enters the log. Commands and their results are unchanged, so the
 replicas agree whatever their limits are, and any existing log can be replayed.
 """
 
@@ -33,7 +33,7 @@ from labs.node.hosts import load
 
 @dataclass(frozen=True)
 class UsageOk(Message):
-    """The size of a group's snapshot and its limit, in bytes, and whether puts are being refused."""
+    """The size of a group's snapshot and its limit, in bytes, and whether the group is full."""
 
     size: int
     limit: int
@@ -75,7 +75,7 @@ class Quota(Part):
         self._pending = 0  # the growth of the requests that were admitted and have no result yet
         self._term: int | None = None  # in this term, all other requests in the log are applied
         self._has_changed = True  # since the last measurement
-        self._refused_at: int | None = None  # the size at the last refusal of a put
+        self._refused_at: int | None = None  # the size when a put last did not fit
         asyncio.get_running_loop().call_soon(self._intercept)  # when all handlers are registered
 
     def _intercept(self) -> None:
