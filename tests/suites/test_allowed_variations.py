@@ -113,6 +113,24 @@ def test_slow_clerks_and_a_locking_server_pass(test: Test, root: Path) -> None:
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
+BUFFERS = """
+class Buffers(dict):
+    def get(self, key, default):
+        return self[key].decode().rstrip("\\0") if key in self else default
+
+    def __setitem__(self, key, value):
+        has_grown = key in self and len(value) > len(self.get(key, ""))
+        super().__setitem__(key, value.encode() + bytes(len(value) * has_grown))
+"""
+
+
+def test_values_may_have_spare_capacity_after_an_append(tmp_path: Path) -> None:
+    server = replaced(solution("exactly_once/server.py"), (": dict[str, str] = {}", " = Buffers()"))
+    root = write_root(tmp_path, {"exactly_once/server.py": server + BUFFERS})
+    outcome = run_on(root, once_memory.test_memory_of_many_operations)
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
 def test_clerk_may_free_a_reply_with_a_get(tmp_path: Path) -> None:
     edit = "return reply.old", 'await self.get("")\n        return reply.old'
     files = {"exactly_once/clerk.py": replaced(solution("exactly_once/clerk.py"), edit)}

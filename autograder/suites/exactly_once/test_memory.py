@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+from itertools import repeat
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.harness import TIDY, start_server
+from autograder.suites.exactly_once.harness import TIDY, Clerk, start_server
 from autograder.suites.exactly_once.memory import batches, limit_growth, walk_memory
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
@@ -85,18 +86,19 @@ async def test_memory_of_many_operations(cluster: Cluster) -> None:
     """The server keeps no more for a clerk that has sent many requests than for one that has sent one."""
     store = await start_server(cluster, 100, step=3, program=TIDY)
 
-    async def append_and_clear(n: int) -> None:
-        await store.at_once(clerk.append(f"{n}", ".") for clerk in store.clerks)
-        await store.at_once(clerk.put(f"{n}", "") for clerk in store.clerks)
+    async def append_and_restore(keys: list[str], value: str) -> None:
+        """End with a put, because a value may need more space after an append, as a buffer does."""
+        await store.at_once(map(Clerk.append, store.clerks, keys, repeat(".")))
+        await store.at_once(map(Clerk.put, reversed(store.clerks), keys, repeat(value)))
 
-    await append_and_clear(0)
-    for n in range(KEYS):
-        await store.at_once(clerk.put(f"{clerk.id} {n}", SHORT) for clerk in store.clerks)
+    own_keys = [[f"{clerk.id} {n}" for clerk in store.clerks] for n in range(KEYS + 1)]
+    for keys in own_keys:
+        await store.at_once(map(Clerk.put, store.clerks, keys, repeat(SHORT)))
+    await append_and_restore(own_keys.pop(), SHORT)  # makes room for the saved replies
     async with limit_growth(store, at_most=MIB // 4):
-        for n in range(1, 31):
-            await append_and_clear(n)
-        for n in range(KEYS):
-            await store.at_once(clerk.append(f"{clerk.id} {n}", ".") for clerk in store.clerks)
+        for n, keys in enumerate(own_keys):
+            await append_and_restore([f"{n}"] * len(keys), "")
+            await append_and_restore(keys, SHORT)
 
 
 @points(2)
