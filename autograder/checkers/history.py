@@ -45,6 +45,9 @@ def format_call(name: str, *args: Any) -> str:
 
 def short(value: Any) -> str:
     """Return `repr(value)`, abbreviated to at most 40 characters."""
+    if isinstance(value, str) and len(value) > 1_000:  # padded values often have the same ends
+        text = repr(value[:10] + value[-10:])
+        return f"{text[:10]}...{text[-6:]} (length {len(value):,})"
     text = repr(value)
     return text if len(text) <= 40 else f"{text[:24]}...{text[-8:]}"
 

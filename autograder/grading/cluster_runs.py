@@ -240,7 +240,7 @@ def _build_verdict(
         infinite_loop=reported.infinite_loop,
         optional=is_optional(item.obj),
         failure=reported.failure,
-        events=0 if passed else reported.events,
+        events=0 if passed else reported.length,
         enforces=enforced_rules(item.obj, lab_name(item.path)),
     )
 
@@ -253,7 +253,7 @@ def _with_minimized_run(
         verdict,
         evidence=minimized.outcome.seen,
         failure=minimized.outcome.failure,
-        events=minimized.outcome.events,
+        events=minimized.outcome.length,
         command=command,
         smaller=describe_reduction(failed, minimized),
     )

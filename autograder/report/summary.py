@@ -17,6 +17,7 @@ from autograder.verdict import (
 )
 
 _MAX_GUARANTEES = 2  # named next to a total
+_HUGE = 2_000  # events; such a run is hard to read and slow to minimize, even without faults
 _MAX_NAME = 120  # characters in the name of a guarantee, a method or a test
 _TITLES = {  # of the failures that cite no rule
     Kind.SAFETY: "A safety guarantee is broken",
@@ -106,7 +107,8 @@ def preference(test: TestVerdict) -> tuple[int, ...]:
         return _rank(test)
     is_hidden = not test.command  # students cannot repeat it
     complications = 0 if test.smaller else len(test.failure.faults) + len(test.failure.script)
-    return *_rank(test), is_hidden, not _names_program(test), complications, test.events
+    size = test.events > _HUGE, complications, test.events
+    return *_rank(test), is_hidden, not _names_program(test), *size
 
 
 def is_stub(test: TestVerdict) -> bool:

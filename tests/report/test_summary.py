@@ -161,3 +161,8 @@ def test_the_text_of_a_record_is_sanitized() -> None:
     html = grade_page(Grade("labs", [lab]), {}) + table._repr_html_() + _render_overview(lab)
     assert "<blink>" not in html
     assert not {"\x1b", "\u202e"} & {*html, *printed(lab), *repr(table)}
+
+
+def test_a_short_failure_with_faults_is_shown_instead_of_a_huge_one_without() -> None:
+    huge = verdict("huge", replace(UNSAFE, faults=()), events=40_000)
+    assert group_failures([huge, verdict("short", UNSAFE, events=30)])[0][0].name == "short"

@@ -44,6 +44,7 @@ Test = Callable[[Cluster], Coroutine[Any, Any, None]]
 TIME_LIMIT = 3_600.0  # virtual seconds
 WALL_LIMIT = 120.0  # real seconds
 EVENT_LIMIT = 2_000_000
+_BYTES_PER_EVENT = 10_000  # of messages, which take about as long to process as one event
 _SLOW_FAILURE = 2.0  # real seconds
 _LONG_FAILURE = 50_000  # events, which take about as long
 _LONG_UNSAFE = 10_000  # events; after a safety failure, another seed can only give a shorter report
@@ -158,6 +159,12 @@ class Outcome:
     def is_unsafe(self) -> bool:
         """Whether the run broke a safety rule."""
         return self.failure is not None and self.failure.kind is Kind.SAFETY
+
+    @property
+    def length(self) -> int:
+        """The number of events, in which a large message of the trace counts several times."""
+        sent = (event.message for event in self.trace.events if event.kind == "send")
+        return self.events + sum(len(each.line) for each in sent if each) // _BYTES_PER_EVENT
 
     def without_trace(self) -> Outcome:
         """Return a copy without the trace, history and evidence, to save memory."""

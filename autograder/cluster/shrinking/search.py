@@ -27,7 +27,7 @@ PartSelector = Callable[[Plan], list[Part]]
 
 def cost_of(outcome: Outcome) -> float:
     """Estimate the CPU seconds of a run, with the same result on every machine."""
-    return _START_COST * outcome.trace.count("start") + _EVENT_COST * outcome.events
+    return _START_COST * outcome.trace.count("start") + _EVENT_COST * outcome.length
 
 
 class Candidate(NamedTuple):

@@ -108,3 +108,10 @@ def test_an_apostrophe_does_not_start_a_quoted_value() -> None:
     assert same_failure(one, other)
     assert same_failure(run(Plan(), "x is stale\nIt was retried."), run(Plan(), "x is stale"))
     assert not same_failure(one, run(Plan(), "c1's get of 'a' was lost"))
+
+
+def test_a_few_large_messages_cost_more_than_many_small_ones() -> None:
+    large, busy = run(Plan(), "lost"), dataclasses.replace(run(WHOLE, "lost"), events=500)
+    line = msgspec.Raw(bytes(10_000_000))
+    large.trace.add(0, "send", "a", Message(0, "a", "b", "put", None, None, line))
+    assert cost_of(large) > cost_of(busy)
