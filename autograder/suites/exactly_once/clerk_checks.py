@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from random import Random
 
 from autograder.checkers import Operation
 from autograder.checkers.history import format_call, short
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.support.clerk_contract import PROMPT, Breach, ClerkContract
+from autograder.suites.support.clerk_contract import Breach, ClerkContract
 from autograder.suites.support.clerk_walk import (
     CANCELABLE,
     LOST_REPLY,
@@ -21,12 +21,11 @@ from autograder.suites.support.clerk_walk import (
 from autograder.suites.support.store_models import AppendModel
 from autograder.suites.support.walks import action
 from autograder.suites.support.wire import Body, Call, Wire, is_pending
-from autograder.testing import Cluster, Event, Requirement
+from autograder.testing import Cluster, Requirement
 
 CLERK = "exactly_once/clerk.py:Clerk"
 _SERVER = "server"
 _CROWD = 140  # clerks in one process
-_MAX_REPLIES = 500  # prompt ones to one operation, after which its clerk is in a livelock
 _REQUIREMENTS = {
     Breach.OVERDUE: req.RETRY_INTERVAL,
     Breach.GAVE_UP: req.KEEPS_RETRYING,
@@ -137,32 +136,3 @@ def _first_requests(cluster: Cluster) -> Iterator[tuple[Operation, Call]]:
             body = calls[0].body
             if (body.type, body.key, body.value) == (operation.name, *operation.args, "")[:3]:
                 yield operation, calls[0]
-
-
-def watch_for_livelock(cluster: Cluster) -> None:
-    """End the run if a clerk keeps sending requests for an operation although they get replies."""
-    requests: dict[tuple[str, int | None], tuple[int, int]] = {}
-    replies = Counter[int]()
-
-    def watch(event: Event) -> None:
-        if (message := event.message) is None:
-            return
-        index = message.operation
-        if event.kind == "send" and index is not None and 0 <= index < len(cluster.history):
-            requests[message.src, message.msg_id or 0] = index, event.now
-        elif event.kind == "deliver" and (message.dest, message.in_reply_to) in requests:
-            index, sent = requests.pop((message.dest, message.in_reply_to))
-            operation = cluster.history[index]
-            replies[index] += operation.returned is None and event.now - sent < PROMPT * 1e6
-            if replies[index] == _MAX_REPLIES:
-                clerk = operation.client
-                sentence = (
-                    f"{clerk}'s {operation} was still waiting after {_MAX_REPLIES} replies, such as "
-                    f"{message.body!r:.150}; expected it to end at the first one"
-                )
-                at_fault = "" if message.type == "error" else clerk
-                cluster.engine.fail(
-                    req.RETRY_INTERVAL.broken(sentence, [operation], at_fault=at_fault)
-                )
-
-    cluster.trace.watchers.append(watch)

@@ -12,13 +12,14 @@ from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.clerk_checks import CLERK, watch_for_livelock
+from autograder.suites.exactly_once.clerk_checks import CLERK
 from autograder.suites.exactly_once.diagnosis import find_mistake
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
 from autograder.suites.support.appends import check_appends
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.final_checks import verify_at_end
+from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times
 from autograder.suites.support.symptoms import Symptom
@@ -252,7 +253,7 @@ async def start_clerks(
     store = Store(cluster, endpoint, [Clerk(cluster, session) for session in sessions])
     if clerks <= _FEW:
         verify_at_end(cluster, store.verify)
-        watch_for_livelock(cluster)
+        cluster.trace.watchers.append(LivelockMonitor(cluster, 250))  # there is no rate limit
     return store
 
 

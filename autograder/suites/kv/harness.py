@@ -9,10 +9,10 @@ from pathlib import Path
 from autograder.checkers import VersionedStore
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.diagnosis import by_task, explain_result_type, find_mistake
-from autograder.suites.kv.livelock import LivelockMonitor
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.final_checks import verify_at_end
+from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
 from autograder.suites.support.versioned_clerk import (
     MAX_REQUEST_RATE,

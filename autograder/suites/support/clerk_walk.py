@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from itertools import cycle, groupby
 from pathlib import Path
@@ -16,6 +16,8 @@ from autograder.suites.support.scripted_store import Fate, ScriptedStore
 from autograder.suites.support.store_models import Command, draw_keys, draw_values
 from autograder.suites.support.walks import Walk, action, run_walks
 from autograder.testing import Cluster, Session
+
+NewWalk = Callable[[ScriptedStore, Sequence[Session], int], Walk]
 
 CANCELABLE = f"{Path(__file__).parents[1]}/support/apps/cancelable.py:Clerk"
 LOST_REQUEST = Fate("a lost request", executes=())
@@ -201,6 +203,7 @@ class ClerkWalk(Walk):
         await self.store.finish(self.begin(command, fates))
         if (sent := self.store.requests - before) > 1:
             self.store.report(Breach.EXTRA_REQUEST, f"took {sent} requests; expected one")
+            await self.store.finish()
 
     async def _check_pace(self) -> None:
         """Repeat the walk's calls until they are on schedule, which forgives a slow first call."""
@@ -213,6 +216,7 @@ class ClerkWalk(Walk):
                 return
         problem = f"was the last of {pace} operations that took {self.cluster.now - began:.2f} s"
         self.store.report(Breach.SLOW, f"{problem}; the limit is 1 s")
+        await self.store.finish()
 
     async def _await_attempts(self, task: asyncio.Task[None], number: int) -> None:
         """Wait until this many more requests have arrived, or the operation has ended or stalled."""
@@ -296,7 +300,7 @@ async def run_clerk_walks(
     servers: Sequence[str],
     walks: int,
     steps: int = 8,
-    walk: type[ClerkWalk] = ClerkWalk,
+    walk: NewWalk = ClerkWalk,
 ) -> None:
     """Run walks on idle clerks, with a `ScriptedStore` at the addresses `servers` meanwhile.
 
@@ -309,6 +313,7 @@ async def run_clerk_walks(
         cluster.attach(server, store.receive)
         cluster.trace.names.setdefault(server, "scripted server")
     cluster.trace.watchers.append(store.watch)
-    await run_walks(cluster, lambda number: walk(store, clerks, number), walks, steps)
+    with cluster.network.hold(store.drop):  # a rule would be reported as a fault of its own
+        await run_walks(cluster, lambda number: walk(store, clerks, number), walks, steps)
     cluster.trace.watchers.remove(store.watch)
     cluster.endpoints.update(replaced)

@@ -43,7 +43,8 @@ class Fate(NamedTuple):
     Attributes:
         text: A noun phrase for the script, or "" if there is no fault.
         executes: The delays after which the request is executed, once for each copy.
-        replies: The further delays after which the reply is sent, once for each copy.
+        replies: The further delays after which the reply is sent, once for each copy. Without
+            any, the reply is sent and lost.
         error: An error code that replaces the reply.
     """
 
@@ -77,6 +78,7 @@ class ScriptedStore:
         self._ids: set[tuple[str, int]] = set()
         self._table: dict[str, tuple[int, Outcome]] = {}
         self._active = 0.0  # the time of the last request or reply
+        self._violation: Violation | None = None
         self._note_progress()
 
     def start(self, clerk: Session, command: Command, fates: Sequence[Fate]) -> asyncio.Task[None]:
@@ -107,7 +109,10 @@ class ScriptedStore:
             self.report(breach, f"{_ending(outcome, call.is_canceled)}; expected {expected}", call)
 
     async def finish(self, *tasks: asyncio.Task[None]) -> None:
-        """Wait for operations, one of which must end or meet a fault every `patience` seconds."""
+        """Wait for operations, and raise any breach that has been reported.
+
+        One of the operations must end or meet a fault every `patience` seconds.
+        """
         patience = self.contract.patience
         while waiting := [task for task in tasks if not task.done()]:
             left = max(self._progress, self.resumed) + patience - self.cluster.now
@@ -120,6 +125,8 @@ class ScriptedStore:
             for task in filter(asyncio.Task.done, waiting):
                 task.result()
         await asyncio.gather(*tasks)
+        if self._violation:  # or the walk would log its next step before the run ends
+            raise self._violation
 
     def execute(self, command: Command) -> Outcome:
         """Execute a command, which may be that of a client outside the test."""
@@ -132,7 +139,9 @@ class ScriptedStore:
     def report(self, breach: Breach, predicate: str, call: ClerkCall | None = None) -> None:
         """End the run, unless the contract tolerates the breach. The default call is the latest."""
         if breach in self.contract.requirements:
-            self.cluster.engine.fail(self._failure(breach, predicate, call or self._calls[-1]))
+            call = call or self._calls[-1]
+            self._violation = self._violation or self._failure(breach, predicate, call)
+            self.cluster.engine.fail(self._violation)
 
     def _failure(self, breach: Breach, predicate: str, call: ClerkCall) -> Violation:
         operation, clerk = self.cluster.history[call.index], call.clerk.id
@@ -176,6 +185,18 @@ class ScriptedStore:
             attempt, _ = self._attempts.get((message.dest, message.in_reply_to), (None, None))
             if attempt and attempt.reply is None:
                 attempt.reply, attempt.received = _outcome_of(message.body), event.now / 1e6
+
+    def drop(self, message: Message) -> bool:
+        """Record the loss of a message if its attempt's fate is to lose it, and return whether it is."""
+        if message.src in self.servers:
+            _, fate = self._attempts.get((message.dest, message.in_reply_to), (None, Fate()))
+            is_lost = not fate.replies
+        else:
+            _, fate = self._attempts.get((message.src, message.msg_id), (None, Fate()))
+            is_lost = not fate.executes and fate.error is None
+        if is_lost:
+            self.cluster.trace.add(self.cluster.engine.now, "drop", message.dest, message, "lost")
+        return is_lost
 
     def _on_send(self, message: Message, now: float) -> None:
         body, is_get = message.body, message.type == "get"
@@ -266,7 +287,7 @@ class ScriptedStore:
             self._reply(message, outcome, fate)
 
     def _reply(self, message: Message, outcome: Outcome, fate: Fate) -> None:
-        for delay in fate.replies:
+        for delay in fate.replies or (0.0,):
             send_reply(self.cluster, message, _body_of(message.type, outcome), delay)
 
 

@@ -2,20 +2,21 @@
 
 from __future__ import annotations
 
+from autograder.suites.support.clerk_contract import PROMPT
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.requests import UNAVAILABLE
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.testing import Cluster, Event
 
-_PROMPT = 10_000  # microseconds for which a clerk must wait for a reply
-_LIMIT = 25  # prompt replies to one operation, of which the first should have ended it
-
 
 class LivelockMonitor:
-    """A trace watcher that counts the prompt replies to each operation since any operation began."""
+    """A trace watcher that counts the prompt replies to each operation since any operation began.
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+    The first reply should end the operation, and about `limit` replies end the run.
+    """
+
+    def __init__(self, cluster: Cluster, limit: int = 25) -> None:
+        self._cluster, self._limit = cluster, limit
         # Each request's time, operation and type.
         self._sent: dict[tuple[str, int | None], tuple[int, int, str]] = {}
         self._replies: dict[tuple[int, str, int], int] = {}
@@ -26,23 +27,23 @@ class LivelockMonitor:
         if event.kind == "send" and message.operation is not None:
             self._sent[message.src, message.msg_id] = event.now, message.operation, message.type
         elif event.kind == "deliver" and (message.dest, message.in_reply_to) in self._sent:
-            sent, index, type = self._sent[message.dest, message.in_reply_to]
+            sent, index, type = self._sent.pop((message.dest, message.in_reply_to))
             is_refusal = message.type == "error" and message.body.get("code") == UNAVAILABLE
-            if event.now - sent < _PROMPT and not is_refusal:
+            if event.now - sent < PROMPT * 1e6 and not is_refusal:
                 self._count(index, type)
 
     def _count(self, index: int, type: str) -> None:
         history = self._cluster.history
         key = index, type, len(history)
         count = self._replies[key] = self._replies.get(key, 0) + 1
-        if count % _LIMIT or not 0 <= index < len(history) or history[index].returned is not None:
+        if count % self._limit or not 0 <= index < len(history):
             return
         stuck = history[index]
-        if type != stuck.name:  # a put may read its key between attempts
+        if stuck.returned is not None or type != stuck.name:  # a write may also read its key
             return
         # A task that this operation has started may send the requests of concurrent ones too.
         ends = (each.returned for each in history if each.node == stuck.node)
-        if count >= _LIMIT + sum(end is None or end > stuck.invoked for end in ends):
+        if count >= self._limit + sum(end is None or end > stuck.invoked for end in ends):
             name = operation_name(stuck.client, stuck.name, *stuck.args)
             problem = f"{name} was still waiting after {count} replies; expected it to return"
             self._cluster.engine.fail(OperationFailed(Symptom.OVERDUE, problem, [stuck]))
