@@ -1335,6 +1335,7 @@ NAMES: dict[str, str] = {
     "suites.kv.test_values": """
         ARRIVED=DELIVERY_TIME GROWTH=MAX_GROWTH LIKE=SIMILAR_KEYS MANY=MANY_KEYS
         REFUSED=REJECTED_PUTS SETTLED=WARM_UP_ROUNDS VALUE=VALUE_SIZE""",
+    "suites.kv.test_versions": "LATE=autograder.suites.kv.walks:LATE",
     "suites.lease.holders": "AWAY=STORE_LATENCY OVER=EXPIRY_LIMIT",
     "suites.lease.resource": "_decode_use",
     "suites.lease.test_clocks": "SHORT=SHORT_LEASE",

@@ -126,7 +126,7 @@ FACTS = {
         "exactly_once/server.py",
         "if last is not None and",
         "if False and",
-        "after its get",
+        "(old)",
     ),
     "full": (
         "storage/file.py",

@@ -68,8 +68,10 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     if symptom is Symptom.GAVE_UP:
         is_relayed = any(reply.code == evidence[0].error for _, reply in wire.replies)
         return Mistake(req.KEEPS_RETRYING, requests, "" if is_relayed else clerk)
-    if timed_out(error):
+    if timed_out(error) or symptom is Symptom.OVERDUE:
         if sessions:
+            if any(reply.code for _, reply in wire.replies[-1:]):  # the server may be at fault
+                clerk = ""
             delay = wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, clerk)
             return delay._replace(proof=delay.proof or requests)
         had_invalid = any(call.body.number < 1 for call in wire.calls)

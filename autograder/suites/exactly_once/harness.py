@@ -16,7 +16,7 @@ from autograder.suites.exactly_once.clerk_checks import CLERK
 from autograder.suites.exactly_once.diagnosis import find_mistake
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
 from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
-from autograder.suites.support.appends import check_appends
+from autograder.suites.support.appends import check_appends, unique
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.livelock import LivelockMonitor
@@ -164,6 +164,17 @@ class Store:
         async with self.paused(*self.processes):
             await asyncio.sleep(DELIVERY_TIME)
         await within(BATCH_TIMEOUT, pending, "a batch of concurrent operations returns")
+
+    async def append_concurrently(self, rounds: int, key: str = "", reads: bool = False) -> None:
+        """Let each clerk append unique strings to `key`, or else to a key of its own."""
+
+        async def work(clerk: Clerk) -> None:
+            for n in self.cluster.rounds(rounds):
+                await clerk.append(key or clerk.id, unique(clerk.id, n))
+                if reads:
+                    await clerk.get(key or clerk.id)
+
+        await run_concurrently(self.clerks, work)
 
     async def send_append(self, client: str, number: int, key: str, value: str) -> str | None:
         """Send one append request, and return the old value, or None after an error or a timeout."""

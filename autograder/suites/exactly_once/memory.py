@@ -91,8 +91,25 @@ class _MemoryWalk(DuplicateWalk):
         await self._monitor.check()
 
 
+class _CrowdedWalk(DuplicateWalk):
+    """A walk whose last duplicates arrive while the server has to keep over 64 MiB of replies."""
+
+    async def verify(self) -> None:
+        await self.run(self.new("c6", ("put", "large", "-" * 2**20)))
+        crowd = [self.new(f"c{200 + n}", ("append", "large", ".")) for n in range(66)]
+        for sent in crowd:
+            await self.run(sent)
+        for sent in crowd[1:-1]:  # a server would drop its oldest reply or its newest one
+            del self.outcomes[sent]
+        await super().verify()
+
+
 async def walk_memory(store: Store, walks: int) -> None:
-    """Run walks that detect a key, value or reply that is kept too long. The server must be `TIDY`."""
+    """Run walks that detect a key, value or reply that is freed too late, or a reply freed too early.
+
+    The server must be `TIDY`.
+    """
     store.cluster.count_rounds()  # a leak adds up over the walks
     monitor = LeakMonitor(partial(_idle_memory, store), req.BOUNDED_MEMORY)
     await walk_server(store, partial(_MemoryWalk, monitor=monitor), walks, steps=4)
+    await walk_server(store, lambda system, n: _CrowdedWalk(system, walks + n), 1, steps=2)

@@ -84,6 +84,14 @@ class DuplicateWalk(ServerWalk):
         await self._deliver(sent)
         await self.run(self.new("c5", ("get", key)))
 
+    @action(2, always=True)
+    async def retry_after_old_request(self, random: Random) -> None:
+        """Deliver a duplicate of a clerk's previous request between an append and its retry."""
+        await self.run(old := self.draw(random, self.clients[0]))
+        await self.run(sent := self.new(old.client, ("append", self.keys[0], "a")))
+        await self._deliver(old)
+        await self._deliver(sent)
+
     @action(4, always=True)
     async def proceed(self, random: Random) -> None:
         """Send the first clerk's next request, so that one clerk has a long history."""
@@ -192,6 +200,16 @@ class StrangeWalk(DuplicateWalk):
             sent = Sent("c6", number + n, command)
             self.log(f"{sent} with number {sent.number}")
             await _optional_outcome(await self.send(sent))
+
+    async def verify(self) -> None:
+        """Let a request overtake a duplicate and a canceled write. The walks cycle through the types."""
+        key = self.keys[0]
+        commands = ("append", key, "a"), ("put", key, "b"), ("get", key)
+        await self.run(self.new("c7", commands[1]))
+        await self.run(first := self.new("c7", commands[self.number % 2]))
+        self._delayed += first, self.new("c7", ("append", key, "canceled"))
+        await self.run(self.new("c7", commands[self.number % 3]))
+        await super().verify()
 
     def check_old(self, sent: Sent, outcome: Outcome | None) -> None:
         first = self.outcomes.get(sent)

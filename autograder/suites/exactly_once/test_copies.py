@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_server
+from autograder.suites.exactly_once.harness import start, start_server
 from autograder.suites.exactly_once.server_walks import DuplicateWalk, OutageWalk, walk_server
 from autograder.suites.support.appends import unique
 from autograder.suites.support.marks import needs_virtual_time
@@ -58,14 +58,6 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
     await asyncio.sleep(1)
     await other.must_get("k", "de")
     await one.must_append("k", "f", old="de")
-    with store.duplicate_requests(5):
-        await one.must_get("k", "def")
-    await asyncio.sleep(4)
-    with cluster.network.cut({store.endpoint.id}, {one.id}):
-        append = asyncio.ensure_future(one.must_append("k", "g", old="def"))
-        await asyncio.sleep(2)
-    await append
-    await other.must_get("k", "defg")
     await walk_server(store, DuplicateWalk, walks=22)
 
 
@@ -108,22 +100,13 @@ async def test_copies_half_an_hour_late(cluster: Cluster) -> None:
         await one.put("j", "ours")
         await one.put("j", "ours")
     await other.put("j", "other")
-    first = await store.send_append("third", 1, "j", "!")
     for _ in range(30):
         await other.put("k", "other")
         await asyncio.sleep(HALF_AN_HOUR / 30)
     await asyncio.sleep(1)
     cluster.injected("duplicates of c1's puts have arrived half an hour late")
     await other.must_get("k", "other")
-    cluster.injected("a duplicate of an append arrives half an hour late")
-    again = await store.send_append("third", 1, "j", "!")
-    outcome = "failed or had no reply" if again is None else f"returned {again!r}"
-    requirement = req.ANSWERS_DUPLICATE if None in (first, again) else req.SAME_RESULT
-    requirement.check(
-        again == first,
-        f"a duplicate of a clerk's last append {outcome}; expected {first!r} again",
-    )
-    await other.must_get("j", "other!")
+    await other.must_get("j", "other")
     await walk_server(store, OutageWalk, walks=5)
 
 
@@ -153,9 +136,4 @@ async def test_everything_twice(cluster: Cluster) -> None:
     end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     cluster.network.rule(rules.duplicate(0.4, within=3))
     store = await start(cluster, 5)
-
-    async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(12):
-            await clerk.append("k", unique(clerk.id, n))
-
-    await run_concurrently(store.clerks, work)
+    await store.append_concurrently(12, "k")

@@ -7,8 +7,7 @@ import asyncio
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.clerk_checks import walk_clerks
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
-from autograder.suites.support.appends import unique
+from autograder.suites.exactly_once.harness import start, start_clerks
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.pauses import pause_points
 from autograder.suites.support.scripts import log_step
@@ -59,13 +58,7 @@ async def test_late_answers(cluster: Cluster) -> None:
     cluster.network.rule(rules.duplicate(0.3, within=3))
     end_after_stall(cluster, cluster.network.long_reordering().remove, OPERATION_TIMEOUT)
     store = await start(cluster, 3)
-
-    async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(6):
-            await clerk.append("k", unique(clerk.id, n))
-            await clerk.get("k")
-
-    await run_concurrently(store.clerks, work)
+    await store.append_concurrently(6, "k", reads=True)
 
 
 @points(1)
@@ -75,12 +68,7 @@ async def test_slow_server(cluster: Cluster) -> None:
     store = await start(cluster, 3)
     cluster.slow(store.server, 2)
     end_after_stall(cluster, lambda: cluster.slow(store.server, 0), OPERATION_TIMEOUT)
-
-    async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(5):
-            await clerk.append("k", unique(clerk.id, n))
-
-    await run_concurrently(store.clerks, work)
+    await store.append_concurrently(5, "k")
 
 
 @points(2)
@@ -88,13 +76,8 @@ async def test_slow_server(cluster: Cluster) -> None:
 async def test_paused_server(cluster: Cluster) -> None:
     """After a one-minute pause, the server applies each operation once, however often it was retried."""
     store = await start(cluster, 3)
-
-    async def work(clerk: Clerk) -> None:
-        for n in range(3):
-            await clerk.append("k", unique(clerk.id, n))
-
     async with store.paused(store.server):
-        pending = asyncio.gather(*map(work, store.clerks))
+        pending = asyncio.create_task(store.append_concurrently(3, "k"))
         await asyncio.sleep(60)
     await pending
 

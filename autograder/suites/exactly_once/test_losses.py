@@ -7,8 +7,7 @@ import asyncio
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.clerk_checks import walk_clerks
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
-from autograder.suites.exactly_once.harness import Clerk, run_concurrently, start, start_clerks
-from autograder.suites.support.appends import unique
+from autograder.suites.exactly_once.harness import start, start_clerks
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.rates import longest_gap, send_times
@@ -68,12 +67,6 @@ async def test_lost_answer_to_an_append(cluster: Cluster) -> None:
         await other.must_append("k", "c", old="ab")
     await append
     await other.must_get("k", "abc")
-    with store.cut_replies(one):
-        append = asyncio.ensure_future(one.must_append("k", "d", old="abc"))
-        await store.wait_for_value(other, "k", "abcd")
-        await other.put("k", "")
-    await append
-    await other.must_get("k", "")
 
 
 @points(3)
@@ -108,17 +101,13 @@ async def test_one_way_cuts(cluster: Cluster) -> None:
     """No operation is applied twice when links drop only the replies or only the requests."""
     store = await start_clerks(cluster, 3)
 
-    async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(15):
-            await clerk.append("k", unique(clerk.id, n))
-
     async def cut() -> None:
         for n in range(12):
             with (store.cut_replies, store.cut_requests)[n % 2](*store.clerks):
                 await asyncio.sleep(cluster.random.uniform(0.1, 1))
             await asyncio.sleep(cluster.random.uniform(0, 0.005))
 
-    await asyncio.gather(run_concurrently(store.clerks, work), cut())
+    await asyncio.gather(store.append_concurrently(15, "k"), cut())
 
 
 @points(4)
@@ -127,13 +116,7 @@ async def test_unreliable_network(cluster: Cluster) -> None:
     """Each operation of five clerks is applied once, even if a tenth of all messages are lost."""
     end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     store = await start(cluster, 5)
-
-    async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(12):
-            await clerk.append(clerk.id, unique(clerk.id, n))
-            await clerk.get(clerk.id)
-
-    await run_concurrently(store.clerks, work)
+    await store.append_concurrently(12, reads=True)
 
 
 @points(4)
@@ -142,9 +125,4 @@ async def test_unreliable_network_one_key(cluster: Cluster) -> None:
     """When five clerks append to one key, each string appears in it once, in its clerk's order."""
     end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     store = await start(cluster, 5)
-
-    async def work(clerk: Clerk) -> None:
-        for n in cluster.rounds(20):
-            await clerk.append("k", unique(clerk.id, n))
-
-    await run_concurrently(store.clerks, work)
+    await store.append_concurrently(20, "k")

@@ -67,15 +67,14 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
 @needs_processes
 async def test_memory_of_large_appends(cluster: Cluster) -> None:
     """The server keeps no large request, and a large reply only until any next request of its clerk."""
-    store = await start_server(cluster, 3, step=3, program=TIDY)
-    one, other, third = store.clerks
+    store = await start_server(cluster, 2, step=3, program=TIDY)
+    one, other = store.clerks
     async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES, emptied="k"):
         await one.put("k", LARGE)
         store.lose_replies(1)
         await other.must_append("k", ".", old=LARGE)
         await other.get("j")
-        await third.must_append("k", ".", old=f"{LARGE}.")
-        await third.put("k", "")
+        await one.put("k", "")
     await walk_memory(store, 24)
 
 
@@ -112,5 +111,6 @@ async def test_memory_of_gets(cluster: Cluster) -> None:
     async with limit_growth(
         store, at_most=50 * len(store.clerks), burst=burst, requirement=req.FORGETS_READERS
     ):
-        for batch in batches(store.clerks, burst):
-            await store.at_once(clerk.get("k") for clerk in batch)
+        for n, batch in enumerate(batches(store.clerks, burst)):
+            for key in ("k", "missing") if n % 2 else ("k",):
+                await store.at_once(clerk.get(key) for clerk in batch)

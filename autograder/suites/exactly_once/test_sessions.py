@@ -76,11 +76,6 @@ async def test_clerks_of_two_processes(cluster: Cluster) -> None:
     store = await start_clerks(cluster, MANY_CLERKS, processes=2)
     await asyncio.gather(*(clerk.append("all", unique(clerk.id, 0)) for clerk in store.clerks))
     check_appends(cluster.history, "all", await store.clerks[0].get("all"))
-    del store.clerks[2:]
-    for n in range(3):
-        for clerk in store.clerks:
-            await clerk.put("k", f"{clerk.id} {n}")
-            await clerk.must_append("k", "!", old=f"{clerk.id} {n}")
 
 
 @points(2)

@@ -42,7 +42,7 @@ KEYS = [
 ]
 TEXTS = len(KEYS)
 LONG = (1 << 18) * "long "
-KEYS += ["a" * 10_000, *map(str, range(40))]
+KEYS += ["a" * 10_000, *map(str, range(40)), "plumless", "buckeroo"]  # the last two share a CRC
 MALFORMED = (
     {"type": "put", "key": "k", "value": None, "client": "mallory", "number": 1},
     {"type": "put", "key": 1, "value": "wrong", "client": "mallory", "number": 1},
@@ -62,7 +62,7 @@ NANOSECONDS = 10**18 + 100  # the first sequence number of a clerk that derives 
 async def test_put_append_get(cluster: Cluster) -> None:
     """A get returns the result of the clerk's puts and appends, and an append returns the old value."""
     store = await start_server(cluster)
-    clerk, random = store.clerks[0], cluster.random
+    (clerk,) = store.clerks
     await clerk.put("k", "a")
     await clerk.must_get("k", "a")
     await clerk.must_append("k", "b", old="a")
@@ -70,10 +70,6 @@ async def test_put_append_get(cluster: Cluster) -> None:
     await clerk.put("k", "")
     await clerk.must_append("k", "c", old="")
     await clerk.must_append("k", "c", old="c")
-    for n in cluster.rounds(30):
-        operation = random.choice([clerk.put, clerk.append])
-        await operation(random.choice("jk"), str(n))
-        await clerk.get(random.choice("jk"))
 
 
 @points(2)
@@ -175,26 +171,6 @@ async def test_strange_requests(cluster: Cluster) -> None:
         await error_code_of(cluster.call(store.server, body))
     await clerk.must_append("k", "b", old="a")
     await clerk.must_get("k", "ab")
-    for type in ("append", "put", "get"):
-        client = f"slow-{type}"
-        first = await store.send_append(client, 1, "k", "c")
-        await cluster.call(store.server, {**EMPTY, "type": type, "client": client, "number": 2})
-        again = await store.send_append(client, 1, "k", "c")
-        requirement = req.IGNORES_OLD if again == f"{first}c" else req.OLD_RESULT
-        requirement.check(
-            again in (first, None),
-            f"an append returned {first!r}, and its duplicate, after a later {type}, returned {again!r}; "
-            "expected the same value or OldRequest",
-        )
-        # The clerk canceled request 4, which arrives after request 5.
-        await cluster.call(store.server, {**EMPTY, "type": "put", "client": client, "number": 3})
-        await cluster.call(store.server, {**EMPTY, "type": type, "client": client, "number": 5})
-        await store.send_append(client, 4, client, "old")
-        req.IGNORES_OLD.check(
-            not await clerk.get(client),
-            f"the server applied a clerk's append number 4 after its {type} number 5; "
-            "expected the old request to have no effect",
-        )
     await walk_server(store, StrangeWalk, walks=6)
 
 

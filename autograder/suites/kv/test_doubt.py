@@ -144,8 +144,6 @@ async def _check_later_and_equal_puts(cluster: Cluster, clerk: Clerk) -> None:
     with cluster.network.rule(First(2, is_reply)):
         await clerk.must_put("x", "a", 0, Result.MAYBE)
     await clerk.must_put("x", "b", 0, Result.REJECTED)
-    with cluster.network.rule(First(2, is_request)):
-        await clerk.must_get("x", "a", 1)
     for version in (2, -1):
         await clerk.must_put("x", "b", version, Result.REJECTED)
         await clerk.must_put("y", "b", version, Result.MISSING)

@@ -6,7 +6,7 @@ import asyncio
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
-from autograder.suites.kv.walks import walk_clerks
+from autograder.suites.kv.walks import TrafficWalk, walk_clerks
 from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.clerk_walk import ExtremeWalk
 from autograder.suites.support.marks import needs_virtual_time
@@ -124,3 +124,4 @@ async def test_silent_server_is_not_hammered(cluster: Cluster) -> None:
     cut.remove()
     both = asyncio.gather(get, put)
     await within(RECOVERY_LIMIT, both, "both operations return after the partition heals")
+    await walk_clerks(store, 3, {Breach.HIGH_RATE, Breach.LONG_PAUSE}, walk=TrafficWalk, steps=1)

@@ -22,6 +22,7 @@ from autograder.testing import Cluster, First, enforces, is_request, optional, p
 SIMILAR_KEYS = (
     *("key", "Key", "key ", " key", "key1", "key10", "1key", "key:1", "ke"),
     *("k\u0065\u0301y", "k\xe9y"),
+    *("plumless", "buckeroo"),  # with the same CRC-32
     *(f"key{mark}{what}" for mark in "/:._-| " for what in ("value", "version")),
     *(f"{what}{mark}key" for mark in "/:._-| " for what in ("value", "version")),
 )
@@ -59,11 +60,6 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
 
     async def get_all(n: int, clerk: Clerk) -> None:
         for key in (keys[n], keys[-1 - n]):
-            if n % 5 == 1:  # so that a put is the first request after the wait
-                await clerk.must_put(key, f"{key} {puts[key]}", puts[key])
-                puts[key] += 1
-            elif n % 5 == 2:
-                await clerk.must_put(key, "again", 0, Result.REJECTED, Result.MISSING)
             await clerk.must_get(key, f"{key} {puts[key] - 1}", puts[key])
 
     await asyncio.gather(*map(put_all, keys, store.clerks))
@@ -89,12 +85,6 @@ async def test_any_text(cluster: Cluster) -> None:
         await two.must_get(key, value, 1)
         await one.must_put(key, value, 0, Result.REJECTED)
         await one.must_put(f"{key}?", value, 1, Result.MISSING)
-    for key in TEXTS[:2]:
-        await one.must_put(key, "the same", 1)
-    await one.must_put(TEXTS[0], "another", 2)
-    await two.must_get(TEXTS[1], "the same", 2)
-    await one.must_put("", "", 3)
-    await two.must_get("", "", 4)
 
 
 @points(3)
@@ -125,9 +115,10 @@ async def test_large_values(cluster: Cluster) -> None:
         value = "x" + piece * ((MIB - 1) // len(piece.encode()))
         put = asyncio.create_task(one.must_put("large", value, version))
         await asyncio.sleep(DELIVERY_TIME)
-        await two.get("large")
+        entry = await two.get("large")
         await put
-        await two.must_get("large", value, version + 1)
+        if entry != (value, version + 1):
+            await two.must_get("large", value, version + 1)
     puts = one.put("large", "a" * MIB, 5), two.put("large", "small", 5)
     await races.race(cluster, store.server, 0, *puts)
     await one.must_put("large", "", 6)

@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.kv.harness import RECOVERY_LIMIT, start, start_server
+from autograder.suites.kv.harness import start, start_server
 from autograder.suites.kv.walks import walk_server
 from autograder.suites.support import races
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import GAPS, Cluster, First, cases, enforces, is_reply, points, within
-
-LATE = 0.008  # seconds; less than the 10 ms that a clerk must wait for a reply
+from autograder.testing import GAPS, Cluster, cases, enforces, points
 
 
 @points(4)
@@ -56,21 +54,13 @@ async def test_missing_key(cluster: Cluster) -> None:
 @enforces(1)
 @enforces(section="What must always hold")
 async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
-    """A get returns the latest value that any client put, even if its clerk has an earlier get pending."""
+    """A get returns the latest value that any client put."""
     store = await start(cluster, clerks=4)
     for version in range(8):
         writer = store.clerks[version % 4]
         await writer.must_put("x", f"by {writer.id}", version)
         for clerk in store.clerks:
             await clerk.must_get("x", f"by {writer.id}", version + 1)
-    one, two = store.clerks[:2]
-    late = First(1, is_reply, delays=(LATE,))
-    cluster.network.rule(late, what="the next reply is delayed")
-    earlier = asyncio.create_task(one.get("x"))
-    await within(RECOVERY_LIMIT, late.reached.wait(), "the server replies to a get")
-    await two.must_put("x", "new", 8)
-    await one.must_get("x", "new", 9)
-    await earlier
 
 
 @points(5)

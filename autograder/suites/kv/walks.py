@@ -3,23 +3,30 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from random import Random
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import Store
+from autograder.suites.kv.harness import RECOVERY_LIMIT, Store
 from autograder.suites.support import races
 from autograder.suites.support.clerk_contract import Breach, ClerkContract
-from autograder.suites.support.clerk_walk import LARGE, LOST_REPLY, ClerkWalk, run_clerk_walks
+from autograder.suites.support.clerk_walk import (
+    LARGE,
+    LOST_REPLY,
+    LOST_REQUEST,
+    ClerkWalk,
+    NewWalk,
+    run_clerk_walks,
+)
 from autograder.suites.support.memory_walk import LeakMonitor, long_string
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.requests import UNAVAILABLE, Request
-from autograder.suites.support.scripted_store import Fate
+from autograder.suites.support.scripted_store import Fate, ScriptedStore
 from autograder.suites.support.server_walk import Sent, ServerWalk
 from autograder.suites.support.versioned_clerk import Result
-from autograder.suites.support.walks import action, run_walks
-from autograder.testing import GAPS
+from autograder.suites.support.walks import Walk, action, run_walks
+from autograder.testing import GAPS, Session
 
 CONTRACT = ClerkContract(
     {
@@ -38,6 +45,7 @@ CONTRACT = ClerkContract(
     min_pace=200,
 )
 WITH_REFUSALS = replace(CONTRACT, refusal=UNAVAILABLE, may_raise_refusal=True)
+LATE = 0.008  # seconds; less than the 10 ms that a clerk must wait for a reply
 _LOSSY_CALLS = 4  # for each loss, if every tenth message is lost
 _LOSSY_LIMIT = _LOSSY_CALLS * 2 / 3  # seconds for these calls
 _LOSSY_ROUNDS = 25  # within which an adaptive timeout must have recovered
@@ -58,7 +66,8 @@ async def walk_clerks(
     walks: int,
     also: Collection[Breach] = (),
     contract: ClerkContract = CONTRACT,
-    walk: type[ClerkWalk] = ClerkWalk,
+    walk: NewWalk = ClerkWalk,
+    steps: int = 8,
 ) -> None:
     """End a test with walks of its clerks, which tolerate any harmless breach that is not in `also`.
 
@@ -74,7 +83,7 @@ async def walk_clerks(
     requirements = {**contract.requirements, **{breach: _HARMLESS[breach] for breach in also}}
     contract = replace(contract, requirements=requirements)
     clerks = cluster.sessions[-len(store.clerks) :]
-    await run_clerk_walks(cluster, contract, clerks, [store.endpoint.id], walks, walk=walk)
+    await run_clerk_walks(cluster, contract, clerks, [store.endpoint.id], walks, steps, walk)
 
 
 class ConcurrentWalk(ClerkWalk):
@@ -110,7 +119,7 @@ class ConcurrentWalk(ClerkWalk):
                 self._write(random, command[1], value)
             if command[0] == "put":
                 command = *command[:2], value, command[3]
-            delay = random.choice((0.008, 0.03, 0.08))
+            delay = random.choice((LATE, 0.03, 0.08))
             late = Fate(f"a reply delayed by {delay:g} s", replies=(delay,))
             fates = [*self._faults(random)[: random.randint(0, 2)], late]
             is_concurrent = not all(task.done() for task in tasks)
@@ -188,6 +197,41 @@ class BusyWalk(ClerkWalk):
         await super().verify()
 
 
+class TrafficWalk(Walk):
+    """A call that loses its requests while its clerk runs many other calls."""
+
+    def __init__(self, store: ScriptedStore, clerks: Sequence[Session], number: int) -> None:
+        super().__init__(store.cluster)
+        self._store, self._clerk, self._number = store, clerks[0], number
+        self._tasks: list[asyncio.Task[None]] = []
+
+    @action()
+    async def call_amid_traffic(self, random: Random) -> None:
+        """Start other calls quickly, in case each triggers a retry, and then in case each postpones it."""
+        self.cluster.allow(self.cluster.now + 3_600)
+        name, fates = ("get", "put")[self._number % 2], [LOST_REQUEST] * (self._number > 2)
+        self.log(f"{self._clerk} calls {name}, and the requests of that call are lost")
+        await self._call(name, [LOST_REQUEST] * 100, then_wait=random.uniform(0.5, 2))
+        self.log(f"meanwhile, it starts many {name}s{', each with a lost request' * len(fates)}")
+        for call, losses in [*self._store.pending.items()]:
+            for _ in range(self._store.contract.max_rate + 5):
+                await self._call(name, fates, then_wait=0.016)
+            attempts, end = len(call.attempts), self.cluster.now + RECOVERY_LIMIT
+            while len(call.attempts) == attempts and self.cluster.now < end:
+                await self._call(name, (), then_wait=0.08)
+            losses.clear()
+
+    async def verify(self) -> None:
+        await self._store.finish(*self._tasks)
+
+    async def _call(self, name: str, fates: Sequence[Fate], then_wait: float) -> None:
+        key = f"x{self._number}.{len(self._tasks)}"
+        self._store.execute(("put", key, "a", 0))
+        command = (name, key) if name == "get" else (name, key, "b", 1)
+        self._tasks.append(self._store.start(self._clerk, command, fates))
+        await asyncio.sleep(then_wait)
+
+
 class _ServerWalk(ServerWalk):
     idle_times = 0.2, 2, 70, 4_000
 
@@ -216,6 +260,7 @@ class _ServerWalk(ServerWalk):
         if self.number % 2 == 0:
             self.log(f"{max(self.idle_times):g} s pass")
             await self.pass_time(max(self.idle_times))
+            await self.request(Random(self.number))  # which may find an entry that has expired
         await super().verify()
 
 

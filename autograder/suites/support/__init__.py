@@ -9,7 +9,7 @@
 | `memory_walk` | a check that a server frees the long strings of its walks |
 | `final_checks` | the verification at the end of every run |
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
-| `stalls` | the end of random faults before a deadline |
+| `stalls`, `livelock` | the end of random faults before a deadline, and of a clerk that ignores replies |
 | `clerks`, `versioned_clerk` | handles through which a test runs and checks a clerk's operations |
 | `symptoms`, `wire` | the observations of shared checks, and the traffic that shows who is at fault |
 | `fake_clerk`, `fake_store`, `endpoints` | clients and servers that run inside the test |
