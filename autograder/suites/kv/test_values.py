@@ -60,6 +60,11 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
 
     async def get_all(n: int, clerk: Clerk) -> None:
         for key in (keys[n], keys[-1 - n]):
+            if n % 5 == 1:  # so that a put is the first request after the wait
+                await clerk.must_put(key, f"{key} {puts[key]}", puts[key])
+                puts[key] += 1
+            elif n % 5 == 2:
+                await clerk.must_put(key, "again", 0, Result.REJECTED, Result.MISSING)
             await clerk.must_get(key, f"{key} {puts[key] - 1}", puts[key])
 
     await asyncio.gather(*map(put_all, keys, store.clerks))

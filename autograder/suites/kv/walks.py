@@ -234,6 +234,7 @@ class TrafficWalk(Walk):
 
 class _ServerWalk(ServerWalk):
     idle_times = 0.2, 2, 70, 4_000
+    repeats: Sequence[int] = 1, 4, 20
 
     def __init__(self, store: Store, number: int, exact_errors: bool) -> None:
         super().__init__(store.cluster, number)
@@ -260,12 +261,13 @@ class _ServerWalk(ServerWalk):
         if self.number % 2 == 0:
             self.log(f"{max(self.idle_times):g} s pass")
             await self.pass_time(max(self.idle_times))
-            await self.request(Random(self.number))  # which may find an entry that has expired
         await super().verify()
 
 
 class _MemoryWalk(_ServerWalk):
     """A walk with new clients and long strings, none of which the server needs in the end."""
+
+    repeats = ServerWalk.repeats
 
     def __init__(self, store: Store, number: int, monitor: LeakMonitor, misses: bool) -> None:
         super().__init__(store, number, exact_errors=False)

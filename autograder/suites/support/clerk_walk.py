@@ -30,6 +30,7 @@ _CROWD = 12  # concurrent calls
 _BACKLOG = 260  # concurrent calls of one clerk
 _BACKED_OFF = 6  # losses after which a typical timeout has reached its limit
 _BURST = 10  # calls in a row
+_POLLS = 35  # gets after which a clerk might cache a key
 _DAY = 86_400.0  # seconds
 
 
@@ -282,10 +283,21 @@ class ExtremeWalk(ClerkWalk):
             case 4 | 5:
                 for delay in (0.7, 1.5, 3.0, 4.5):
                     await self.run_with_slow_server(random, delay)
+            case 6:
+                for _ in range(2):  # the key is missing at first
+                    await self._poll(random, "hot")
         fates = [LOST_REPLY, *[LOST_REQUEST] * (_BACKED_OFF - 1)]
         for command in self._write_and_get(random, key, value):
             await self.store.finish(self.begin(command, fates))
+        self._write(random, self.keys[0], "new")  # in case the clerk has cached the value
         await super().verify()
+
+    async def _poll(self, random: Random, key: str) -> None:
+        self.log(f"{self.clerk} calls {format_call('get', key)} {_POLLS} times")
+        for _ in range(_POLLS):
+            await self.store.finish(self.store.start(self.clerk, ("get", key), ()))
+        self._write(random, key, f"v{self.store.requests}")
+        await self.store.finish(self.begin(("get", key)))
 
 
 def _describe(fates: Sequence[Fate]) -> str:

@@ -61,6 +61,7 @@ class ServerWalk(Walk):
     exact_errors = False
     reply_limit = 10.0
     idle_times: Sequence[float] = 0.2, 2, 15, 100  # seconds
+    repeats: Sequence[int] = 1, 1, 4  # equal requests in a row, whose reply a server might cache
     clients: Sequence[str] = "c1", "c2", "c3", "c4"
 
     def __init__(self, cluster: Cluster, number: int) -> None:
@@ -112,7 +113,7 @@ class ServerWalk(Walk):
         """Send equal requests before and after a write that changes their outcome."""
         key, (client, writer) = random.choice(self.keys), random.sample(self.clients, 2)
         command = self.model.draw_early(random, key, random.choice(self.values))
-        for _ in range(random.choice((1, 1, 4))):
+        for _ in range(random.choice(self.repeats)):
             await self.run(self.new(client, command))
         await self.run(self.new(writer, self.model.write(random, key, random.choice(self.values))))
         await self.run(self.new(client, command))
