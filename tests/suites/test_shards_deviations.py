@@ -67,6 +67,8 @@ def test_a_deviation_fails_only_its_own_test(deviation, tmp_path):
     [
         ("clerk", "_PAUSE = 0.05", "_PAUSE = 0.6", "put_across_a_move", 82693036389417),
         ("mover", "return False", "await asyncio.sleep(12)", "several_move_at_once", USUAL_SEED),
+        ("clerk", "_PAUSE = 0.05", "_PAUSE = 15", "groups_come_and_go", USUAL_SEED),
+        ("mover", SPREAD, f"await asyncio.sleep(35, {SPREAD})", "other_shards_go_on", USUAL_SEED),
     ],
 )
 def test_a_program_may_pause_before_a_retry(file, old, new, test, seed, tmp_path):

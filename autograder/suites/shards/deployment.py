@@ -7,6 +7,7 @@ import math
 from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from autograder.checkers import VersionedStore
@@ -21,27 +22,23 @@ from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_group import OWN_LOG, start_own_group
 from autograder.suites.support.own_layers import uses_own_layers
-from autograder.suites.support.pending import overdue
+from autograder.suites.support.requests import WRONG_GROUP
 from autograder.suites.support.stalls import end_after_stall
-from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, Member, assert_linearizable, within
+from autograder.testing import Cluster, Member, Message, assert_linearizable, rules, within
 
 _USERS = Path(__file__).parent / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"
 _KEYS = [key_in(shard) for shard in range(SHARDS)]
 CHANGE_LIMIT = 300.0  # seconds within which a reconfiguration must complete, whatever the faults
-_CALM_CHANGE_LIMIT = 30.0  # the same without random faults; `test_mover.py` allows 5 s
-_CALM_FIND_LIMIT = 5.0  # seconds for a clerk to find a shard once nothing fails or moves
-_BUSY_TIME = 10.0  # seconds of a reconfiguration after which clients pause, to save CPU time
+# A stuck store runs until its time limit. These make that cheap, and fail no program.
+_BUSY_TIME = 10.0  # seconds of a reconfiguration after which clients pause and the store is slow
+_STALL_TIME = 2.0  # seconds of an operation after which each WrongGroup is delayed
+_REFUSAL_DELAY = 0.2  # seconds; less than the timeout of an attempt of `ask`
 
 
 class Deployment:
-    """The groups and their configuration store, with methods that start clients and controllers.
-
-    Attributes:
-        calm_since: The time since which the groups have been fast, and up between reconfigurations.
-    """
+    """The groups and their configuration store, with methods that start clients and controllers."""
 
     def __init__(
         self, cluster: Cluster, board: ConfigStore, groups: Mapping[str, Group], **apps: Any
@@ -51,8 +48,6 @@ class Deployment:
         self.groups = groups
         cluster.trace.diagnoses.append(partial(diagnose_store, cluster))
         self._apps = apps
-        self.calm_since = math.inf if apps else 0.0  # `apps` has the student's lower layers
-        self._changes: list[float] = []  # the start times of the controllers' pending calls
         self._clerks: list[Clerk] = []
         self._workload: Workload | None = None
         verify_at_end(cluster, self._verify)
@@ -66,23 +61,18 @@ class Deployment:
         if self._workload:
             self._workload.must_overlap_faults()
 
-    async def _end_stalls(self) -> None:
-        """Fail an operation that is stuck in a calm store, because its retries cost CPU time."""
+    async def _slow_down_retries(self) -> None:
+        cluster = self.cluster
         while True:
-            await asyncio.sleep(1)
-            now = self.cluster.now
-            for operation in [] if self._changes else self.cluster.history:
-                began = operation.invoked / 1e6
-                backoff = max(0, self.calm_since - began)  # a clerk may sleep for as long again
-                if operation.returned is None and now > began + 2 * backoff + _CALM_FIND_LIMIT:
-                    state = ", although the faults and reconfigurations had ended"
-                    message = (
-                        f"{operation.client}'s {operation} {overdue(int(now - began), state=state)}"
-                    )
-                    self.cluster.engine.fail(OperationFailed(Symptom.OVERDUE, message, [operation]))
+            pending = (each.invoked / 1e6 for each in cluster.history if each.returned is None)
+            if cluster.now - min(pending, default=math.inf) < _STALL_TIME:
+                await asyncio.sleep(1)
+                continue
+            with cluster.network.rule(_delay_refusals, what="each WrongGroup is delayed"):
+                await asyncio.sleep(_STALL_TIME)
 
     async def _visit(self, clerk: Clerk, keys: Sequence[str]) -> None:
-        if self.cluster.now - min(self._changes, default=math.inf) < _BUSY_TIME:
+        if all(self.cluster.now < time for time in self.config_store.slow_from.values()):
             await _update_random_key(self.cluster, clerk, keys)
 
     async def start_controller(self) -> Member:
@@ -100,16 +90,12 @@ class Deployment:
         what = (
             f"{mover.id}'s {name}({group!r}) returns" if group else f"{mover.id}'s {name}() returns"
         )
-        began = self.cluster.now
-        is_calm = self.calm_since <= began and self.config_store.store.policy is no_faults
-        limit = _CALM_CHANGE_LIMIT if is_calm else CHANGE_LIMIT
-        self._changes.append(began)
+        self.config_store.slow_from[mover.id] = self.cluster.now + _BUSY_TIME
         try:
             with req.COMPLETES.checking(involved=[mover.id]):
-                await within(limit, self.cluster.ask(mover, name, *args, type=None), what)
+                await within(CHANGE_LIMIT, self.cluster.ask(mover, name, *args, type=None), what)
         finally:
-            self._changes.remove(began)
-            self.calm_since = max(self.calm_since, self.cluster.now)
+            self.config_store.slow_from.pop(mover.id, None)
 
     async def clients(self, number: int) -> list[Clerk]:
         """Start `number` of the student's clerks."""
@@ -127,7 +113,7 @@ class Deployment:
         clerks = await self.clients(clients)
         visits = [partial(self._visit, clerk, keys) for clerk in clerks]
         self._workload = Workload(next(iter(self.groups.values())), visits)
-        self._watchdog = asyncio.create_task(self._end_stalls())
+        self._watchdog = asyncio.create_task(self._slow_down_retries())
         return self._workload
 
     @property
@@ -137,7 +123,6 @@ class Deployment:
 
     def unreliable(self) -> None:
         """Drop and delay messages to and from the groups, but not those of the configuration store."""
-        self.calm_since = math.inf
         limit = min(group.operation_limit for group in self.groups.values())
         end_after_stall(self.cluster, self.cluster.network.unreliable(self.servers).remove, limit)
 
@@ -162,6 +147,11 @@ class Deployment:
         """Check that the clients' history is linearizable."""
         with req.LINEARIZABLE.checking():
             assert_linearizable(self.cluster.history, VersionedStore)
+
+
+def _delay_refusals(message: Message, random: Random) -> Sequence[float]:
+    is_refusal = message.type == "error" and message.body.get("code") == WRONG_GROUP
+    return (_REFUSAL_DELAY,) if is_refusal else rules.PASS
 
 
 async def _update_random_key(cluster: Cluster, clerk: Clerk, keys: Sequence[str]) -> None:

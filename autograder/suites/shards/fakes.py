@@ -43,6 +43,7 @@ class ConfigStore:
 
     Attributes:
         loses_put: A function that decides whether to reply Maybe to a put without executing it.
+        slow_from: The time from which a process is slowed down at any rate of requests.
     """
 
     def __init__(self, cluster: Cluster, policy: Policy = no_faults) -> None:
@@ -51,6 +52,7 @@ class ConfigStore:
         self._cluster = cluster
         cluster.trace.diagnoses.append(partial(diagnose_controllers, cluster, self.store))
         self.loses_put: Callable[[], bool] = lambda: False
+        self.slow_from: dict[str, float] = {}
         self._polls = Counter[tuple[str, int, int]]()
         self._execute = cluster.endpoints[self.store.id]
         cluster.attach(self.store.id, self._receive)
@@ -59,9 +61,10 @@ class ConfigStore:
         engine = self._cluster.engine
         period = message.src, int(self._cluster.now), hash(self.store.contents())
         self._polls[period] += 1
+        is_slow = self._cluster.now > self.slow_from.get(message.src, math.inf)
         if message.type == "put" and self.loses_put():
             send_reply(self._cluster, message, error_body(MAYBE, "the put may have been applied"))
-        elif self._polls[period] > _FAST_REQUESTS:
+        elif is_slow or self._polls[period] > _FAST_REQUESTS:
             engine.at(engine.now + _SLOW_REPLY, partial(self._execute, message))
         else:
             self._execute(message)

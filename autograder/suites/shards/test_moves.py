@@ -30,7 +30,6 @@ _DELAYED_STEPS_LABEL = "each Freeze, Install and Delete is delayed"
 _OPERATION_LIMIT = 1.0
 _OPERATIONS = 50  # operations to run while the reconfiguration is blocked
 _OWN_FAULTS = 8  # for each group
-_OWN_RECOVERY = 3.0  # seconds for the student's `Group` to find the leader after the last fault
 _INVARIANTS = "What must always hold"
 _ALL_GROUPS = "ABCDEFGH"
 _JOINS_AND_LEAVES = ", ".join(
@@ -147,8 +146,6 @@ async def _check_under_crashes(deployment: Deployment, changes: str, is_own: boo
         network.heal()
         for group in deployment.groups.values():
             await group.restart(*(server for server in group.servers if not server.member.running))
-        if not uses_own_layers(deployment.cluster):
-            deployment.calm_since = deployment.cluster.now + _OWN_RECOVERY * is_own
 
     await workload.run_during(change_and_heal())
 
