@@ -74,3 +74,10 @@ def test_a_deviation_fails_only_its_own_test(deviation, tmp_path):
 def test_a_program_may_pause_before_a_retry(file, old, new, test, seed, tmp_path):
     root = apply(edited(f"shards/{file}.py", old, new), SOLUTIONS, tmp_path / "root")
     assert not run_on(root, suite_of("shards")[f"test_{test}"], seed, host="inline").seen
+
+
+@pytest.mark.parametrize("mutant", ["table_travels_one_hop", "late_delete_lowers_number"])
+def test_the_script_of_a_server_walk_is_short(mutant, tmp_path):
+    root = apply(stored(f"shards/{mutant}"), SOLUTIONS, tmp_path / "root")
+    test = suite_of("shards")["test_shard_travels_back_and_forth"]
+    assert 3 < len(run_on(root, test, 3, host="inline").failure.script) <= 15

@@ -12,6 +12,7 @@ from autograder.verdict import Verdict
 # A quote that follows a word character is an apostrophe, as in "c1's put".
 _QUOTED = re.compile(r"(?<!\w)b?'(?:[^'\\]|\\.)*'|\"(?:[^\"\\]|\\.)*\"")
 _NUMBERS = re.compile(r"\d+(?:\.\d+)?")
+_GROUPS = re.compile(r"\b[A-Z]\b")  # as in "group B", or its server "B#"
 _LISTS = re.compile(r"(?:[,; ]|\.{3})*#(?:(?:[,; ]|\.{3})+#)*")  # of any length, truncated or not
 
 
@@ -27,7 +28,7 @@ def same_failure(one: Outcome, other: Outcome) -> bool:
 
 def _claim(outcome: Outcome) -> str:
     """Return a message's first line. Later ones list evidence, which a shorter run has less of."""
-    return normalize_message(outcome.seen).partition("\n")[0]
+    return _GROUPS.sub("#", normalize_message(outcome.seen).partition("\n")[0])
 
 
 def _requirement(outcome: Outcome) -> object:

@@ -11,18 +11,15 @@ from operator import length_hint
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from autograder.checkers import MAYBE
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config, key_in, shard_of
 from autograder.suites.shards.deviations import Deviations
 from autograder.suites.shards.diagnosis import diagnose_clerk
 from autograder.suites.shards.fakes import ConfigStore, FakeGroups
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.rates import BURST_FACTOR
-from autograder.suites.support.requests import (
-    Outcome,
-    Request,
-    RequestFailed,
-    invoke,
-)
+from autograder.suites.support.requests import Outcome, Request, RequestFailed, invoke
 from autograder.suites.support.scripted_group import skip_time
 from autograder.suites.support.versioned_clerk import is_harmless_maybe
 from autograder.testing import Cluster, Session
@@ -57,6 +54,24 @@ class ClerkHarness:
         self.key = ""  # the key of the last operation
         self.deviations = Deviations()
         self._keys = count(1)
+        self._used: set[str] = set()  # keys
+        verify_at_end(cluster, self._verify)
+
+    async def _verify(self) -> None:
+        """Require that the groups have applied exactly the puts that returned, even after a wait."""
+        self.groups.silent = set()
+        await asyncio.sleep(FAILOVER_LIMIT)
+        puts = [e for e in self.cluster.history if e.name == "put" and e.args[0] in self._used]
+        returned = {put.args for put in puts if put.error is None}
+        in_doubt = {put.args for put in puts if put.error == MAYBE}
+        wrong = (self.groups.applied_puts() ^ returned) - in_doubt
+        for put in (put for put in puts if put.args in wrong):
+            problem = "returned, but no" if put.args in returned else "was rejected, but a"
+            raise req.RETURNS_REPLY.broken(
+                f"{put.client}'s {put} {problem} group has applied it; expected the group's reply",
+                [put],
+                at_fault=put.client,
+            )
 
     async def renew_clerk(self) -> None:
         """Switch to an unused clerk, and restart the process if it has many used ones."""
@@ -68,6 +83,7 @@ class ClerkHarness:
     def begin(self, kind: Kind, shard: int, key: str | None = None) -> Request:
         """Start an operation, by default on a new key of a shard."""
         self.key = key_in(shard, f"k{next(self._keys)}-") if key is None else key
+        self._used.add(self.key)
         if kind.exists:
             self.groups.create(self.key, "a")
         return invoke(self.clerk, kind.name, self.key, *kind.args)

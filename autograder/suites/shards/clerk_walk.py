@@ -104,9 +104,11 @@ class RoutingWalk(Walk):
 
     @action(weight=4, always=True)
     async def reconfigure(self, random: Random) -> None:
-        """Perform the next step of a reconfiguration, or several."""
-        for _ in range(random.choice((1, 1, 2, 4, 8))):
+        """Perform the next steps of a reconfiguration, or all of them."""
+        for _ in range(random.choice((1, 1, 2, 4))):
             await (self._advance(random) if self._config.before else self._announce(random))
+        if not self._groups.silent and random.random() < 0.3:
+            await self._complete()
 
     @action()
     async def toggle_outage(self, random: Random) -> None:
@@ -127,45 +129,42 @@ class RoutingWalk(Walk):
             self._groups.replace_server(group)
             self._shutdowns += 1
 
-    @action(weight=0.5)
+    @action(weight=0.7, always=True)
     async def idle(self, random: Random) -> None:
         """Let a long time pass between two operations."""
-        key = random.choice(self._keys)
+        await self._read_calmly(key := random.choice(self._keys))
+        self.log(f"{_IDLE_TIME:,} s pass")
+        self.cluster.allow(self.cluster.now + 2 * _IDLE_TIME)
+        await skip_time(self.cluster, _IDLE_TIME, self._harness.clerk.member)
         await self._operate(key, self._get(key))
-        if not self._pending:
-            self.log(f"{_IDLE_TIME:,} s pass")
-            self.cluster.allow(self.cluster.now + 2 * _IDLE_TIME)
-            await skip_time(self.cluster, _IDLE_TIME, self._harness.clerk.member)
-            await self._operate(key, self._get(key))
 
-    @action()
+    @action(weight=0.7, always=True)
     async def rejoin(self, random: Random) -> None:
         """Let a group leave, and join again with another server and the same shards."""
+        key = random.choice(self._keys)
+        if self._config.before or self._groups.silent or not self._pending:
+            await self._read_calmly(key)
         config = self._config
-        group = config.owners[random.choice(self._shards)]
-        if config.before or group in self._groups.silent:
-            return
-        self.log(
-            f"group {group} leaves, and gets its shards back when it joins with another server"
-        )
+        group = config.owners[shard_of(key)]
+        self.log(f"group {group} leaves, joins with another server, and gets its shards back")
         self._groups.replace_server(group)
         self._shutdowns += 1
         self._found -= {*config.shards_of(group)}
         groups = {name: self._groups.servers[name] for name in config.groups}
         await self._harness.config_store.write(Config(config.number + 2, config.owners, groups))
+        await self._operate(key, self._get(key))
 
     async def verify(self) -> None:
-        """Complete the reconfiguration and the pending operation, and read the keys."""
-        self._end_outage()
-        while self._config.before:
-            await self._advance(Random(0))
-        await self._continue()
+        """Read each key twice, because the second get must take only one request."""
         for key in 2 * self._keys:
-            await self._operate(key, self._get(key))
-        await self.idle(Random(0))
-        await self.rejoin(Random(0))
-        for key in self._keys:
-            await self._operate(key, self._get(key))
+            await self._read_calmly(key)
+
+    async def _read_calmly(self, key: str) -> None:
+        """End the outage, the reconfiguration and the pending operation, and read a key."""
+        self._end_outage()
+        await self._complete()
+        await self._continue()
+        await self._operate(key, self._get(key))
 
     @property
     def _config(self) -> Config:
@@ -285,6 +284,10 @@ class RoutingWalk(Walk):
             self.log(f"group {group} {'freezes' if owners[shard] else 'installs'} shard {shard}")
             owners[shard] = "" if owners[shard] else group
         else:
-            self.log(f"configuration {config.number} is stored without `before`")
+            await self._complete()
+
+    async def _complete(self) -> None:
+        if (config := self._config).before:
+            self.log(f"all moves end, and configuration {config.number} is stored without `before`")
             self._groups.owners = [*config.owners]
             await self._harness.config_store.write(replace(config, before=None))

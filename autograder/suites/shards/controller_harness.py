@@ -26,13 +26,7 @@ from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.pauses import PausePoint
 from autograder.suites.support.requests import OK, Request, RequestFailed
 from autograder.suites.support.scripts import log_step
-from autograder.testing import (
-    Cluster,
-    Event,
-    Member,
-    Message,
-    Violation,
-)
+from autograder.testing import Cluster, Event, Member, Message, Violation
 
 _ADMINISTRATOR = f"{Path(__file__).parent / 'apps' / 'users.py'}:Administrator"
 CHANGE_LIMIT = 5.0  # seconds for a reconfiguration if all groups reply

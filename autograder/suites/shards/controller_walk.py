@@ -144,7 +144,9 @@ class ControllerWalk(Walk):
         call = self._calls.get(id) or self._begin(id, random)
         if self._has_maybe:
             self._maybes, loss = random.choice(((0, 0), (0, 0), (1, 0), (2, 0), (2, 0.5), (5, 1)))
-            harness.config_store.loses_put = lambda: random.random() < loss and self._lose_put(call)
+            harness.config_store.loses_put = lambda _: (
+                random.random() < loss and self._lose_put(call)
+            )
         harness.config_store.is_contended = True
         with harness.down_at(step, 2 * _OUTAGE if messages else _OUTAGE):
             await call.pause.aclose()

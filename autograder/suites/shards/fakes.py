@@ -42,6 +42,7 @@ class ConfigStore:
     It slows down a process that polls it without a pause, because each request costs CPU time.
 
     Attributes:
+        execute: The function that handles a request without these faults.
         loses_put: A function that decides whether to reply Maybe to a put without executing it.
         slow_from: The time from which a process is slowed down at any rate of requests.
     """
@@ -51,10 +52,10 @@ class ConfigStore:
         self.is_contended = False  # whether controllers have run concurrently since the last check
         self._cluster = cluster
         cluster.trace.diagnoses.append(partial(diagnose_controllers, cluster, self.store))
-        self.loses_put: Callable[[], bool] = lambda: False
+        self.loses_put: Callable[[Message], bool] = lambda put: False
         self.slow_from: dict[str, float] = {}
         self._polls = Counter[tuple[str, int, int]]()
-        self._execute = cluster.endpoints[self.store.id]
+        self.execute = cluster.endpoints[self.store.id]
         cluster.attach(self.store.id, self._receive)
 
     def _receive(self, message: Message) -> None:
@@ -62,12 +63,12 @@ class ConfigStore:
         period = message.src, int(self._cluster.now), hash(self.store.contents())
         self._polls[period] += 1
         is_slow = self._cluster.now > self.slow_from.get(message.src, math.inf)
-        if message.type == "put" and self.loses_put():
+        if message.type == "put" and self.loses_put(message):
             send_reply(self._cluster, message, error_body(MAYBE, "the put may have been applied"))
         elif is_slow or self._polls[period] > _FAST_REQUESTS:
-            engine.at(engine.now + _SLOW_REPLY, partial(self._execute, message))
+            engine.at(engine.now + _SLOW_REPLY, partial(self.execute, message))
         else:
-            self._execute(message)
+            self.execute(message)
 
     @property
     def config(self) -> Config | None:
@@ -195,6 +196,11 @@ class FakeGroups(FakeGroupsBase):
     def create(self, key: str, value: str, version: int = 0) -> None:
         """Create or overwrite a key, as another client would."""
         self._data.execute(Put(key, value, version))
+
+    def applied_puts(self) -> set[tuple[str, str, int]]:
+        """Return the key, value and version of each clerk's put that has succeeded."""
+        applied = (put for put, reply in self._puts.values() if reply["type"] == "put_ok")
+        return {(put.key, put.value, put.version) for put in applied}
 
     def _receive(self, group: str, message: Message) -> None:
         body = decode_envelope(message.line).body

@@ -2,20 +2,23 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Awaitable, Callable, Iterator
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, field
 from functools import partial
 from itertools import count
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
+from autograder.suites.shards.configs import shard_of
 from autograder.suites.shards.diagnosis import diagnose_server
 from autograder.suites.shards.harness import SERVER
 from autograder.suites.support import scripted_group
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.fake_log import FAKE_LOG
 from autograder.suites.support.fake_raft import Server
+from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.requests import (
     DEPOSED,
     MISMATCH,
@@ -28,11 +31,13 @@ from autograder.suites.support.requests import (
     RequestFailed,
     call,
     describe,
+    is_result,
 )
 from autograder.suites.support.scripted_group import ScriptedGroup, Transition
 from autograder.testing import Cluster, cases
 
 RETRYABLE = UNAVAILABLE, DEPOSED  # errors after which a client tries another server
+_FINAL_KEYS, _LONG_KEY = 40, 1_000  # the final checks skip further and longer keys, to save time
 
 
 @dataclass(frozen=True)
@@ -64,7 +69,7 @@ class Step:
     type: str
     shard: int
     config: int
-    state: str | None = None
+    state: str | None = field(default=None, compare=False)  # a duplicate may have another one
 
 
 Operation = Get | Put | Step
@@ -79,12 +84,15 @@ class Clients:
         self._clients: dict[str, Client] = {}
         self._numbers: dict[str, int] = {}
         self._sent: set[Operation] = set()
+        self._changes: list[tuple[str, Put | Step, Request]] = []  # with the names of their groups
+        self._scripted: set[Put] = set()  # a walk makes its own puts, and verifies them itself
 
     def put(self, client: str, key: str, value: str, version: int) -> Put:
         """Return a client's next put. Sequence numbers have gaps: 1, 2, 3, 5, 7, 10, 14, and so on."""
         last = self._numbers.get(client, 0)
         self._numbers[client] = last + 1 + min(last // 3, 5)
-        return Put(key, value, version, client, self._numbers[client])
+        self._scripted.add(put := Put(key, value, version, client, self._numbers[client]))
+        return put
 
     def is_new_change(self, operation: Operation) -> bool:
         """Return whether an operation is a write (a `Put` or a `Step`) that has not been sent before."""
@@ -107,9 +115,29 @@ class Clients:
         if operation in self._sent and not isinstance(operation, Get):
             name = f"the duplicate of {name}"
         self._sent.add(operation)
-        return Request(name, call(self._client(sender), server.id, body)).between(
-            self._cluster, sender, server.id
-        )
+        request = Request(name, call(self._client(sender), server.id, body))
+        if not isinstance(operation, Get):
+            self._changes.append((server.id[0], operation, request))
+        return request.between(self._cluster, sender, server.id)
+
+    async def verify(self, groups: list[ShardGroup]) -> None:
+        """Read the keys at every group, and compare them with the changes that were acknowledged."""
+        entries, moves = dict[str, Outcome](), defaultdict[int, list[tuple[int, str]]](list)
+        for name, change, request in self._changes:
+            if not (request.task.done() and is_result(outcome := await request.outcome())):
+                continue
+            if isinstance(change, Step):
+                moves[change.shard].append((change.config, name * (change.type == "install")))
+            elif change in self._scripted:
+                self._scripted.remove(change)  # a late duplicate may get any reply
+                entry = change.value, change.version + 1
+                entries[change.key] = entry if outcome == OK else entries.get(change.key, MISSING)
+        for group in groups:
+            group.condition = NO_FAULTS
+            for key in [key for key in entries if len(key) < _LONG_KEY][:_FINAL_KEYS]:
+                _, owner = max(moves[shard_of(key)], default=(0, ""))
+                expected = entries[key] if owner == group.name else WRONG_GROUP
+                await group.check(Get(key), expected, because="of the acknowledged puts and steps")
 
     def _client(self, id: str) -> Client:
         if id not in self._clients:
@@ -221,6 +249,7 @@ async def start_groups(cluster: Cluster, *names: str) -> list[ShardGroup]:
     groups = [ShardGroup(cluster, name, clients) for name in names]
     for group in groups:
         await group.elect(await group.add_server())
+    verify_at_end(cluster, partial(clients.verify, groups))
     return groups
 
 
@@ -261,10 +290,12 @@ async def _after_failed_attempts(group: ShardGroup, operation: Operation) -> Req
     request = group.request(await group.follower(), operation)
     if not await _is_retried(request):
         return request
-    request = await group.send(operation)
+    # The second attempt must not be acknowledged on the strength of the first.
+    attempts = await group.send(operation), await group.send(operation)
     await group.elect(group.leader, no_op=False)
-    await group.finish(request)
-    return await _once(group, operation) if await _is_retried(request) else request
+    await group.finish(*attempts)
+    results = [request for request in attempts if not await _is_retried(request)]
+    return results[0] if results else await _once(group, operation)
 
 
 class Condition(NamedTuple):

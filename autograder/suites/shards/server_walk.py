@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from itertools import islice
+from itertools import count, islice
 from random import Random
 
 from autograder.checkers.history import format_call
@@ -18,6 +18,7 @@ from autograder.suites.shards.scripted import (
     Step,
     state_of,
 )
+from autograder.suites.shards.walk_script import OVERLAPS, Logged, shorten
 from autograder.suites.support import scripted_group
 from autograder.suites.support.requests import (
     MISMATCH,
@@ -35,7 +36,6 @@ from autograder.suites.support.walks import Walk, action, run_walks
 
 _KEY_PREFIXES = "k", "K ", "", "a:b/", '"\\', "\xe9", "_"
 _NUMBER_GAPS = 1, 1, 1, 7, 1_000  # a clerk's other puts go to other shards
-_LAST_STEPS = 12  # of a script, which are listed even if they seem unrelated to the failure
 
 
 async def _relay_snapshot(group: ScriptedGroup) -> None:
@@ -100,7 +100,7 @@ class _Shard:
     number: int
     keys: list[str]
     owner: ShardGroup | None = None
-    state: str = ""  # from the latest reply to the freeze of its current move
+    states: dict[int, str] = field(default_factory=dict)  # each freeze's latest reply, by `config`
     remaining: list[tuple[ShardGroup, Step]] = field(default_factory=list)
     done: list[tuple[ShardGroup, Step]] = field(default_factory=list)
 
@@ -108,17 +108,23 @@ class _Shard:
 class MovingShardsWalk(Walk):
     """The clerks and controllers of two unused shards."""
 
-    def __init__(self, groups: Sequence[ShardGroup], shards: Sequence[int], faults: Faults) -> None:
+    def __init__(
+        self,
+        groups: Sequence[ShardGroup],
+        shards: Sequence[int],
+        faults: Faults,
+        names: Iterator[str],
+    ) -> None:
         super().__init__(groups[0].cluster)
-        self._groups, self._faults = groups, faults
+        self._groups, self._faults, self._names = groups, faults, names
         self._shards = {number: _Shard(number, []) for number in shards}
-        self._clients = [f"{name}-{shards[0]}" for name in ("ann", "bob", "cat")]
+        self._clients = [next(names) for _ in range(3)]
         self._entries: dict[str, tuple[str, int]] = {}
         self._last_puts: dict[str, Put] = {}  # by client
         self._replies: dict[Put, Outcome] = {}
         self._last_group = groups[0]  # the group that has changed its state last
         self._random = Random(0)  # for the final checks
-        self._logged: dict[int, Operation] = {}  # by position in the script
+        self._logged: list[Logged] = []
 
     async def start(self, random: Random) -> None:
         """Choose the groups and keys, and begin the first reconfiguration."""
@@ -129,8 +135,9 @@ class MovingShardsWalk(Walk):
             prefixes = random.sample(_KEY_PREFIXES, random.choice((1, 2)))
             shard.keys = [key_in(shard.number, prefix) for prefix in prefixes]
             shard.remaining = [(random.choice(self._groups), Step("install", shard.number, config))]
-        # No put of this shard succeeds at first, so that it has a table but no keys.
+        # No put of this shard succeeds at first, so that it has no keys, and perhaps no table either.
         self._empty_shard, self._empty_steps = shard, random.choice((0, 4, 10))
+        self._has_table = random.random() < 0.5
         await self._advance(shard, random)
 
     @action(weight=4, always=True)
@@ -140,6 +147,8 @@ class MovingShardsWalk(Walk):
         put = self._last_puts.get(client)
         if put is None or put in self._replies:
             shard = self._choose_shard(random)
+            if self._is_unused(shard):
+                return
             key = random.choice(shard.keys)
             _, current = self._entries.get(key, ("", 0))
             version = random.choice((current, current, current, current + 1, current + 1, 0))
@@ -236,23 +245,9 @@ class MovingShardsWalk(Walk):
                     await self._get(group, key, self._random)
 
     def shorten_script(self) -> None:
-        """Omit the earlier requests that are least likely to explain the failure of the last one."""
-        script, last = self.cluster.trace.script, self._logged[max(self._logged)]
-        firsts = {operation: position for position, operation in reversed(self._logged.items())}
-        omitted = {
-            position
-            for position, operation in self._logged.items()
-            if position < len(script) - _LAST_STEPS
-            and not (
-                _is_related(operation, last)
-                and (position == firsts[operation] or operation == last)
-            )
-        }
-        if len(omitted) > 1:
-            script[:] = [
-                f"(not listed: {len(omitted)} earlier gets, duplicates and requests for other data)",
-                *(step for position, step in enumerate(script) if position not in omitted),
-            ]
+        """Omit the lines that are least likely to explain the failure of the last request."""
+        script = self.cluster.trace.script
+        script[:] = shorten(script, self._logged, self._replies)
 
     def _choose_shard(self, random: Random) -> _Shard:
         return random.choice([*self._shards.values()])
@@ -272,19 +267,28 @@ class MovingShardsWalk(Walk):
         if step.type == "install":
             if shard.done and random.random() < 0.5:  # another controller takes over
                 await self._step(*shard.done[-1], random)
-            step = replace(step, state=shard.state)
-        await self._step(group, step, random)
+            step = replace(step, state=shard.states.get(step.config, ""))
+        if step.type != "delete" or random.random() < 0.85:  # or else it arrives late, if at all
+            await self._step(group, step, random)
         shard.done.append((group, step))
         self._last_group = group
         if random.random() < 0.4:
             await self._disturb(group, random)
+        await self._probe(group, step, random)
+
+    async def _probe(self, group: ShardGroup, step: Step, random: Random) -> None:
+        """Send the requests that a group is most likely to get wrong just after a step."""
+        shard = self._shards[step.shard]
+        if step.type != "install" and random.random() < (1 if self._is_unused(shard) else 0.1):
+            arrivals = [each for to, each in shard.done if to is group and each.type == "install"]
+            await self._step(group, arrivals[-1], random)
         if step.type != "delete":
             shard.owner = group if step.type == "install" else None
             await self._get(group, shard.keys[0], random)
             for put in self._regular_puts():
                 if put.key in shard.keys and random.random() < 0.5:
                     await self._put(group, put, random)
-        if step.type == "install":
+        if step.type == "install" and not self._is_unused(shard):
             await self._put_as_guest(
                 shard, random, self._is_kept_empty(shard) or random.random() < 0.5
             )
@@ -293,7 +297,7 @@ class MovingShardsWalk(Walk):
 
     async def _put_as_guest(self, shard: _Shard, random: Random, is_early: bool = False) -> None:
         """Send a new client's only put. It is repeated late, since a retry can repair a lost entry."""
-        key, client = shard.keys[0], f"guest{len(self._last_puts)}-{shard.number}"
+        key, client = shard.keys[0], next(self._names)
         _, version = self._entries.get(key, ("", 0))
         put = self._last_puts[client] = Put(key, client, version + is_early, client, 1)
         assert shard.owner is not None
@@ -305,14 +309,18 @@ class MovingShardsWalk(Walk):
     def _is_kept_empty(self, shard: _Shard) -> bool:
         return shard is self._empty_shard and len(shard.done) <= self._empty_steps
 
+    def _is_unused(self, shard: _Shard) -> bool:
+        return self._is_kept_empty(shard) and not self._has_table
+
     async def _step(self, group: ShardGroup, step: Step, random: Random) -> None:
-        request, shard = await self._send(group, step, random), self._shards[step.shard]
-        if step.type != "freeze":
+        states = self._shards[step.shard].states
+        if step.type == "install" and random.random() < 0.5:  # from a late controller's own freeze
+            step = replace(step, state=states.get(step.config, ""))
+        request = await self._send(group, step, random)
+        if step.type == "freeze":
+            states[step.config] = await state_of(request)
+        else:
             await request.expect(OK)
-            return
-        state = await state_of(request)
-        if not shard.done or step.config >= shard.done[-1][1].config:
-            shard.state = state
 
     async def _get(self, group: ShardGroup, key: str, random: Random) -> None:
         request = await self._send(group, Get(key), random)
@@ -337,8 +345,8 @@ class MovingShardsWalk(Walk):
             if self._matches(put):
                 self._entries[put.key] = put.value, put.version + 1
                 # If the group has forgotten one of these rejections, it now executes that put.
-                for other in self._last_puts.values():
-                    if other.key == put.key and other in self._replies and self._matches(other):
+                for other in [*self._replies]:
+                    if other.key == put.key and self._matches(other):
                         await self._put(group, other, random)
 
     async def _send(self, group: ShardGroup, operation: Operation, random: Random) -> Request:
@@ -347,11 +355,9 @@ class MovingShardsWalk(Walk):
         overlapping = []
         if random.random() < 0.2 and (similar := self._similar(group, operation)):
             other = random.choice(similar)
-            self._logged[len(self.cluster.trace.script)] = other
-            self.log(f"{self._name(group, other)}, and is committed with the next request")
+            self._log_request(group, other, OVERLAPS)
             overlapping.append(await group.send(other))
-        self._logged[len(self.cluster.trace.script)] = operation
-        self.log(f"{self._name(group, operation)}{label}")
+        self._log_request(group, operation, label)
         request = await DELIVERIES[label](group, operation)
         await group.finish(*overlapping)
         return request
@@ -366,44 +372,37 @@ class MovingShardsWalk(Walk):
         steps = (step for shard in shards for to, step in shard.done if to is group)
         return [step for step in steps if step.type == operation.type][-3:]
 
-    def _name(self, group: ShardGroup, operation: Operation) -> str:
+    def _log_request(self, group: ShardGroup, operation: Operation, suffix: str) -> None:
         match operation:
             case Get(key):
-                return f"{format_call('get', key)} reaches {group.name}"
+                name = format_call("get", key)
             case Put(key, value, version, client, number):
                 name = f"{client}'s request {number}, {format_call('put', key, value, version)},"
             case step:
                 name = f"{step.type.title()}(shard={step.shard}, config={step.config})"
-        is_new = group.clients.is_new_change(operation)
-        return f"{'' if is_new else 'a duplicate of '}{name} reaches {group.name}"
+        shard = operation.shard if isinstance(operation, Step) else shard_of(operation.key)
+        position, is_owner = len(self.cluster.trace.script), self._shards[shard].owner is group
+        self._logged.append(Logged(position, operation, shard, group.name, is_owner))
+        is_new = isinstance(operation, Get) or group.clients.is_new_change(operation)
+        self.log(f"{'' if is_new else 'a duplicate of '}{name} reaches {group.name}{suffix}")
 
     def _describe(self, key: str) -> str:
         _, version = self._entries.get(key, ("", 0))
-        puts = f"{version} puts of the key have" if version != 1 else "1 put of the key has"
-        return f"{self._describe_owner(key)}, and {puts} succeeded"
+        return f"{self._describe_owner(key)}, where the key has version {version}"
 
     def _describe_owner(self, key: str) -> str:
         owner = self._owner(key)
         return f"{f'group {owner.name}' if owner else 'no group'} has shard {shard_of(key)}"
 
 
-def _is_related(earlier: Operation, failed: Operation) -> bool:
-    if isinstance(failed, Step):
-        return isinstance(earlier, Step) and earlier.shard == failed.shard
-    if isinstance(earlier, Step):
-        return earlier.shard == shard_of(failed.key)
-    return isinstance(earlier, Put) and (
-        earlier.key == failed.key or earlier.client == failed.client
-    )
-
-
 async def walk_shards(groups: Sequence[ShardGroup], steps: int, faults: Faults) -> None:
     """Run a walk for each pair of shards, on groups that have none."""
     cluster, number = groups[0].cluster, SHARDS // 2
     shards, walks = cluster.random.sample(range(SHARDS), SHARDS), list[MovingShardsWalk]()
+    names = (f"c{n}" for n in count(1))
 
     def new_walk(n: int) -> Walk:
-        walks.append(MovingShardsWalk(groups, shards[n - 1 :: number], faults))
+        walks.append(MovingShardsWalk(groups, shards[n - 1 :: number], faults, names))
         return walks[-1]
 
     try:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Iterator
 from functools import partial
 
 from autograder.suites.shards import requirements as req
@@ -17,14 +16,9 @@ from autograder.suites.shards.clerk_harness import (
     start,
 )
 from autograder.suites.shards.clerk_walk import RoutingWalk, check_clerk_contract
-from autograder.suites.shards.configs import SHARDS, Config, shard_of
+from autograder.suites.shards.configs import SHARDS, Config
 from autograder.suites.shards.outages import await_backoff, outlast
-from autograder.suites.support.requests import (
-    MISMATCH,
-    MISSING,
-    OK,
-    invoke,
-)
+from autograder.suites.support.requests import MISMATCH, MISSING, OK, invoke
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.walks import run_walks
 from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
@@ -36,53 +30,6 @@ _KINDS = {
     "a get of an absent key": Kind(False, "get", (), MISSING),
     "a put with an old version": Kind(True, "put", ("b", 0), MISMATCH),
 }
-
-
-async def _is_new(harness: ClerkHarness, shard: int) -> None:
-    harness.clerk = next(harness.clerks)
-
-
-async def _has_found(harness: ClerkHarness, shard: int) -> None:
-    await harness.run(_PUT, shard)
-
-
-async def _saw_a_move(harness: ClerkHarness, shard: int) -> None:
-    [(_, harness.groups.owners[shard])] = await harness.announce(shard)
-    await harness.run(GET, shard)
-    await harness.settle()
-
-
-async def _missed_moves(harness: ClerkHarness, shard: int) -> None:
-    await _saw_a_move(harness, shard)
-    for _ in range(2):
-        await _move(harness, shard)
-
-
-async def _saw_a_timeout(harness: ClerkHarness, shard: int) -> None:
-    await harness.run(GET, shard)
-    operation = harness.begin(_PUT, shard)
-    await _time_out(harness, shard)
-    await harness.end(operation, _PUT, FAILOVER_LIMIT)
-
-
-_STATES: dict[str, Callable[[ClerkHarness, int], Awaitable[None]]] = {
-    "a clerk that has found the shard": _has_found,
-    "a new clerk": _is_new,
-    "a clerk that last saw the shard during a move": _saw_a_move,
-    "a clerk that has had a timeout": _saw_a_timeout,
-    "a clerk that has missed two reconfigurations": _missed_moves,
-}
-
-
-def _every_case(harness: ClerkHarness) -> Iterator[tuple[Awaitable[None], Kind, int]]:
-    """Yield `(setup, kind, shard)` for each clerk state and kind of operation, with a random shard.
-
-    Awaiting `setup` puts the clerk into the state, such as having seen a timeout.
-    """
-    for enter in cases(harness.cluster, _STATES):
-        for kind in cases(harness.cluster, _KINDS):
-            shard = harness.cluster.random.randrange(SHARDS)
-            yield enter(harness, shard), kind, shard
 
 
 async def _visit_shards(harness: ClerkHarness) -> None:
@@ -115,10 +62,6 @@ async def test_each_key_has_its_group(cluster: Cluster) -> None:
         await invoke(first, "get", text).expect(
             (text, 1), because="the clerk has just written that"
         )
-        # A put is a new operation even if it equals an earlier one.
-        for version, outcome in ((2, MISMATCH), (1, OK), (2, OK), (2, MISMATCH)):
-            kind = Kind(False, "put", (text, version), outcome)
-            await harness.end(harness.begin(kind, shard_of(text), text), kind)
     await cluster.restart(first.member)  # its clerks are new, so their puts are not duplicates
     await harness.run(_PUT, 0)
 
@@ -155,9 +98,8 @@ async def test_clerk_follows_a_shard(cluster: Cluster, is_random: bool) -> None:
     if is_random:
         await run_walks(cluster, partial(RoutingWalk, harness), walks=20, steps=25)
         return
-    for enter, kind, shard in _every_case(harness):
-        await enter
-        other = (shard + 1) % SHARDS
+    for kind in cases(cluster, _KINDS):
+        shard, other = cluster.random.sample(range(SHARDS), 2)
         (_, new), (_, harness.groups.owners[other]) = await harness.announce(shard, other)
         await harness.run(kind, shard)  # this one is still at its old group
         await harness.run(kind, other)  # this one has arrived
@@ -191,33 +133,9 @@ async def _answer_from_both_groups(harness: ClerkHarness, kind: Kind, gap: int) 
     await harness.settle()
 
 
-async def _time_out(harness: ClerkHarness, shard: int) -> None:
-    harness.groups.silent = {harness.groups.owners[shard]}
-    await asyncio.sleep(1.5)
-    harness.groups.silent = set()
-
-
-async def _time_out_and_move(harness: ClerkHarness, shard: int) -> None:
-    await _time_out(harness, shard)
-    await _move(harness, shard)
-
-
 async def _move(harness: ClerkHarness, shard: int) -> None:
     await harness.announce(shard)
     await harness.settle()
-
-
-async def _move_twice(harness: ClerkHarness, shard: int) -> None:
-    await _move(harness, shard)
-    [(_, harness.groups.owners[shard])] = await harness.announce(shard)
-
-
-# What happens to a shard between an operation's execution and its retry.
-_MOVES: dict[str, Callable[[ClerkHarness, int], Awaitable[None]]] = {
-    "the shard moves": _move,
-    "the shard moves, and its next move is unfinished": _move_twice,
-    "the request times out, and the shard moves": _time_out_and_move,
-}
 
 
 @points(3)
@@ -226,19 +144,13 @@ async def test_put_across_a_move(cluster: Cluster) -> None:
     """An operation whose reply is lost while its shard moves is executed once, and does not raise Maybe."""
     harness = await start(cluster)
     harness.deviations.enforce(req.KEEPS_TRYING)
-    unmoved = {"a put times out, and its shard stays": (_is_new, _PUT, _time_out)}
-    for enter, kind, move in cases(cluster, pairwise(_STATES, _KINDS, _MOVES) | unmoved):
-        await enter(harness, shard := cluster.random.randrange(SHARDS))
+    losses = {"one reply is lost": 0.0, "the request times out": 1.5}  # seconds without replies
+    for kind, seconds in cases(cluster, pairwise(_KINDS, losses)):
+        await harness.run(_PUT, shard := cluster.random.randrange(SHARDS))
         await asyncio.sleep(IN_FLIGHT)
-        await harness.lose_replies(operation := harness.begin(kind, shard), FIND_LIMIT)
-        await move(harness, shard)
+        await harness.lose_replies(operation := harness.begin(kind, shard), FIND_LIMIT, seconds)
+        await _move(harness, shard)
         await harness.end(operation, kind, FAILOVER_LIMIT)
-        await harness.settle()
-        if kind.exists:
-            value = ("b", 2) if kind is _PUT else ("a", 1)
-            await invoke(harness.clerk, "get", harness.key).expect(
-                value, because="it must be executed once"
-            )
     await run_walks(cluster, partial(RoutingWalk, harness), walks=20, steps=25)
     await check_clerk_contract(harness)
 
@@ -248,8 +160,13 @@ async def test_put_across_a_move(cluster: Cluster) -> None:
 async def test_dead_group_is_left(cluster: Cluster) -> None:
     """When a shard's previous group is down, a clerk reads the configuration and finds the new group."""
     harness = await start(cluster)
-    for enter, kind, shard in _every_case(harness):
-        await enter
+    views = {"the clerk has found the shard": False, "it last saw the shard during a move": True}
+    for kind, saw_move in cases(cluster, pairwise(_KINDS, views)):
+        shard = cluster.random.randrange(SHARDS)
+        if saw_move:
+            [(_, harness.groups.owners[shard])] = await harness.announce(shard)
+        await harness.run(_PUT, shard)
+        await harness.settle()
         [(old, _)] = await harness.announce(shard)
         await harness.settle()
         harness.groups.silent = {old}

@@ -4,35 +4,22 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from functools import partial
 from string import ascii_uppercase
 
-from autograder.checkers import MAYBE
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config
 from autograder.suites.shards.controller_harness import CHANGE_LIMIT, STEPS, ControllerHarness
 from autograder.suites.shards.outages import await_backoff, outlast
-from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.fake_store import (
     HandledRequest,
     Policy,
-    Put,
     ReplyMode,
-    decode_request,
     no_faults,
     unreliable,
 )
 from autograder.suites.support.requests import OK
-from autograder.testing import (
-    Cluster,
-    Member,
-    Message,
-    cases,
-    enforces,
-    pairwise,
-    points,
-    variants,
-)
-from labs.node.messages import DECODE_ERRORS, decode_envelope
+from autograder.testing import Cluster, Member, Message, cases, enforces, pairwise, points, variants
 
 _MANY_GROUPS = ascii_uppercase[: SHARDS + 1]  # one more group than there are shards
 _LONG_OUTAGE = 20.0  # seconds for which a group is down
@@ -59,11 +46,8 @@ async def test_groups_join_and_leave(cluster: Cluster) -> None:
 
     async def change(name: str, group: str) -> None:
         nonlocal groups
-        earlier, before, groups = (
-            {*groups},
-            harness.config_store.config,
-            groups_after(groups, name, group),
-        )
+        earlier, before = {*groups}, harness.config_store.config
+        groups = groups_after(groups, name, group)
         if group not in earlier:  # a group that returns may have other servers
             harness.groups.replace_server(group)
         await harness.change(controller, name, group)
@@ -164,39 +148,27 @@ def _intercept_first_puts(harness: ControllerHarness, *, arrive: bool) -> None:
     If `arrive` is true, that put reaches the store just before the next put of the same version.
     Otherwise it is lost.
     """
-    cluster, id = harness.cluster, harness.config_store.store.id
-    store, first = cluster.endpoints[id], dict[int, Message]()
+    first = dict[str, Message]()
 
-    def receive(message: Message) -> None:
-        try:
-            request = decode_request(decode_envelope(message.line).body)
-        except DECODE_ERRORS:  # the store rejects it
-            request = None
-        if not isinstance(request, Put):
-            store(message)
-        elif request.version not in first:
-            cluster.injected(
-                f"a put of {message.src} raises Maybe, and is {'delayed' if arrive else 'lost'}"
-            )
-            first[request.version] = message
-            send_reply(cluster, message, error_body(MAYBE, "the put may have been done"))
-        else:
-            if arrive:
-                store(first[request.version])
-            store(message)
+    def is_first(put: Message) -> bool:
+        original = first.setdefault(repr(put.body.get("version")), put)
+        if original is put:
+            fate = "delayed" if arrive else "lost"
+            harness.cluster.injected(f"a put of {put.src} raises Maybe, and is {fate}")
+        elif arrive:
+            harness.config_store.execute(original)
+        return original is put
 
-    cluster.attach(id, receive)
+    harness.config_store.loses_put = is_first
 
 
 _MAYBE_FAULTS: dict[str, Callable[[ControllerHarness], None]] = {
     "each put is executed and raises Maybe": lambda scene: setattr(
         scene.groups, "policy", maybe_at_first()
     ),
-    "each first put is lost and raises Maybe": lambda scene: _intercept_first_puts(
-        scene, arrive=False
-    ),
-    "each first put raises Maybe and is executed later": lambda scene: _intercept_first_puts(
-        scene, arrive=True
+    "each first put is lost and raises Maybe": partial(_intercept_first_puts, arrive=False),
+    "each first put raises Maybe and is executed later": partial(
+        _intercept_first_puts, arrive=True
     ),
     "some puts raise Maybe": lambda scene: setattr(
         scene.groups, "policy", unreliable(scene.cluster.random)

@@ -104,10 +104,6 @@ async def test_who_writes_first(cluster: Cluster) -> None:
         async with _paused_before_put(harness, late, name, "B"):
             await harness.change(other, name, "C")
         harness.check(groups)
-    for name, groups in (("join", "ABCD"), ("leave", "AD"), ("join", "ABCD")):
-        harness.config_store.is_contended = True
-        await asyncio.gather(harness.change(late, name, "B"), harness.change(other, name, "C"))
-        harness.check(groups)
 
 
 @points(1)

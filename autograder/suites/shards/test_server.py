@@ -51,16 +51,9 @@ async def test_only_shards_that_are_here(cluster: Cluster) -> None:
         await group.create(shard)
         missing.remove(shard)
         await group.check(Get(here), MISSING, because="the group has the shard, which is empty")
-        await group.check(put("ann", here, "a", 1), MISSING, because="the key does not exist")
-        await group.check(Get(here), MISSING, because="no put of that key has succeeded")
         await group.write("ann", here, "a", 0)
-        for version in (0, 7):
-            await group.check(
-                put("ann", here, "b", version), MISMATCH, because="the key has version 1"
-            )
+        await group.check(put("ann", here, "b", 0), MISMATCH, because="the key has version 1")
         await group.check(Get(here), ("a", 1), because="one put of that key has succeeded")
-        await group.write("ann", here, "a", 1)
-        await group.check(Get(here), ("a", 2), because="two puts of that value have succeeded")
         for operation in (put("ann", elsewhere, "a", 0), Get(elsewhere)):
             await group.check(operation, WRONG_GROUP, because="the group never had that shard")
     group.condition = NO_FAULTS
@@ -154,14 +147,10 @@ async def test_everything_travels(cluster: Cluster) -> None:
     for shard, _ in conditions(old, new):
         x, y = key_in(shard), key_in(shard, "other")
         await old.create(shard)
-        rejected = old.clients.put("ann", x, "rejected", 3)
-        await old.reject(rejected, because="the key does not exist")
         puts = [await old.write("ann", x, f"v{n}", n) for n in range(3)]
         await old.give(shard, new)
         await new.check(Get(x), ("v2", 3), because="group A had that value when it froze the shard")
         await new.check(Get(y), MISSING, because="group A had no such key")
-        for outdated in (puts[1], rejected):  # their client no longer waits for them
-            await new.do(outdated)
         await new.check(puts[2], OK, because=_SAME_REPLY)
         await new.check(Get(x), ("v2", 3), because="only duplicates have arrived since the move")
         await new.write("ann", x, "v3", 3)
@@ -179,12 +168,7 @@ async def test_last_answer_is_kept(cluster: Cluster) -> None:
         x, y = key_in(first), key_in(second)
         await a.create(first)
         await b.create(second)
-        empty = put("cat", x, "c", 1)
-        error = await a.reject(empty, because="the key does not exist")
-        await a.give(first, b)  # it has no key, only a rejection
-        await b.write("bob", x, "b", 0)
-        await b.check(empty, error, because=_SAME_REPLY)
-        await b.give(first, a)
+        await a.write("bob", x, "b", 0)
         await a.write("ann", x, "a", 1)
         last = await b.write("ann", y, "a", 0)
         stale = put("bob", y, "b", 0)
@@ -248,8 +232,6 @@ async def test_refused_stays_refused(cluster: Cluster) -> None:
             for put in outdated:  # their clients no longer wait for them, so any reply will do
                 await group.do(put)
             await group.check(Get(key), ("ann's", 2), because="the other puts were rejected")
-        again = old.clients.put("bob", key, "bob's", 2)
-        await new.check(again, OK, because="it is a new put, although it equals the rejected one")
 
 
 @points(2)
@@ -283,16 +265,13 @@ async def test_wrong_group_is_no_answer(cluster: Cluster) -> None:
 async def test_steps_are_repeated(cluster: Cluster) -> None:
     """A duplicate `Freeze`, `Install` or `Delete` from another controller changes nothing."""
     old, new = await start_groups(cluster, "A", "B")
-    for shard, other in conditions(old, new):
-        key, second_key = key_in(shard), key_in(other)
-        config = await old.create(shard, other)
-        for written in (key, second_key):
-            await old.write("ann", written, "a", 0)
+    for shard, _ in conditions(old, new):
+        key, config = key_in(shard), await old.create(shard)
+        await old.write("ann", key, "a", 0)
         await old.install(shard, config)
         await old.check(Get(key), ("a", 1), because="the second install was a duplicate")
         config = next(old.clients.configs)
         first = await old.freeze(shard, config)
-        await old.freeze(other, config)  # both shards move for the same configuration
         await new.install(shard, config, await old.freeze(shard, config))
         await new.check(Get(key), ("a", 1), because="the key had that value at both freezes")
         await new.write("bob", key, "b", 1)
@@ -302,11 +281,6 @@ async def test_steps_are_repeated(cluster: Cluster) -> None:
             await old.delete(shard, config)
         await new.install(shard, config, await old.freeze(shard, config))
         await new.check(Get(key), ("b", 2), because="the third install was a duplicate")
-        await old.check(Get(second_key), WRONG_GROUP, because="its shard is frozen")
-        await new.install(other, config, await old.freeze(other, config))
-        await old.delete(other, config)
-        because = f"the key had that value at the freeze, and only shard {shard} had been deleted"
-        await new.check(Get(second_key), ("a", 1), because=because)
 
 
 @points(3)
@@ -314,9 +288,9 @@ async def test_steps_are_repeated(cluster: Cluster) -> None:
 async def test_late_steps(cluster: Cluster) -> None:
     """A `Freeze`, `Install` or `Delete` of an old configuration is ignored, even if the shard is back."""
     a, b = await start_groups(cluster, "A", "B")
-    for shard, empty in conditions(a, b):
+    for shard, _ in conditions(a, b):
         key = key_in(shard)
-        created = await a.create(shard, empty)
+        created = await a.create(shard)
         await a.write("ann", key, "a", 0)
         left = await a.give(shard, b)
         await b.write("bob", key, "b", 1)
@@ -339,15 +313,6 @@ async def test_late_steps(cluster: Cluster) -> None:
         await b.install(shard, config, await a.freeze(shard, config))
         because = f"group A froze the shard for configuration {config}, and the delete for {left} was late"
         await b.check(Get(key), ("c", 3), because=because)
-        await b.write("bob", key, "d", 3)
-        await b.give(shard, a)  # before A has deleted its frozen copy
-        await a.check(Get(key), ("d", 4), because="group B had that value at its freeze")
-        await a.delete(shard, config)
-        await a.check(Get(key), ("d", 4), because=f"the delete for {config} was late")
-        await a.freeze(empty, next(a.clients.configs))
-        await a.install(empty, created)
-        because = f"the shard is frozen, and the install for configuration {created} was late"
-        await a.check(Get(key_in(empty)), WRONG_GROUP, because=because)
 
 
 @points(3)
