@@ -75,12 +75,20 @@ class LogWalk(Walk):
         """Choose the next request."""
 
     @abstractmethod
+    def overwrite(self, args: Args, random: Random) -> Args:
+        """Return another client's write to the key of a request."""
+
+    @abstractmethod
     def final_requests(self) -> list[Args]:
         """Return requests that reveal the state that the walk has changed."""
 
     @abstractmethod
     def effects(self, executed: Executed, args: Args) -> list[Effect]:
         """Return the allowed effects of executing a request, with the usual one first."""
+
+    @abstractmethod
+    def follow_up(self, args: Args, random: Random) -> Args:
+        """Return a new request with the same arguments, or a get of the same key."""
 
     def may_skip_log(self, args: Args) -> bool:
         """Return whether a server may reply to a request without an entry."""
@@ -95,8 +103,7 @@ class LogWalk(Walk):
     @action(4, always=True)
     async def execute(self, random: Random) -> None:
         """Send a request, and commit everything."""
-        await self._send(self.draw(random))
-        await self._settle()
+        await self._execute(self.draw(random))
 
     @action(3)
     async def overlap(self, random: Random) -> None:
@@ -106,6 +113,31 @@ class LogWalk(Walk):
         if random.random() < 0.4 and self.group.uncommitted:
             self.log("one entry commits")
             await self.group.commit(1)
+
+    @action(2, always=True)
+    async def commit_older(self, random: Random) -> None:
+        """Send a request while a similar one waits in the log, and commit only the older entries."""
+        await self._settle()
+        await self._send(args := self.draw(random))
+        if earlier := len(self.group.uncommitted):
+            request = await self._submit(self.follow_up(args, random))
+            self.log("the entries from before that request commit")
+            await self.group.expect_own_entry(request, earlier)
+
+    @action(2, always=True)
+    async def retry(self, random: Random) -> None:
+        """Send requests again, after a change of leader and often after writes to their keys."""
+        first = self.draw(random)
+        requests = random.sample([first, self.overwrite(first, random)], 2)
+        for args in requests:
+            await self._send(args)
+        faults = [self.step_down, self.reelect, self.partition]
+        await random.choice(faults + 4 * [self._hand_over] * bool(self.group.max_log))(random)
+        await self._settle()
+        for args in requests:
+            if random.random() < 0.7:
+                await self._execute(self.overwrite(args, random))
+            await self._execute(args)
 
     @action()
     async def ask_follower(self, random: Random) -> None:
@@ -138,6 +170,8 @@ class LogWalk(Walk):
         for sent in self._open:  # the server may have queued it, and submit it in the new term
             sent.may_execute = True
         await self._elect(self.group.leader, random)
+        if self._open and random.random() < 0.5:  # a retry may fail together with the first attempt
+            await self._submit(self._open[-1].args, may_fail=True)
         await self._settle()
 
     @action(2)
@@ -182,18 +216,9 @@ class LogWalk(Walk):
     @action(1.5)
     async def relay_snapshot(self, random: Random) -> None:
         """Pass the state from leader to leader, in snapshots that no write has brought on."""
-        group = self.group
-        if not group.max_log or group.size == 1:
-            return
-        for hop in range(3):
-            await (self.execute(random) if hop == 1 else self._settle())
-            last, follower = group.last, await group.follower()
-            self.log(f"gets of a long key fill {group.leader.id}'s log")
-            for _ in range(3):
-                if group.leader.saved.last <= last:
-                    await group.read(group.max_log * "k")
-            await follower.order(("follow", group.term), *self._snapshot_for(follower))
-            await self._elect(follower, random)
+        if self.group.max_log:
+            for step in (self._hand_over, self.execute, self._hand_over, self._hand_over):
+                await step(random)
 
     @action()
     async def refuse_entry(self, random: Random) -> None:
@@ -208,11 +233,10 @@ class LogWalk(Walk):
         request = await self._submit(self.draw(random), may_fail=True)
         await group.leader.order(("fill", False))
         await request.ends_within(REPLY_LIMIT)  # a server may also retry until there is space
-        waiting, refused = self._open
+        waiting, _ = self._open
         await group.finish(waiting.request, request)
         is_logged_write = waiting.request.index and "get" not in waiting.args
         waiting.may_fail = not is_logged_write or await waiting.request.outcome() != UNAVAILABLE
-        refused.may_fail = True
         await self._settle()
 
     @action()
@@ -237,19 +261,30 @@ class LogWalk(Walk):
 
     async def verify(self) -> None:
         """Check the state on the leader, and on a successor that has the leader's snapshot."""
-        group = self.group
         await self._free_disks()
         await self._settle()
-        for server in dict.fromkeys((group.leader, *group.servers)):
-            if server is not group.leader:
-                await server.order(("follow", group.term), *self._snapshot_for(server))
-                self.log(f"{server.id} is elected")
-                await group.elect(server)
+        async for _ in self.group.each_leader():
             for args in self.final_requests():
-                await self._send(args)
-                await self._settle()
+                await self._execute(args)
 
     # ---- parts of actions ------------------------------------------------------------------------
+
+    async def _execute(self, args: Args) -> None:
+        await self._send(args)
+        await self._settle()
+
+    async def _hand_over(self, random: Random) -> None:
+        """Commit everything, and elect a follower. With `max_log`, it installs a new snapshot."""
+        await self._settle()
+        group, last = self.group, self.group.last
+        if not (follower := await self._follower()):
+            return
+        for _ in range(3):
+            if group.max_log and group.leader.saved.last <= last:
+                self.log(f"a get of a long key fills {group.leader.id}'s log")
+                await group.read(group.max_log * "k")
+        await follower.order(("follow", group.term), *self._snapshot_for(follower))
+        await self._elect(follower, random)
 
     async def _follower(self) -> Server | None:
         return None if self.group.size == 1 else await self.group.follower()
@@ -317,7 +352,7 @@ class LogWalk(Walk):
         self.log(f"{group.leader.id} receives {group.describe(args)}")
         self.sent.append(args)
         request = await group.send(*args)
-        self._open.append(_Sent(args, request, now, len(group.log)))
+        self._open.append(_Sent(args, request, now, len(group.log), may_fail))
         if must_wait:
             await request.expect_pending("no entry has committed since it arrived")
         return request

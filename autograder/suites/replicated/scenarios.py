@@ -247,11 +247,7 @@ async def each_gets_its_result(group: KVGroup) -> None:
         Planned(("get", key), ("b", 2)),
         Planned(("get", other), ("z", 1)),
     ]
-    requests = [await group.send(*item.args) for item in plan]
-    await group.commit(group.cluster.random.randrange(1, 4))
-    await group.finish(*requests)
-    for request, planned in zip(requests, plan, strict=True):
-        await request.expect(*planned.allowed, because=_IN_ORDER)
+    await wait_for_entries(group, plan, 0)
 
 
 async def backlog_commits(group: KVGroup) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from abc import abstractmethod
-from collections.abc import Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from functools import partial
 from typing import Any, NamedTuple
 
@@ -15,7 +15,7 @@ from autograder.suites.replicated.diagnosis import diagnose_server
 from autograder.suites.replicated.harness import SERVER, clerk_request
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.fake_raft import FAKE_RAFT, Server
-from autograder.suites.support.final_checks import verify_at_end
+from autograder.suites.support.final_checks import spread, verify_at_end
 from autograder.suites.support.requests import (
     MISMATCH,
     MISSING,
@@ -25,8 +25,10 @@ from autograder.suites.support.requests import (
     Outcome,
     Request,
     call,
+    is_result,
 )
-from autograder.suites.support.scripted_group import ScriptedGroup
+from autograder.suites.support.scripted_group import ScriptedGroup, hand_over
+from autograder.suites.support.scripts import log_step
 from autograder.testing import Cluster
 
 ONCE_SERVER = "replicated/once.py:OnceServer"
@@ -55,6 +57,14 @@ class ServiceGroup(ScriptedGroup):
             sent = [self.request(self.leader, *args) for args in requests]
             await asyncio.sleep(0.01)
         return sent
+
+    async def each_leader(self) -> AsyncIterator[None]:
+        """Yield under the leader, and again under a successor if another server is running."""
+        yield
+        if self.servers[1:]:
+            await hand_over(self)
+            log_step(self.cluster, f"{self.leader.id} catches up and is elected")
+            yield
 
     @abstractmethod
     async def pad(self) -> None:
@@ -111,18 +121,29 @@ class KVGroup(ServiceGroup):
         verify_at_end(cluster, self._verify)
 
     async def _verify(self) -> None:
-        """Check that none of the last puts that got Unavailable has been executed since."""
+        """Read old and recent keys on each server, including those of puts that got Unavailable."""
+        if len(self.cluster.history) == 1:  # the first test must pass before `get` is written
+            return
         puts = [each for each in self.cluster.history if each.name == "put"]
-        keys = [*dict.fromkeys(put.args[0] for put in puts if put.error == UNAVAILABLE)]
-        await asyncio.sleep(2 * REPLY_LIMIT * bool(keys))
-        for key in keys[-5:]:
-            allowed: dict[Outcome, None] = {MISSING: None}
-            for put in (each for each in puts if each.args[0] == key):
-                if put.returned is not None and put.error is None:
-                    allowed.clear()
-                if put.error not in (UNAVAILABLE, MISSING, MISMATCH):
-                    allowed[put.args[1], put.args[2] + 1] = None
-            await self.expect(("get", key), *allowed, because="its other puts were not executed")
+        refused = spread(put.args[0] for put in puts if put.error == UNAVAILABLE)
+        await asyncio.sleep(2 * REPLY_LIMIT * bool(refused))
+        because = "the earlier replies for that key allow nothing else"
+        async for _ in self.each_leader():
+            for key in dict.fromkeys(refused + spread(put.args[0] for put in puts)):
+                await self.expect(("get", key), *self._possible_reads(key), because=because)
+
+    def _possible_reads(self, key: str) -> list[Outcome]:
+        """Return a key's state at its last result, and after each put with an unknown outcome."""
+        known: Outcome = MISSING
+        unknown: list[Outcome] = []
+        for each in (each for each in self.cluster.history if each.args[0] == key):
+            if each.returned is not None and each.error is None:
+                known = tuple(each.result or (each.args[1], each.args[2] + 1))
+            elif each.name == "get":
+                known = MISSING if each.error == MISSING else known
+            elif each.error not in (UNAVAILABLE, MISSING, MISMATCH):
+                unknown.append((each.args[1], each.args[2] + 1))
+        return [*dict.fromkeys((known, *unknown))]
 
     def request(self, server: Server, *args: Any) -> Request:
         """Send a request from a new client, and record it in the history."""
@@ -153,7 +174,20 @@ class OnceGroup(ServiceGroup):
         super().__init__(cluster, ONCE_SERVER, max_log)
         self._clients: dict[str, Client] = {}
         self._numbers: dict[str, int] = {}
-        self._sent: set[Operation] = set()
+        self._sent: dict[Operation, Request] = {}  # the last attempt at each
+        verify_at_end(cluster, self._verify)
+
+    async def _verify(self) -> None:
+        """Repeat the last writes of old and recent clients, which each server must still recognize."""
+        latest = {each.client: each for each in sorted(self._sent, key=lambda each: each.number)}
+        writes = spread(e for e in self._sent if e == latest[e.client] and e.type != "get")
+        async for _ in self.each_leader():
+            for write in writes:
+                attempt = self._sent[write]  # a walk cancels it if its server crashes
+                if not attempt.task.cancelled() and is_result(reply := await attempt.outcome()):
+                    await self.expect(self.operation("zoe", "put", write.key, "last"), OK)
+                    await self.expect(write, reply, because="that was the reply to the original")
+                    await self.expect_value(write.key, "last", "a duplicate must change nothing")
 
     def operation(self, client: str, type: str, key: str, value: str | None = None) -> Operation:
         """Return a client's next operation. Its sequence numbers have gaps: 1, 2, 3, 5, 7, 10, 14..."""
@@ -174,10 +208,8 @@ class OnceGroup(ServiceGroup):
             self._clients[id] = attach_client(self.cluster, id, "client")
         body = {field: value for field, value in operation._asdict().items() if value is not None}
         name = f"{self.describe(args)}, at {server.id}"
-        self._sent.add(operation)
-        return Request(name, call(self._clients[id], server.id, body)).between(
-            self.cluster, id, server.id
-        )
+        request = self._sent[operation] = Request(name, call(self._clients[id], server.id, body))
+        return request.between(self.cluster, id, server.id)
 
     async def pad(self) -> None:
         """Fill the log with one large put of the key "padding"."""

@@ -50,10 +50,16 @@ class _VersionedWalk(_StoreWalk):
             return random.choice(self.sent[-3:])
         if random.random() < 0.3:
             return "get", key
-        version = sum(put[1] == key for put in self.states[-1])
+        *put, version = self.overwrite(("get", key), random)
         wrong = random.choice((0, version - 1, version + 1, version + 1, version + 2**32))
-        value = random.choice(self._values)
-        return "put", key, value, version if random.random() < 0.7 else wrong
+        return *put, version if random.random() < 0.7 else wrong
+
+    def overwrite(self, args: Args, random: Random) -> Args:
+        version = sum(put[1] == args[1] for put in self.states[-1])
+        return "put", args[1], random.choice(self._values), version
+
+    def follow_up(self, args: Args, random: Random) -> Args:
+        return random.choice((args, ("get", args[1])))
 
     def final_requests(self) -> list[Args]:
         return [("get", key) for key in self._keys if any(key == sent[1] for sent in self.sent)]
@@ -91,14 +97,21 @@ class _OnceWalk(_StoreWalk):
             self._create(client, gap, type, self._draw_key(random), random.choice(self._values))
         return self._created[-1]
 
+    def overwrite(self, args: Args, random: Random) -> Args:
+        type, value = random.choice(("put", "put", "append")), random.choice(("", "w", "xyz"))
+        return self._create(f"cat{self._number}-{len(self._created)}", 1, type, args[3], value)
+
+    def follow_up(self, args: Args, random: Random) -> Args:
+        call = random.choice((args[2:], args[2:], ("get", args[3])))
+        return self._create(random.choice((args[0], f"cat{self._number}")), 1, *call)
+
     def final_requests(self) -> list[Args]:
         """Return every recent write again, after appends that a second execution would disturb."""
         rob = f"rob{self._number}"
         writes = [each for each in self._created if each.type != "get" and each.client != rob][-8:]
         keys = dict.fromkeys(each.key for each in writes)
         appends = [self._create(rob, 1, "append", key, "z") for key in keys]
-        resets = [self._create(rob, 1, "put", key, "") for key in keys if self._number % 3 == 0]
-        return [*appends, *resets, *writes, *(self._create(rob, 1, "get", key) for key in keys)]
+        return [*appends, *writes, *(self._create(rob, 1, "get", key) for key in keys)]
 
     def may_skip_log(self, args: Args) -> bool:
         return args in self.sent or _is_old(args, self.sent)

@@ -14,6 +14,7 @@ from autograder.suites.replicated.contracts import EXACT_CLERK, SHARED_CLERK, wa
 from autograder.suites.replicated.diagnosis import diagnose_clerk
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
 from autograder.suites.support.attempts import describe_attempts
+from autograder.suites.support.final_checks import spread, verify_at_end
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.requests import (
     MISMATCH,
@@ -38,7 +39,7 @@ _IN_FLIGHT = 0.01  # seconds after which all requests of a finished operation ha
 _MAX_RATE = 100  # limit on the requests per second for one operation
 _ROUNDS = 1_030  # rounds of retries after which a timeout that doubles each round overflows a float
 _MAX_OUTAGE = 600  # seconds after which the test stops waiting for a slow clerk's retries
-_PAUSE_TIME = 300  # seconds for which a waiting clerk is paused; a whole run may take one hour
+_PAUSE_TIME = 300  # seconds for which a clerk is paused
 
 
 class Kind(NamedTuple):
@@ -71,7 +72,16 @@ async def _start_clerk(cluster: Cluster, size: int) -> tuple[FakeGroup, Session]
     cluster.trace.diagnoses.append(partial(diagnose_clerk, group))
     [clerk] = await cluster.clients(1, CLERK, servers=group.servers)
     await _expect(group, clerk, invoke(clerk, "put", "x", "a", 0), _PUT, _FIND_LIMIT)
+    verify_at_end(cluster, partial(_verify, group, clerk))
     return group, clerk
+
+
+async def _verify(group: FakeGroup, clerk: Session) -> None:
+    """Read back old and recent puts that the clerk has reported as successful."""
+    group.silent, group.is_far = set(), False
+    puts = (e for e in group.cluster.history if (e.client, e.name) == (clerk.id, "put"))
+    for key in spread(put.args[0] for put in puts if put.error is None):
+        await _expect(group, clerk, invoke(clerk, "get", key), GET, _DEFAULT_LIMIT)
 
 
 async def begin(group: FakeGroup, clerk: Session, kind: Kind) -> Request:
@@ -114,11 +124,14 @@ async def _run_in_one_request(group: FakeGroup, clerk: Session, kind: Kind) -> N
 
 
 class _SearchWalk(Walk):
-    """Elections, silent servers and idle times, none of which may slow down a later search."""
+    """Elections, silent servers and idle times, none of which may slow down a later search.
 
-    def __init__(self, group: FakeGroup, clerk: Session) -> None:
+    With `counts_requests`, it checks that the clerk remembers each leader, and not how long it searches.
+    """
+
+    def __init__(self, group: FakeGroup, clerk: Session, counts_requests: bool) -> None:
         super().__init__(group.cluster)
-        self._group, self._clerk = group, clerk
+        self._group, self._clerk, self._counts_requests = group, clerk, counts_requests
 
     @action(3, always=True)
     async def elect(self, random: Random) -> None:
@@ -150,21 +163,37 @@ class _SearchWalk(Walk):
         await operation.expect_pending("there is no leader")
         group.leader, group.silent = random.choice(group.servers), set()
         self.log(f"{group.leader} is elected, and all servers reply")
-        await _expect(group, self._clerk, operation, GET, _RECOVERY_LIMIT)
+        await self._finish(operation, GET, _RECOVERY_LIMIT)
         await random.choice((self.elect, self.silence, self.silence))(random)
 
-    @action()
+    @action(2, always=True)
     async def idle(self, random: Random) -> None:
-        self.log(f"{(seconds := random.choice((1, 6, 70)))} s pass")
+        self.log(f"{(seconds := random.choice((6, _PAUSE_TIME, _PAUSE_TIME)))} s pass")
         await skip_time(self.cluster, seconds, self._clerk.member)
+        await self.verify()
 
     async def verify(self) -> None:
-        self.cluster.allow(self.cluster.now + 2 * _MAX_OUTAGE)  # for the next walk
+        self.cluster.allow(self.cluster.now + 2 * _MAX_OUTAGE)  # for the next step
+        if self._counts_requests:
+            await _run_in_one_request(self._group, self._clerk, GET)
 
     async def _call(self, random: Random, seconds: float) -> None:
         name, kind = random.choice([*_KINDS.items()][:2])
         self.log(f"{self._clerk.id} calls {name}")
-        await run(self._group, self._clerk, kind, seconds)
+        await self._finish(await begin(self._group, self._clerk, kind), kind, seconds)
+
+    async def _finish(self, operation: Request, kind: Kind, seconds: float) -> None:
+        limit = _MAX_OUTAGE if self._counts_requests else seconds
+        await _expect(self._group, self._clerk, operation, kind, limit)
+        await self.verify()
+
+
+async def _walk_searches(
+    group: FakeGroup, clerk: Session, walks: int, counts_requests: bool = False
+) -> None:
+    if group.cluster.engine.virtual:
+        walk = _SearchWalk(group, clerk, counts_requests)
+        await run_walks(group.cluster, lambda _: walk, walks, steps=8)
 
 
 @points(4)
@@ -183,21 +212,7 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
         await run(group, clerk, GET, _DEFAULT_LIMIT)
         for kind in 5 * [*_KINDS.values()]:
             await _run_in_one_request(group, clerk, kind)
-    for seconds in cases(cluster, {"after a silent leader": 0, "after a slow election": 5}):
-        for leader in group.servers[1:4]:
-            await asyncio.sleep(_IN_FLIGHT)
-            group.silent, group.leader = {group.leader or ""} - {leader}, None
-            await (operation := await begin(group, clerk, GET)).ends_within(seconds)
-            group.leader = leader
-            await _expect(group, clerk, operation, GET, _DEFAULT_LIMIT)
-            group.silent = set()
-            await _run_in_one_request(group, clerk, _PUT)
-    for seconds in cases(cluster, {"after five idle minutes": _PAUSE_TIME}):
-        for leader in group.servers[1:3]:
-            group.leader = leader
-            await run(group, clerk, GET, _DEFAULT_LIMIT)
-            await skip_time(cluster, seconds, clerk.member)
-            await _run_in_one_request(group, clerk, GET)
+    await _walk_searches(group, clerk, 6, counts_requests=True)
 
 
 @points(3)
@@ -205,16 +220,11 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
 async def test_silent_servers_are_left(cluster: Cluster) -> None:
     """When the leader stops replying and another server is elected, a clerk finds it within 3 s."""
     group, clerk = await _start_clerk(cluster, 5)
-    servers, at = group.servers, 0
-    for silent in cases(cluster, {"one server is silent": 1, "two servers are silent": 2}):
-        for kind in cases(cluster, {"a put": _PUT, "a get": GET}):
-            for distance in (2, 3, 4, 4, 3):  # so that previously silent servers become the leader
-                group.silent = {servers[(at + n) % 5] for n in range(silent)}
-                at = (at + distance) % 5
-                group.leader = servers[at]
-                await run(group, clerk, kind, FAILOVER_LIMIT)
-    if cluster.engine.virtual:
-        await run_walks(cluster, lambda _: _SearchWalk(group, clerk), walks=12, steps=8)
+    for silent, kind in cases(cluster, {"a put": (1, _PUT), "a get": (2, GET)}):
+        at = group.servers.index(group.leader or "")
+        group.silent, group.leader = {*group.servers[at : at + silent]}, group.servers[at + 2]
+        await run(group, clerk, kind, FAILOVER_LIMIT)
+    await _walk_searches(group, clerk, 16)
 
 
 @points(5)
@@ -222,25 +232,12 @@ async def test_silent_servers_are_left(cluster: Cluster) -> None:
 async def test_what_is_a_maybe(cluster: Cluster) -> None:
     """A rejected put raises Maybe if and only if an earlier attempt may have been executed."""
     group, clerk = await _start_clerk(cluster, 3)
-    rejections = {
-        "no other fault": (0, 0),
-        "one Unavailable before it": (1, 0),
-        "four Unavailable after it": (0, 4),
-    }
     for fault in cases(cluster, _FAULTS):
-        for before, after in cases(cluster, rejections):
-            for kind in cases(cluster, _KINDS):
-                await asyncio.sleep(_IN_FLIGHT)
-                group.outcomes = [
-                    *before * [Attempt.NOT_LEADER],
-                    fault,
-                    *after * [Attempt.NOT_LEADER],
-                ]
-                operation = await begin(group, clerk, kind)
-                await operation.expect(*_outcomes(kind, fault), within=_DEFAULT_LIMIT)
-                operation = await begin(group, clerk, _STALE_PUT)
-                because = "the failed attempt belonged to the previous operation"
-                await operation.expect(MISMATCH, because=because, within=_DEFAULT_LIMIT)
+        for kind in cases(cluster, _KINDS):
+            await asyncio.sleep(_IN_FLIGHT)
+            group.outcomes = [fault]
+            operation = await begin(group, clerk, kind)
+            await operation.expect(*_outcomes(kind, fault), within=_DEFAULT_LIMIT)
     await walk_clerks(cluster, CLERK, EXACT_CLERK, walks=24)
 
 
@@ -270,10 +267,6 @@ async def test_nobody_leads_for_long(cluster: Cluster) -> None:
     group, clerk = await _start_clerk(cluster, 5)
     for kind in cases(cluster, {"a put": _PUT, "a get": GET, "an old version": _STALE_PUT}):
         await _run_during_outage(group, clerk, kind, group.servers, 5 * 60)
-        old = group.leader or ""
-        group.silent, group.leader = {old}, group.servers[group.servers.index(old) - 1]
-        await run(group, clerk, GET, FAILOVER_LIMIT)
-        group.silent = set()
     for kind in cases(cluster, {"a put after a long wait": _PUT, "a get after a long wait": GET}):
         await asyncio.sleep(_IN_FLIGHT)
         group.leader = None

@@ -181,6 +181,7 @@ async def test_pace(cluster: Cluster) -> None:
     if took > 1.0:
         message = f"{clerk.id} took {took:.2f} s for {_MIN_THROUGHPUT} puts; expected at most 1 s"
         raise slow_puts(cluster, message)
+    await clerk.must_get("x", f"v{_MIN_THROUGHPUT - 1}", _MIN_THROUGHPUT + 1)
 
 
 test_leaders_are_killed_on_own_layers = on_own_layers(test_leaders_are_killed)

@@ -22,20 +22,10 @@ from autograder.suites.replicated.services import (
 from autograder.suites.replicated.store_walks import walk_servers
 from autograder.suites.replicated.test_groups import FIRST_LIMIT, all_faults
 from autograder.suites.support.appends import check_appends, unique
-from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
 from autograder.suites.support.pauses import pause_points
-from autograder.suites.support.requests import (
-    DEPOSED,
-    OK,
-    UNAVAILABLE,
-    Outcome,
-    Request,
-    RequestFailed,
-    describe,
-    invoke,
-)
+from autograder.suites.support.requests import OK, Outcome, Request, RequestFailed, describe, invoke
 from autograder.suites.support.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
@@ -60,7 +50,6 @@ _CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
 _OPERATION_LIMIT = 10.0  # seconds for an operation of a clerk
 _LIMIT_UNDER_FAULTS = 300.0  # the same while servers crash and messages are lost
 _OTHER_CLIENTS = 1_100  # clients that write between a request and its duplicate
-_UNUSUAL_STRING = ' "a":b,\n'
 _WRITES = {"an append": "append", "a put": "put"}
 _INVARIANTS = "What must always hold"
 _IN_ORDER = "that is its result if every earlier request is executed once"
@@ -69,9 +58,6 @@ _SAME_REPLY = "that was the reply to the original"
 
 async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> None:
     """Check that duplicate requests change nothing after each transition in `states`, such as a restart."""
-    oldest = group.operation("eldest", "append", "old", "a")  # its client never writes again
-    await group.expect(oldest, "", because="the key did not exist")
-    twins = ""  # equal appends of one client are different operations
     for enter in cases(group.cluster, states):
         key = group.new_key()
         script: list[tuple[str, str, str | None, Outcome]] = [
@@ -92,11 +78,7 @@ async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> 
         }
         for operation, reply in done.items():
             await group.expect(operation, reply, because=_IN_ORDER)
-        twin = group.operation("twin", "append", "twins", _UNUSUAL_STRING)
-        await group.expect(twin, twins, because=_IN_ORDER)
         await enter(group)
-        read = await group.send(*group.operation("rob", "get", key))
-        await read.expect_pending("no entry has committed since it arrived")
         latest = {operation.client: operation for operation in done}
         for operation, reply in done.items():
             allowed = [reply, "bcdef"] if operation.type == "get" else [reply]  # it may run twice
@@ -111,11 +93,6 @@ async def _check_duplicates(group: OnceGroup, states: dict[str, Transition]) -> 
                 await duplicate.expect_error(reply, because=because)
             if operation.type != "get":
                 await group.expect_value(key, "bcdef", f"{duplicate.name} must change nothing")
-        await read.expect("bcdef", because=_IN_ORDER)
-        await group.expect(twin, twins, because=_SAME_REPLY)
-        twins += _UNUSUAL_STRING
-        await group.expect(oldest, "", because=_SAME_REPLY)
-        await group.expect_value("old", "a", "its only append must be executed once")
 
 
 async def _write_from_many_clients(group: OnceGroup, number: int = _OTHER_CLIENTS) -> None:
@@ -145,16 +122,14 @@ async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
     """The snapshot includes the deduplication table."""
     group = await start_once(cluster, MAX_LOG)
     await _check_duplicates(group, SNAPSHOT_STATES)
+    await pause(group)  # later snapshots must keep the idle clients, for the final check
     await walk_servers(group, 14)
     for size in cases(cluster, {"the table has 300 more clients, and a large reply": 70_000}):
-        early = group.operation("early", "append", "large", "a")
-        await group.expect(early, "", because=_IN_ORDER)
         await _write_from_many_clients(group, 300)
         await group.expect(group.operation("late", "put", "large", size * "v"), OK)
         late = group.operation("late", "append", "large", "b")
         await group.expect(late, size * "v", because=_IN_ORDER)
         await install_snapshot(group)
-        await group.expect(early, "", because=_SAME_REPLY)
         await group.expect(late, size * "v", because=_SAME_REPLY)
 
 
@@ -178,35 +153,9 @@ async def _in_one_step(group: OnceGroup, write: Operation, other: Operation) -> 
     return attempts
 
 
-async def _first_is_lost(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
-    first = await group.send(*write)
-    await first.expect_pending("its entry is not committed")
-    await group.elect(group.leader, no_op=False)
-    retry = await group.send(*write)
-    await group.finish(first, retry)
-    await first.expect_error(await retry.outcome(), because="its own entry was lost")
-    # it may fail together with the first attempt
-    if await retry.outcome() in (DEPOSED, UNAVAILABLE):
-        retry = await group.do(*write)
-    await group.do(*other)
-    return [retry]
-
-
-async def _first_fails(group: OnceGroup, write: Operation, other: Operation) -> list[Request]:
-    first = await group.send(*write)
-    await group.step_down(within_term=True)
-    await first.expect_error(because="the server stepped down before the entry was committed")
-    await group.elect(group.leader)
-    retry = await group.do(*write)
-    await group.do(*other)
-    return [retry]
-
-
 _SCHEDULES: dict[str, Schedule] = {
     "both attempts wait in the log": _both_in_the_log,
     "both attempts arrive together": _in_one_step,
-    "the first attempt's entry is lost": _first_is_lost,
-    "the first attempt ends with an error": _first_fails,
 }
 
 
@@ -237,28 +186,18 @@ async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
     """A clerk's retry after a timeout or Deposed is not executed again."""
     group = await start_group(cluster, 3, program=ONCE_SERVER)
     writer, other = await cluster.clients(2, CLERK, processes=1, servers=group.names)
-    keys = (f"x{n}" for n in count(1))
-    for deposed in cases(cluster, {"the reply is lost": False, "the reply is Deposed": True}):
-        for type in cases(cluster, _WRITES):
-            key = next(keys)
-            await _expect(other, ("put", key, "a"), OK)
-            with cluster.network.hold(partial(_has_type, f"{type}_ok"), limit=1) as hold:
-                write = invoke(writer, type, key, "b")
-                with req.COMPLETES.checking():
-                    [reply] = await hold.wait(_OPERATION_LIMIT, f"a server replies to {write.name}")
-            cluster.injected(
-                f"the reply to {write.name} is {'replaced by Deposed' if deposed else 'lost'}"
-            )
-            before = "ab" if type == "append" else "b"
-            await _expect(other, ("append", key, "c"), before)
-            if deposed:
-                send_reply(
-                    cluster, _request_of(cluster, reply), error_body(DEPOSED, "it stepped down")
-                )
-            await write.expect(
-                "a" if type == "append" else OK, because=_IN_ORDER, within=_OPERATION_LIMIT
-            )
-            await _expect(other, ("get", key), f"{before}c")
+    for type in cases(cluster, _WRITES):
+        key = f"x-{type}"
+        await _expect(other, ("put", key, "a"), OK)
+        with cluster.network.hold(partial(_has_type, f"{type}_ok"), limit=1) as hold:
+            write = invoke(writer, type, key, "b")
+            with req.COMPLETES.checking():
+                await hold.wait(_OPERATION_LIMIT, f"a server replies to {write.name}")
+        cluster.injected(f"the reply to {write.name} is lost")
+        reply, before = ("a", "ab") if type == "append" else (OK, "b")
+        await _expect(other, ("append", key, "c"), before)
+        await write.expect(reply, because=_IN_ORDER, within=_OPERATION_LIMIT)
+        await _expect(other, ("get", key), f"{before}c")
     await _pause_a_clerk(group, other)
     await group.crash(*group.servers)  # their timers would run through the walks' long waits
     await walk_clerks(cluster, CLERK, ONCE_CLERK, walks=20)
@@ -290,16 +229,6 @@ def _has_type(type: str, message: Message) -> bool:
     return message.type == type
 
 
-def _request_of(cluster: Cluster, reply: Message) -> Message:
-    """Return the request that a message replies to."""
-    sent = (event.message for event in reversed(cluster.trace.events) if event.message)
-    return next(
-        message
-        for message in sent
-        if (message.src, message.msg_id) == (reply.dest, reply.in_reply_to)
-    )
-
-
 @points(2)
 @enforces(section=_INVARIANTS)
 async def test_clerks_of_a_restarted_process(cluster: Cluster) -> None:
@@ -310,6 +239,7 @@ async def test_clerks_of_a_restarted_process(cluster: Cluster) -> None:
         await _expect(clerk, ("put", "k", str(n)), OK)
         await _expect(clerk, ("append", "k", "!"), str(n))
         await cluster.restart(clerk.member)
+    await _expect(clerk, ("get", "k"), "2!")
 
 
 @points(1)

@@ -9,7 +9,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.counting import check_counter
 from autograder.suites.replicated.races import SNAPSHOT_RACES, run_races
-from autograder.suites.replicated.scenarios import SCENARIOS, create_key
+from autograder.suites.replicated.scenarios import SCENARIOS, backlog_commits, create_key
 from autograder.suites.replicated.services import MAX_LOG, PADDING, RETRY_LIMIT, KVGroup, start_kv
 from autograder.suites.replicated.store_walks import walk_servers
 from autograder.suites.support.fake_raft import Server
@@ -17,7 +17,6 @@ from autograder.suites.support.requests import MISMATCH, MISSING, OK, REPLY_LIMI
 from autograder.suites.support.scripted_group import (
     LOG_STATES,
     SNAPSHOT_STATES,
-    compact,
     install_snapshot,
     restart_from_snapshot,
     stay,
@@ -27,11 +26,6 @@ from autograder.testing import Cluster, cases, enforces, optional, points, varia
 # keys and values
 _UNUSUAL_STRINGS = ("", "a\nb", "a\tb", " a", '"a"', "a: b, c", "1", "null", "\u00e4\u2028")
 _OPERATIONS, _MAX_GROWTH = 200, 100  # of rule 6; the growth is in characters
-_MAIN_STATES = {
-    "after a compaction": compact,
-    "after a restart from a snapshot": restart_from_snapshot,
-    "after installing a snapshot": install_snapshot,
-}
 
 
 async def _check_log_sizes(cluster: Cluster) -> None:
@@ -156,6 +150,8 @@ async def _check_store(cluster: Cluster) -> None:
             await group.take_snapshot()
         if indexes_are_known:
             await _check_snapshot(group, key, puts)
+    await backlog_commits(group)  # the final check reads some of its keys, and the large value
+    await group.expect(("put", "large", 70_000 * "v", 0), OK, because="the key did not exist")
     await restart_from_snapshot(group)
     for key in _UNUSUAL_STRINGS:
         await group.expect(
@@ -225,6 +221,7 @@ async def test_snapshot_takes_the_place_of_all(cluster: Cluster) -> None:
         await group.pad()
     await run_races(group, SNAPSHOT_RACES)
     await _entry_follows_the_snapshot(group)
+    await group.read(own)  # so that the final check expects it to be gone, even in a minimized run
 
 
 async def _entry_follows_the_snapshot(group: KVGroup) -> None:
@@ -259,7 +256,8 @@ async def test_rules_hold_after_snapshots(cluster: Cluster, size: int) -> None:
 async def test_disk_is_full(cluster: Cluster) -> None:
     """A server survives a full disk, and takes a snapshot soon after there is space again."""
     group = await start_kv(cluster, MAX_LOG)
-    for enter in cases(cluster, {"on a fresh server": stay} | _MAIN_STATES):
+    states = dict([*SNAPSHOT_STATES.items()][:3])  # the others repeat these transitions
+    for enter in cases(cluster, {"on a fresh server": stay} | states):
         await enter(group)
         await _disk_full_for_snapshots(group)
         await _disk_full_for_commands(group)

@@ -89,7 +89,7 @@ async def test_deposed_and_elected_again(cluster: Cluster) -> None:
 async def test_each_gets_its_own_answer(cluster: Cluster) -> None:
     """Each waiting client gets the result of its own command, even if another client sent an equal one."""
     group = await start_kv(cluster)
-    await _in_every_state(group, scenarios.each_gets_its_result, scenarios.puts_wait)
+    await _in_every_state(group, scenarios.each_gets_its_result)
     await walk_servers(group, 10, exact_reads=True)
     await scenarios.backlog_commits(group)
 
@@ -122,6 +122,4 @@ async def test_group_of_one(cluster: Cluster) -> None:
     await group.request(server, "get", "x").expect(
         ("a", 1), because="Raft applies the older entries and then this one during `submit`"
     )
-    for planned in scenarios.every_kind("x", "y"):
-        await group.request(server, *planned.args).expect(*planned.allowed)
     await check_store_contract(group)

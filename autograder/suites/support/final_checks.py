@@ -5,10 +5,13 @@ A harness calls `verify_at_end` when it starts its nodes, so that no test can fo
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
+from typing import TypeVar
 
 from autograder.suites.support.scripts import log_step
 from autograder.testing import Cluster
+
+ItemT = TypeVar("ItemT")
 
 
 def verify_at_end(cluster: Cluster, verify: Callable[[], Awaitable[None]]) -> None:
@@ -25,6 +28,14 @@ def verify_at_end(cluster: Cluster, verify: Callable[[], Awaitable[None]]) -> No
         await verify()
 
     cluster.trace.final_checks.append(heal_and_verify)
+
+
+def spread(items: Iterable[ItemT], limit: int = 6) -> list[ItemT]:
+    """Return at most `limit` distinct items to verify, evenly spaced from the first to the last."""
+    distinct = [*dict.fromkeys(items)]
+    if len(distinct) <= limit:
+        return distinct
+    return [distinct[n * (len(distinct) - 1) // (limit - 1)] for n in range(limit)]
 
 
 async def heal(cluster: Cluster) -> None:

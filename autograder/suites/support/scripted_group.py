@@ -157,6 +157,15 @@ class ScriptedGroup(ABC):
             self._unlogged.add(request)
         return request
 
+    async def expect_own_entry(self, request: Request, earlier: int) -> None:
+        """Commit the `earlier` entries that waited when a request arrived. It must keep waiting.
+
+        A later leader may have committed those entries and further writes before the request was
+        sent. A get that shares the result of an equal get in the log could therefore be stale.
+        """
+        await self.commit(earlier)
+        await request.expect_pending("only entries from before its arrival have committed")
+
     async def finish(self, *requests: Request) -> None:
         """Commit the leader's entries until it has replied to these requests, or fail if it does not."""
 
@@ -252,6 +261,11 @@ async def restart_from_snapshot(group: ScriptedGroup) -> None:
 async def install_snapshot(group: ScriptedGroup) -> None:
     """Have another server install the leader's snapshot over its own older state, and elect it."""
     await group.take_snapshot()
+    await hand_over(group)
+
+
+async def hand_over(group: ScriptedGroup) -> None:
+    """Elect another server, which first installs the leader's snapshot if that is ahead of it."""
     follower = await group.follower()
     if group.leader.saved.last > (follower.applied or 0):
         group.cluster.injected(f"{follower.id} installs {group.leader.id}'s snapshot")
