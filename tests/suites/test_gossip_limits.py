@@ -50,7 +50,6 @@ def test_a_pair_has_a_message_limit(
     excuse: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(validation, "BASE_LIMIT", 100)
-    monkeypatch.setattr("autograder.suites.gossip.harness._SPARE_OPERATIONS", 0)
 
     async def test(cluster: Cluster) -> None:
         await start_pair(cluster, "gossip/echo.py:Chatty")

@@ -3,7 +3,8 @@
 Most tests run a workload from `autograder.maelstrom`, followed by scripted scenarios from
 the `*_scenarios.py` modules. The programs of a challenge share a `Contract`, which
 `harness.py` verifies at the end of a run. Each program's test of crashes also runs the
-scenarios of `generated.py` against that contract.
+scenarios of `generated.py` against that contract: the random walks of `fault_walks.py`, and
+the fixed orders of their steps in `sequences.py`.
 """
 
 MODULES = (

@@ -7,7 +7,7 @@ from typing import Any
 
 from autograder.maelstrom.services import SERVICES
 from autograder.suites.gossip import requirements as req
-from autograder.testing import Cluster, Member, Requirement, Run, Violation
+from autograder.testing import Cluster, Member, Message, Requirement, Run, Violation
 from labs.node import RPCError
 from labs.node.hosts.load import split_program
 
@@ -35,10 +35,22 @@ def availability(cluster: Cluster) -> Requirement:
     program = program_of(cluster)
     if program not in _AVAILABILITY:
         return req.REPLIES
-    forbidden = {*SERVICES} - {_ALLOWED_SERVICE.get(program, "")}
-    if any(event.message and event.message.dest in forbidden for event in cluster.trace.events):
-        return req.NAMED_SERVICE
-    return _AVAILABILITY[program]
+    return req.NAMED_SERVICE if _forbidden_request(cluster) else _AVAILABILITY[program]
+
+
+def _forbidden_request(cluster: Cluster) -> Message | None:
+    forbidden = {*SERVICES} - {_ALLOWED_SERVICE.get(program_of(cluster), "")}
+    messages = (event.message for event in cluster.trace.events)
+    return next((each for each in messages if each and each.dest in forbidden), None)
+
+
+def check_services(cluster: Cluster) -> None:
+    """Check that the nodes have used only the service that their challenge names."""
+    if sent := _forbidden_request(cluster):
+        raise req.NAMED_SERVICE.broken(
+            f"{sent.src} sent {sent.type:.40} to {sent.dest}; expected no use of that service",
+            involved=[sent.src],
+        )
 
 
 async def call(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> Any:
@@ -48,6 +60,15 @@ async def call(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> An
     except RPCError:
         with availability(cluster).checking(involved=[node if isinstance(node, str) else node.id]):
             raise
+
+
+async def attempt(cluster: Cluster, node: Member | str, body: dict[str, Any]) -> bool:
+    """Send a request that may fail, and return whether it succeeded. A contract judges its reply."""
+    try:
+        await cluster.call(node, body)
+    except RPCError:
+        return False
+    return True
 
 
 def check_all_succeeded(run: Run) -> None:

@@ -14,7 +14,7 @@ from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import crashes
 from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.calls import Body, Call, calls_of
-from autograder.suites.gossip.contract import PATIENCE, Contract
+from autograder.suites.gossip.contract import Contract
 from autograder.suites.gossip.observations import describe_spread
 from autograder.suites.support.scripts import log_step
 
@@ -83,7 +83,7 @@ class BroadcastContract(Contract):
                 crashed = is_lost and crashes(cluster, proof.replied, proof.node)
                 verb = "returned" if proof.body["type"] == "read" else "acknowledged"
                 raise (req.MESSAGE_SURVIVES if crashed else req.DELIVERED).broken(
-                    f"a read of {node} lacked message {message} after {PATIENCE:g} s without a "
+                    f"a read of {node} lacked message {message} after {self.patience:g} s without a "
                     f"fault; expected it, because {proof.node} {verb} it {at(proof.replied)}"
                     f"\n{node} lacked {len(missing)} of {len(due)} messages."
                     + (describe_spread(cluster, message, proof.sent) if overdue else ""),

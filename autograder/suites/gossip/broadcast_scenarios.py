@@ -4,16 +4,15 @@ from __future__ import annotations
 
 import asyncio
 import itertools
-from collections.abc import Collection
 
 from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
-from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.availability import attempt, call
+from autograder.suites.gossip.broadcast_contract import BroadcastContract
 from autograder.suites.gossip.broadcast_faults import EVENT_TIMEOUT, UNUSED_MESSAGE, others, servers
-from autograder.suites.gossip.observations import describe_spread
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point
 from autograder.testing import Cluster, Member, Run
@@ -34,39 +33,20 @@ async def read(cluster: Cluster, node: Member | str) -> set[int]:
     return set((await call(cluster, node, {"type": "read"}))["messages"])
 
 
-async def _check_all_know(
-    cluster: Cluster, messages: Collection[int], story: str, crashed: Member | None = None
-) -> None:
-    """Wait ten seconds, and check that every node knows these acknowledged messages.
-
-    `crashed` is the node that lost power while no other node could know them.
-    """
-    await asyncio.sleep(10.0)
-    for member in servers(cluster):
-        missing = sorted({*messages} - await read(cluster, member))
-        if missing:
-            requirement = req.MESSAGE_SURVIVES if member is crashed else req.DELIVERED
-            raise requirement.broken(
-                f"a read of {member.id} lacked message {missing[0]} ten seconds after the last fault; "
-                f"expected every acknowledged message ({len(missing)} of {len(messages)} missing). {story}"
-                + describe_spread(cluster, missing[0], 0),
-                involved=[member.id],
-            )
+async def _check_all_know(cluster: Cluster, *steps: str) -> None:
+    await BroadcastContract(cluster, patience=10.0).verify_at_deadline(*steps)
 
 
 async def check_resends_after_restart(cluster: Cluster, outage: float = _PARTITION_TIME) -> None:
     """Check that a restarted node propagates the messages that it acknowledged in a long partition."""
     node = servers(cluster)[0]
     async with long_outage(cluster, node, outage):
-        acknowledged = [
-            message
-            for message in _EXTREME_MESSAGES
-            if await try_broadcast(cluster, node.id, message)
-        ]
+        for message in _EXTREME_MESSAGES:
+            await try_broadcast(cluster, node.id, message)
         await cluster.lose_power(node)
         await cluster.restart(node)
-    story = f"{node.id} acknowledged it during a long partition, and then lost power."
-    await _check_all_know(cluster, acknowledged, story, node)
+    story = f"during a long partition, {node.id} receives two broadcasts and loses power"
+    await _check_all_know(cluster, story)
 
 
 async def check_crash_points(cluster: Cluster) -> None:
@@ -100,8 +80,8 @@ async def check_crash_points(cluster: Cluster) -> None:
                 return
         except RPCError:
             return  # it may reject requests during the partition
-    story = f"During a partition, {node.id} crashed {when}, acknowledged it, and lost power twice."
-    await _check_all_know(cluster, [following], story, node)
+    story = f"{node.id} acknowledges broadcast({following}), and loses power twice"
+    await _check_all_know(cluster, f"during a partition, {node.id} crashes {when}", story)
 
 
 async def check_broadcast_after_crash(cluster: Cluster) -> None:
@@ -120,48 +100,42 @@ async def check_broadcast_after_crash(cluster: Cluster) -> None:
     await cluster.lose_power(node)
     await cluster.restart(node)
     if await try_broadcast(cluster, node.id, UNUSED_MESSAGE + 1):
-        story = (
-            f"{node.id} was sent {UNUSED_MESSAGE}, lost power, and acknowledged the missing "
-            "message after its restart."
+        await _check_all_know(
+            cluster,
+            f"{node.id} receives broadcast({UNUSED_MESSAGE}), and loses power",
+            f"{node.id} restarts, and acknowledges broadcast({UNUSED_MESSAGE + 1})",
         )
-        await _check_all_know(cluster, [UNUSED_MESSAGE + 1], story)
 
 
 async def check_merge_after_isolation(cluster: Cluster) -> None:
     """Check that nodes converge after each accepted the same number of messages in isolation."""
     names = [*cluster.members]
     with cluster.network.partition(*([name] for name in names)):
-        acknowledged = [
-            message
-            for message in range(UNUSED_MESSAGE, UNUSED_MESSAGE + _MESSAGES_PER_NODE * len(names))
-            if await try_broadcast(cluster, names[message % len(names)], message)
-        ]
-    story = f"Each node was sent {_MESSAGES_PER_NODE} messages while it was partitioned from all others."
-    await _check_all_know(cluster, acknowledged, story)
+        for message in range(UNUSED_MESSAGE, UNUSED_MESSAGE + _MESSAGES_PER_NODE * len(names)):
+            await try_broadcast(cluster, names[message % len(names)], message)
+    await _check_all_know(cluster, f"each node receives {_MESSAGES_PER_NODE} messages in isolation")
 
 
 async def check_merge_after_split(cluster: Cluster) -> None:
     """Check that the two sides of a partition converge without any further broadcasts."""
-    names, acknowledged = [*cluster.members], []
+    names = [*cluster.members]
     sides = names[: len(names) // 2], names[len(names) // 2 :]
     with cluster.network.partition(*sides):
         for message in range(UNUSED_MESSAGE, UNUSED_MESSAGE + 2 * _MESSAGES_PER_SIDE):
             side = sides[message % 2]
-            if await try_broadcast(cluster, side[message // 2 % len(side)], message):
-                acknowledged.append(message)
+            await try_broadcast(cluster, side[message // 2 % len(side)], message)
             await asyncio.sleep(0.2)
         await asyncio.sleep(2.0)
-    story = f"Each side of a partition was sent {_MESSAGES_PER_SIDE} messages."
-    await _check_all_know(cluster, acknowledged, story)
+    story = f"each side of a partition receives {_MESSAGES_PER_SIDE} messages"
+    await _check_all_know(cluster, story)
 
 
 async def check_loss_inside_burst(cluster: Cluster) -> None:
     """Check that nodes recover a lost message whose predecessor and successor arrive together."""
-    acknowledged, numbers = [], itertools.count(UNUSED_MESSAGE // 2)
+    numbers = itertools.count(UNUSED_MESSAGE // 2)
 
     async def broadcast_next(node: str) -> None:
-        if await try_broadcast(cluster, node, message := next(numbers)):
-            acknowledged.append(message)
+        await try_broadcast(cluster, node, next(numbers))
         await asyncio.sleep(_BURST_INTERVAL)
 
     for node in cluster.members:
@@ -169,8 +143,8 @@ async def check_loss_inside_burst(cluster: Cluster) -> None:
         with cluster.network.cut([node], others(cluster, node)):
             await broadcast_next(node)
         await broadcast_next(node)
-    story = "Each node was sent three messages, and could not reach its peers during the second."
-    await _check_all_know(cluster, acknowledged, story)
+    story = "each node receives three messages, and cannot reach its peers during the second"
+    await _check_all_know(cluster, story)
 
 
 async def check_catch_up_under_load(cluster: Cluster) -> None:
@@ -216,11 +190,7 @@ async def check_catch_up_under_load(cluster: Cluster) -> None:
 
 async def try_broadcast(cluster: Cluster, node: str, message: int) -> bool:
     """Broadcast a message and return whether the node acknowledged it. During a fault, it need not."""
-    try:
-        await cluster.call(node, {"type": "broadcast", "message": message})
-    except RPCError:
-        return False
-    return True
+    return await attempt(cluster, node, {"type": "broadcast", "message": message})
 
 
 async def check_survivors(run: Run) -> None:

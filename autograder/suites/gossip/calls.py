@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
 from weakref import WeakKeyDictionary
@@ -56,16 +57,18 @@ class _Reader:
 
     def __init__(self, position: int = 0) -> None:
         self._position = position
-        self._calls: list[Call] = []
+        self._calls: dict[str, list[Call]] = defaultdict(list)  # by type, and all under ""
         self._open: dict[tuple[str, int | None], Call] = {}
 
-    def read(self, events: list[Event]) -> list[Call]:
+    def read(self, events: list[Event]) -> dict[str, list[Call]]:
         for event in events[self._position :]:
             if event.kind != "send" or (message := event.message) is None:
                 continue
             if is_client(message.src):
-                self._calls.append(Call(message.dest, message.body, event.now, {}))
-                self._open[message.src, message.msg_id] = self._calls[-1]
+                request = Call(message.dest, message.body, event.now, {})
+                self._open[message.src, message.msg_id] = request
+                for type in "", message.type:
+                    self._calls[type].append(request)
             elif call := self._open.pop((message.dest, message.in_reply_to), None):
                 call.record(decode_body(message), event.now)
         self._position = len(events)
@@ -77,8 +80,7 @@ _readers: WeakKeyDictionary[Cluster, _Reader] = WeakKeyDictionary()
 
 def calls_of(cluster: Cluster, type: str = "") -> list[Call]:
     """Return the current group's calls of one type, or all of them, in the order of their requests."""
-    calls = _readers.setdefault(cluster, _Reader()).read(cluster.trace.events)
-    return [call for call in calls if type in ("", call.body["type"])]
+    return _readers.setdefault(cluster, _Reader()).read(cluster.trace.events)[type].copy()
 
 
 def forget_calls(cluster: Cluster) -> None:

@@ -22,13 +22,18 @@ class Contract(ABC):
     Attributes:
         timeout: The seconds for which a walk waits for a reply.
         allows_overlap: Whether the checks can judge concurrent requests, apart from a burst.
+        patience: The seconds after which the state is overdue.
+        earlier_steps: In a minimized run, the steps of the scenarios that passed. A failure's script
+            includes them, because all scenarios share the nodes' state.
     """
 
     timeout = 0.5
     allows_overlap = True
 
-    def __init__(self, cluster: Cluster) -> None:
+    def __init__(self, cluster: Cluster, patience: float = PATIENCE) -> None:
         self.cluster = cluster
+        self.patience = patience
+        self.earlier_steps: list[str] = []
 
     async def prepare(self, random: Random) -> None:  # noqa: B027 - optional
         """Prepare new nodes for generated requests."""
@@ -47,6 +52,14 @@ class Contract(ABC):
     @abstractmethod
     def burst(self, random: Random, size: int) -> list[Body]:
         """Generate small updates, of which none hides the loss of another."""
+
+    def plain_update(self, random: Random) -> Body:
+        """Generate an update whose loss would show."""
+        return self.burst(random, 1)[0]
+
+    def read_back(self, update: Body) -> Body:
+        """Return a query that may show the effect of an update."""
+        return self.query(Random(0))
 
     def related_updates(self, random: Random) -> list[Body]:
         """Generate a series in which later updates may seem to make earlier ones redundant."""
@@ -79,10 +92,23 @@ class Contract(ABC):
             await self.eventually(self.check_state)
         self.check_replies()
 
+    async def verify_at_deadline(self, *steps: str) -> None:
+        """Check the state once, when it is overdue. A failure's script lists the `steps` that led to it."""
+        script = self.cluster.trace.script
+        script += steps
+        await asyncio.sleep(self.patience)
+        try:
+            await self.check_state(overdue=True)
+        except (Violation, RPCError):
+            self.check_replies()  # a wrong reply is closer to the cause
+            raise
+        self.check_replies()
+        del script[len(script) - len(steps) :]
+
     async def eventually(self, check: Callable[[bool], Awaitable[None]]) -> None:
         """Repeat a check until it passes, or fails when it is overdue."""
         cluster = self.cluster
-        deadline, delay = cluster.now + PATIENCE, 0.25
+        deadline, delay = cluster.now + self.patience, 0.25
         while True:
             overdue = cluster.now >= deadline
             try:

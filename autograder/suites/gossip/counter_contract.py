@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
 from random import Random
 
 from autograder.maelstrom.workloads.counters import READ
@@ -10,7 +9,7 @@ from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import crashes
 from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.calls import Body, calls_of
-from autograder.suites.gossip.contract import PATIENCE, Contract
+from autograder.suites.gossip.contract import Contract
 from autograder.suites.gossip.lost_additions import diagnose_count
 from labs.node import RPCError
 
@@ -41,7 +40,7 @@ class CounterContract(Contract):
 
     async def check_state(self, overdue: bool) -> None:
         cluster = self.cluster
-        for node in cluster.members:
+        for node in (name for name, member in cluster.members.items() if member.running):
             adds = calls_of(cluster, "add")
             total = sum(add.body["delta"] for add in adds if add.acknowledged)
             unknown = [add.body["delta"] for add in adds if not (add.acknowledged or add.rejected)]
@@ -52,7 +51,7 @@ class CounterContract(Contract):
                     requirement = await diagnose_count(cluster, value, total, any(crashes(cluster)))
                 more = f"\nAdditions with an unknown outcome may count too: {unknown!s:.200}"
                 raise requirement.broken(
-                    f"{node} read {value} after {PATIENCE:g} s without an addition or a fault; "
+                    f"{node} read {value} after {self.patience:g} s without an addition or a fault; "
                     f"expected {total}, the sum of the acknowledged additions"
                     + (more if unknown else ""),
                     involved=[node],
@@ -82,8 +81,10 @@ class StoredCounterContract(CounterContract):
         return True
 
     async def end_scenario(self) -> None:
-        await asyncio.sleep(PATIENCE)  # repeated reads would refresh a stale view of the store
-        await self.check_state(overdue=True)
+        await self.verify_at_deadline()  # repeated reads would refresh a stale view of the store
+
+    def related_updates(self, random: Random) -> list[Body]:
+        return [{"type": "add", "delta": random.randrange(10_000, 100_000)}]
 
 
 def _may_be_sum(amount: int, deltas: list[int]) -> bool:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
 from collections.abc import Collection, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import replace
@@ -17,9 +16,11 @@ from autograder.maelstrom.stores import Sequential
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.counter_contract import CounterContract
 from autograder.suites.gossip.lost_additions import diagnose_count
 from autograder.suites.gossip.outages import OUTAGE, extend_message_limit, long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
+from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, First, Member, Message, Run, rules, within
 from labs.node import RPCError
 
@@ -100,34 +101,9 @@ async def add_while_store_unreachable(
             await adding
 
 
-async def _try_add(cluster: Cluster, node: Member, delta: int) -> tuple[str, set[int]]:
-    """Send an addition that may fail.
-
-    Return a description of the outcome, and the amounts by which the counter may have changed:
-    `delta`, 0, or either if the outcome is unknown.
-    """
-    try:
+async def _try_add(cluster: Cluster, node: Member, delta: int) -> None:
+    with suppress(RPCError):
         await cluster.call(node, {"type": "add", "delta": delta}, CALM)
-    except RPCError as error:
-        if error.definite:
-            return f"{delta} (rejected)", {0}
-        return f"{delta} (outcome unknown)", {0, delta}
-    return f"{delta} (acknowledged)", {delta}
-
-
-async def _check_sum(
-    cluster: Cluster, node: Member, additions: Sequence[tuple[str, set[int]]], fault: str
-) -> None:
-    await asyncio.sleep(CALM)
-    value = (await call(cluster, node, {"type": "read"}))["value"]
-    sums = sorted({*map(sum, itertools.product(*(amounts for _, amounts in additions)))})
-    if value not in sums:
-        requirement = await diagnose_count(cluster, value, sums[0])
-        raise requirement.broken(
-            f"{node.id} read {value}; expected {' or '.join(map(str, sums))}. In a new group of one "
-            f"node, it was asked to add {', '.join(outcome for outcome, _ in additions)}. {fault}",
-            involved=[node.id],
-        )
 
 
 async def check_count_recovered(cluster: Cluster, program: str) -> None:
@@ -136,7 +112,7 @@ async def check_count_recovered(cluster: Cluster, program: str) -> None:
     The store's replies are lost for two seconds after the restart.
     """
     [node] = await new_group(cluster, program, 1)
-    first = await _try_add(cluster, node, 5)
+    await _try_add(cluster, node, 5)
     await cluster.lose_power(node)
     with cluster.network.rule(
         drop_links(links_from(SERVICES, [node.id])), what="service replies are lost"
@@ -144,8 +120,11 @@ async def check_count_recovered(cluster: Cluster, program: str) -> None:
         await cluster.restart(node)
         second = asyncio.create_task(_try_add(cluster, node, 5))
         await asyncio.sleep(2.0)
-    fault = "It lost power between the two, and the store's replies were lost for 2 s after that."
-    await _check_sum(cluster, node, [first, await second], fault)
+    await second
+    await CounterContract(cluster, CALM).verify_at_deadline(
+        "in a new group of one node, n1 receives add(5), loses power and restarts",
+        "n1 receives add(5), while the store's replies are lost for 2 s",
+    )
 
 
 async def check_delayed_store_writes(cluster: Cluster, program: str) -> None:
@@ -166,16 +145,18 @@ async def check_delayed_store_writes(cluster: Cluster, program: str) -> None:
             await within(CALM, sent.wait(), f"{node.id} sends a write or a cas for an addition")
         await cluster.lose_power(node)
         await cluster.restart(node)
-        later = [await _try_add(cluster, node, 7)]
+        await _try_add(cluster, node, 7)
         delays.append(3.0)  # a later write overtakes this one
-        later += [await _try_add(cluster, node, delta) for delta in (10, 20)]
-    additions = [await first, *later]
+        for delta in 10, 20:
+            await _try_add(cluster, node, delta)
+    await first
     await cluster.lose_power(node)  # so that only the store has the count
     await cluster.restart(node)
-    fault = (
-        "It lost power during the first and after the last, and writes to the store were delayed."
+    await CounterContract(cluster, CALM).verify_at_deadline(
+        "in a new group of one node, n1 receives add(5), and loses power while its write is delayed",
+        "n1 receives add(7), add(10) and add(20), while two more writes to the store are delayed",
+        "n1 loses power and restarts",
     )
-    await _check_sum(cluster, node, additions, fault)
 
 
 async def check_read_after_restart(cluster: Cluster, program: str) -> None:
@@ -184,23 +165,17 @@ async def check_read_after_restart(cluster: Cluster, program: str) -> None:
     reader, adder = await new_group(cluster, program, 2, seq_kv=store)
     with suppress(RPCError):
         await call(cluster, reader, {"type": "read"})
-    least = most = 0
     for _ in range(3):
-        await cluster.restart(reader)
-        for _ in range(24):
-            _, amounts = await _try_add(cluster, adder, 1)
-            least, most = least + min(amounts), most + max(amounts)
-        await asyncio.sleep(CALM)
-        store.stale_requests = 3  # as often happens by chance: for a write and a read of each key
-        value = (await call(cluster, reader, {"type": "read"}))["value"]
-        if value not in range(least, most + 1):
-            requirement = req.CURRENT_TOTAL if value in range(least) else req.COUNTED_ONCE
-            raise requirement.broken(
-                f"{reader.id} read {value} ten seconds after the last addition; expected {least}"
-                f"{f' to {most}' if most > least else ''}. In a new group of two nodes, {reader.id} "
-                f"served a read and restarted, and then clients added at {adder.id}",
-                involved=[reader.id, adder.id],
-            )
+        with script(cluster):
+            log_step(cluster, "in a new group of two nodes, n1 serves a read and restarts")
+            await cluster.restart(reader)
+            log_step(cluster, "n2 receives add(1) 24 times")
+            for _ in range(24):
+                await _try_add(cluster, adder, 1)
+            await asyncio.sleep(CALM)
+            # This often happens by chance: for a write and a read of each key.
+            store.stale_requests = 3
+            await CounterContract(cluster, CALM).check_state(overdue=True)
 
 
 async def check_long_outage(run: Run, program: str) -> None:
@@ -211,16 +186,9 @@ async def check_long_outage(run: Run, program: str) -> None:
     async with long_outage(cluster, nodes[0]):
         for node in nodes:
             await call(cluster, node, {"type": "add", "delta": 5})
-    await asyncio.sleep(CALM)
-    for node in nodes:
-        value = (await call(cluster, node, {"type": "read"}))["value"]
-        if value != 10:
-            requirement = req.CURRENT_TOTAL if value in (0, 5) else req.COUNTED_ONCE
-            raise requirement.broken(
-                f"{node.id} read {value} ten seconds after a long partition; expected 10. In a new group "
-                "of two nodes, each had added 5 during the partition",
-                involved=[node.id],
-            )
+    await CounterContract(cluster, CALM).verify_at_deadline(
+        "in a new group of two nodes, each receives add(5) during a long partition"
+    )
 
 
 async def check_crash_points(cluster: Cluster, program: str) -> None:
@@ -247,27 +215,17 @@ async def check_additions_during_gossip(cluster: Cluster, program: str, kill: bo
     """
     # Without the gap, all nodes would gossip at the same moments.
     nodes = await new_group(cluster, program, 3, gap=0.03)
-    names, least, most = [node.id for node in nodes], 0, 0
     for node in nodes:
-        others = [name for name in names if name != node.id]
-        acknowledged, attempted = await _add_until_gossip(cluster, node, others, kill)
+        others = [other.id for other in nodes if other is not node]
+        await _add_until_gossip(cluster, node, others, kill)
         with cluster.network.partition([node.id], others) if kill else nullcontext():
             if kill:
                 await cluster.restart(node)
             await call(cluster, node, {"type": "add", "delta": 3})
-        least, most = least + 5 * acknowledged + 3, most + 5 * attempted + 3
-    await asyncio.sleep(CALM)
-    for node in nodes:
-        value = (await call(cluster, node, {"type": "read"}))["value"]
-        expected = f"{least}" if least == most else f"{least} to {most}, in steps of 5"
-        if value not in range(least, most + 1, 5):
-            requirement = await diagnose_count(cluster, value, least, kill)
-            raise requirement.broken(
-                f"{node.id} read {value} ten seconds after the last addition; expected {expected}. In "
-                "a new group, each node was asked to add 5 until it sent a message to a "
-                f"peer{', was killed,' if kill else ''} and then added 3",
-                involved=[node.id],
-            )
+    await CounterContract(cluster, CALM).verify_at_deadline(
+        "in a new group, each node in turn receives add(5) until it sends a message to a peer",
+        f"that node {'is killed, restarts in a partition and' if kill else 'then'} receives add(3)",
+    )
 
 
 async def _add_until_gossip(

@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+import math
+from collections import defaultdict
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from enum import Enum
 from random import Random
 
 from autograder.maelstrom.latency import between_servers
@@ -19,8 +22,18 @@ from labs.node import CallTimeout, RPCError
 
 REWRITES = "disk.create", "disk.replace", "disk.remove"
 _AT_ONCE = 25  # concurrent requests of a burst
-_MAX_COPIES = 30  # old messages that arrive again in one step of a walk
+_MAX_COPIES = 15  # old messages of each type that arrive again in one step of a walk
 _TRANSIT = 0.002  # seconds for a message to arrive
+
+
+class Held(Enum):
+    """The messages between a node and other servers that the network holds back."""
+
+    SENT = "messages from {}"
+    RECEIVED = "messages to {}"
+    WRITES = "messages from {}, except reads"
+    RETRIES = "messages from {} of one type, that of its next message other than a read"
+    OUTCOMES = "messages to {}, except read_ok"
 
 
 class CrashWalk(Walk):
@@ -32,15 +45,25 @@ class CrashWalk(Walk):
         self.number = number
         self.nodes = [*self.cluster.members.values()]
         self.has_backlog = False
+        self._first_event = len(self.cluster.trace.events)
+        self._first_step = len(self.cluster.trace.script)
 
     async def start(self, random: Random) -> None:
         self.contract.begin_scenario(self.number, random)
         self._favorite = random.choice(self.nodes)
+        self.cluster.trace.script += self.contract.earlier_steps
+        self._verified_steps = len(self.cluster.trace.script)
 
     async def verify(self) -> None:
+        script, replay = self.cluster.trace.script, self.cluster.replay
+        if len(script) == self._verified_steps:
+            return
         await self.restart(*(node for node in self.nodes if not node.running))
         self.log("the test reads the state of every node")
         await self.contract.end_scenario()
+        self._verified_steps = len(script)
+        if replay and replay.plan:
+            self.contract.earlier_steps = script[self._first_step :]
 
     def pick(self, random: Random) -> Member:
         """Choose a running node. One is preferred, because most bugs need several events at a node."""
@@ -59,6 +82,12 @@ class CrashWalk(Walk):
         self.log(f"{node.id} receives {describe(body)}{note}")
         self._check_available(node, body, await self.attempt(node, body))
 
+    async def submit(self, node: Member, body: Body) -> None:
+        """Send a request, and continue even if it is still pending."""
+        self.log(f"{node.id} receives {describe(body)}")
+        with suppress(RPCError):
+            await self.cluster.call(node, body, 2 * _TRANSIT)
+
     def _check_available(self, node: Member, body: Body, error: RPCError | None) -> None:
         contract = self.contract
         if error and node.running and not contract.may_fail(body, error):
@@ -69,9 +98,9 @@ class CrashWalk(Walk):
                 involved=[node.id],
             )
 
-    async def send_burst(self, node: Member, random: Random, size: int) -> bool:
+    async def send_burst(self, node: Member, bodies: list[Body]) -> bool:
         """Send many updates until one is late or rejected, and return whether all succeeded."""
-        bodies, self.has_backlog = self.contract.burst(random, size), True
+        size, self.has_backlog = len(bodies), True
         self.log(f"{node.id} receives up to {size} requests like {describe(bodies[0])}")
         for first in range(0, size, _AT_ONCE):
             batch = bodies[first : first + _AT_ONCE]
@@ -83,8 +112,11 @@ class CrashWalk(Walk):
                 return False
         return True
 
-    def isolate(self, node: Member) -> None:
+    async def isolate(self, node: Member) -> None:
         """Partition a node from all other nodes and the services, unless it is the only node."""
+
+    async def duplicate(self, random: Random, since: int | None = None) -> None:
+        """Deliver old messages between nodes again: this walk's, or those from the event `since` on."""
 
     async def restart(self, *nodes: Member, lose_power: bool = False) -> None:
         """Restart nodes, whether or not they are running."""
@@ -133,7 +165,8 @@ class CrashWalk(Walk):
 
     @action(0.4)
     async def burst(self, random: Random) -> None:
-        await self.send_burst(self.pick(random), random, random.choice((12, 35, 70)))
+        node, size = self.pick(random), random.choice((12, 35, 70))
+        await self.send_burst(node, self.contract.burst(random, size))
 
     @action(1)
     async def wait(self, random: Random) -> None:
@@ -185,7 +218,6 @@ class NetworkWalk(CrashWalk):
 
     def __init__(self, contract: Contract, number: int) -> None:
         super().__init__(contract, number)
-        self._first_event = len(self.cluster.trace.events)
         self._hold = self.cluster.network.hold(between_servers, 0)
         self._has_faults = False
 
@@ -194,28 +226,29 @@ class NetworkWalk(CrashWalk):
         await self.release(Random(0))
         await super().verify()
 
-    def install(self, rule: rules.Rule, what: str) -> None:
+    async def install(self, rule: rules.Rule, what: str) -> None:
         """Begin a fault of the network."""
         self.log(what)
         self._has_faults = True
         self.cluster.network.rule(rule, what=what)
 
-    def isolate(self, node: Member) -> None:
+    async def isolate(self, node: Member) -> None:
         rest = other_servers(self.cluster, node.id)
-        self.install(rules.partition([node.id], rest), f"{node.id} is isolated")
+        await self.install(rules.partition([node.id], rest), f"{node.id} is isolated")
 
     @action(1.5)
     async def partition(self, random: Random) -> None:
-        self.isolate(self.pick(random))
+        await self.isolate(self.pick(random))
 
     @action(1.5)
     async def cut(self, random: Random) -> None:
         node = self.pick(random).id
         peer = random.choice([name for name in self.cluster.members if name != node])
         link = rules.partition([node], [peer]), f"messages between {node} and {peer} are lost"
-        self.install(*random.choice((*self._one_way_cuts(node), link)))
+        await self.install(*random.choice((*self.one_way_cuts(node), link)))
 
-    def _one_way_cuts(self, node: str) -> list[tuple[rules.Rule, str]]:
+    def one_way_cuts(self, node: str) -> list[tuple[rules.Rule, str]]:
+        """Return the rules that drop a node's outgoing and its incoming messages, with their labels."""
         rest = other_servers(self.cluster, node)
         return [
             (rules.cut([node], rest), f"messages from {node} to servers are lost"),
@@ -226,7 +259,7 @@ class NetworkWalk(CrashWalk):
     async def reorder(self, random: Random) -> None:
         if not self._has_faults:
             what = "messages between servers take up to 700 ms"
-            self.install(only_between_servers(rules.delay(0, 0.7)), what)
+            await self.install(only_between_servers(rules.delay(0, 0.7)), what)
 
     @action(1.5, always=True)
     async def heal(self, random: Random) -> None:
@@ -238,16 +271,27 @@ class NetworkWalk(CrashWalk):
     @action(1.5)
     async def delay_update(self, random: Random) -> None:
         await self.release(random)
-        node, number = self.pick(random), random.choice((1, 2, 4, 12))
-        direction = random.choice(("from", "from", "to"))
+        node, limit = self.pick(random), random.choice((1, 2, 4, 12))
+        await self.hold(node, random.choice([*Held]), limit)
+        await self.request(node, self.contract.update(random))
+
+    async def hold(self, node: Member, held: Held, limit: float = math.inf) -> None:
+        """Hold back up to `limit` messages of a node until the next `release`."""
+        first_type = ""
 
         def fits(message: Message) -> bool:
-            end = message.src if direction == "from" else message.dest
-            return end == node.id and between_servers(message)
+            nonlocal first_type
+            end = message.dest if held in (Held.RECEIVED, Held.OUTCOMES) else message.src
+            if end != node.id or not between_servers(message):
+                return False
+            if message.type in ("read", "read_ok"):
+                return held in (Held.SENT, Held.RECEIVED)
+            first_type = first_type or message.type
+            return held is not Held.RETRIES or message.type == first_type
 
-        self.log(f"the network holds back the next {number} of the messages {direction} {node.id}")
-        self._hold = self.cluster.network.hold(fits, number)
-        await self.request(node, self.contract.update(random))
+        number = f"the next {limit} of the" if limit < math.inf else "all"
+        self.log(f"the network holds back {number} {held.value.format(node.id)}")
+        self._hold = self.cluster.network.hold(fits, limit)
 
     @action(1)
     async def release(self, random: Random) -> None:
@@ -258,21 +302,18 @@ class NetworkWalk(CrashWalk):
             await asyncio.sleep(_TRANSIT)
 
     @action(1.5)
-    async def duplicate(self, random: Random) -> None:
-        """Deliver old messages again. Services and callers would ignore theirs, so they get none."""
-        cluster = self.cluster
-        sent = (e.message for e in cluster.trace.events[self._first_event :] if e.kind == "send")
-        old = [
-            message
-            for message in sent
-            if message
-            and message.in_reply_to is None
-            and {message.src, message.dest} <= cluster.members.keys()
-        ]
+    async def duplicate(self, random: Random, since: int | None = None) -> None:
+        cluster, old = self.cluster, defaultdict(list)  # by type, or periodic ones would dominate
+        for event in cluster.trace.events[self._first_event if since is None else since :]:
+            # Services and callers would ignore their duplicates, so they get none.
+            sent = event.message if event.kind == "send" and event.node in cluster.members else None
+            if sent and sent.in_reply_to is None and sent.dest in cluster.members:
+                old[sent.type].append(sent)
         if old:
             self.log("late duplicates of earlier messages between nodes arrive")
-            for message in random.sample(old, min(len(old), _MAX_COPIES)):
-                cluster.deliver_at(cluster.engine.now, message)
+            for messages in old.values():
+                for message in random.sample(messages, min(len(messages), _MAX_COPIES)):
+                    cluster.deliver_at(cluster.engine.now, message)
             await asyncio.sleep(_TRANSIT)
 
     @action(0.5)
@@ -312,59 +353,3 @@ class NetworkWalk(CrashWalk):
         old.release()
         new.release()
         await request
-
-    async def diverge(self, random: Random) -> None:
-        """Update both sides of a partition, and restart nodes just before and after they merge."""
-        busy, isolated, *rest = random.sample(self.nodes, len(self.nodes))
-        self.isolate(isolated)
-        for node in [busy] * random.randint(2, 5) + [isolated]:
-            await self.request(node, self.contract.update(random))
-        await self.request(isolated, self.contract.burst(random, 1)[0])
-        await self.restart(*rest, lose_power=True)
-        await self.heal(random)
-        await self.sleep(0.6)
-        await self.restart(busy, lose_power=True)
-        await self.request(busy, self.contract.update(random))
-
-    async def recover_as_bystander(self, random: Random) -> None:
-        """Restart an up-to-date node in a long partition, after which no update prompts a repair."""
-        writer, bystander = random.sample(self.nodes, 2)
-        await self.request(writer, self.contract.burst(random, 1)[0])
-        await self.sleep(2.5)
-        self.isolate(bystander)
-        await self.restart(bystander, lose_power=True)
-        await self.request(bystander, self.contract.query(random))
-        await self.sleep(12)
-
-    async def recover_with_updates(self, random: Random) -> None:
-        """Restart the only node that has some updates twice, because a recovery may rewrite its files."""
-        self.isolate(node := self.pick(random))
-        for body in self.contract.related_updates(random):
-            await self.request(node, body)
-        await self.restart(node)
-        await self.restart(node, lose_power=True)
-        await self.sleep(random.choice((0.6, 2.5, 6)))
-
-    async def recover_in_brief_outages(self, random: Random) -> None:
-        """Begin several incarnations with a similar update, and heal while it may still be pending."""
-        node = self.pick(random)
-        for cut in None, *self._one_way_cuts(node.id):
-            if cut:
-                self.install(*cut)
-            await self.restart(node)
-            await self.request(node, self.contract.burst(random, 1)[0])
-            await self.heal(random)
-            await self.sleep(1.2)
-
-    async def retry_after_outage(self, random: Random) -> None:
-        """Repeat the updates that an isolated node received, after it has had time to give up."""
-        self.isolate(node := self.pick(random))
-        bodies = [self.contract.update(random) for _ in range(4)]
-        for body in bodies:
-            await self.request(node, body)
-        await self.sleep(5)
-        await self.heal(random)
-        await self.sleep(0.6)
-        for body in reversed(bodies):
-            if body["type"] != "broadcast":  # no two carry the same message
-                await self.request(node, body, " again")

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Any
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import ParamSpec
 
 from autograder.maelstrom import driver
 from autograder.maelstrom.latency import is_client
-from autograder.maelstrom.nemesis import Fault
 from autograder.maelstrom.validation import MessageValidator
-from autograder.maelstrom.workload import ClientNames, Workload
+from autograder.maelstrom.workload import ClientNames
 from autograder.suites.gossip.availability import program_of
 from autograder.suites.gossip.broadcast_contract import BroadcastContract
 from autograder.suites.gossip.contract import Contract
@@ -26,8 +26,9 @@ from autograder.suites.gossip.transaction_contract import (
     UncommittedContract,
 )
 from autograder.suites.support.final_checks import verify_at_end
-from autograder.testing import Cluster, Event, Load, Member, Run
+from autograder.testing import Cluster, Event, Member, Run
 
+_P = ParamSpec("_P")
 _SPARE_OPERATIONS = 300  # so that a script allows as much periodic gossip as a workload does
 _CONTRACTS: dict[str, type[Contract]] = {
     "unique_ids": IdContract,
@@ -52,45 +53,39 @@ def _add_final_check(cluster: Cluster) -> None:
         verify_at_end(cluster, contract_of(cluster).verify)
 
 
-def _limit_messages(cluster: Cluster) -> None:
-    """Apply the lab's message limit to a script. Lost messages are free, because nodes must retry them."""
-    validator = MessageValidator(cluster, ClientNames())
-    validator.allow(_SPARE_OPERATIONS, nodes=2)
+def allow_scripted_messages(cluster: Cluster, validator: MessageValidator, nodes: int) -> None:
+    """Raise the message limit with each request. Lost messages are free, because nodes must retry them."""
+    for second in range(1, 11):  # gradually, so that a storm reaches the limit early
+        asyncio.get_running_loop().call_later(
+            second, validator.allow, _SPARE_OPERATIONS / 10, nodes
+        )
 
     def raise_limit(event: Event) -> None:
         if event.kind == "drop":
             validator.limit += 1
         elif event.kind == "send" and is_client(event.node):
-            validator.allow(1, nodes=2)
+            validator.allow(1, nodes)
 
-    cluster.network.validate = validator.count
     cluster.trace.watchers.append(raise_limit)
 
 
 async def start_pair(cluster: Cluster, program: str) -> list[Member]:
     """Start n1 and n2, without services."""
-    _limit_messages(cluster)
+    validator = MessageValidator(cluster, ClientNames())
+    cluster.network.validate = validator.count
+    allow_scripted_messages(cluster, validator, nodes=2)
     nodes = [await cluster.start(program, name, ("n1", "n2")) for name in ("n1", "n2")]
     _add_final_check(cluster)
     return nodes
 
 
-async def set_up(cluster: Cluster, workload: Workload, program: str, load: Load) -> Run:
-    """Start the services and the nodes of a workload."""
-    run = await driver.set_up(cluster, workload, program, load)
-    _add_final_check(cluster)
-    return run
+def _with_final_check(start: Callable[_P, Awaitable[Run]]) -> Callable[_P, Awaitable[Run]]:
+    async def start_and_verify(*args: _P.args, **options: _P.kwargs) -> Run:
+        run = await start(*args, **options)
+        _add_final_check(run.cluster)
+        return run
+
+    return start_and_verify
 
 
-async def drive(
-    cluster: Cluster,
-    workload: Workload,
-    program: str,
-    load: Load,
-    faults: Sequence[Fault] = (),
-    **options: Any,
-) -> Run:
-    """Run a workload like `autograder.testing.drive`."""
-    run = await driver.drive(cluster, workload, program, load, faults, **options)
-    _add_final_check(cluster)
-    return run
+set_up, drive = _with_final_check(driver.set_up), _with_final_check(driver.drive)

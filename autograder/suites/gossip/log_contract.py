@@ -6,28 +6,19 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any
 
+from autograder.maelstrom.workloads.kafka import SEND_RPC
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.calls import Body, calls_of
-from autograder.suites.gossip.contract import PATIENCE, Contract
+from autograder.suites.gossip.contract import Contract
 from autograder.suites.gossip.log_polls import diagnose_missing
 from autograder.suites.gossip.log_replies import POLL, check_listings, check_messages, stored_sends
+from autograder.suites.support.scripts import log_step
 
 # Keys that collide if a program joins them with a number, splits them or normalizes them.
 _KEYS = "k{}", "k{}0", "k{}1", "K{}", "k{}-0", "k{}_0", "k{}:0", "k{} é", "{}", "0{}", "committed"
-_MESSAGES: tuple[Any, ...] = (
-    0,
-    7,
-    False,
-    -1,
-    None,
-    "",
-    [],
-    [0, 1],
-    {"k": 1},
-    "a\nb\u2028",
-    "x" * 5000,
-)
+_MESSAGES: Any = 0, 7, False, -1, None, "", [], [0, 1], {"k": 1}, "a\nb\u2028", "x" * 5000
+_SPREAD_KEYS = "k1", "k2", "k4"
 
 
 class LogContract(Contract):
@@ -67,8 +58,24 @@ class LogContract(Contract):
     def boundary_updates(self, node: str) -> Iterator[Body]:
         for key, message in zip(_KEYS, _MESSAGES, strict=True):
             yield {"type": "send", "key": key.format(1), "msg": message}
+        yield self._commit_latest()
+
+    def related_updates(self, random: Random) -> list[Body]:
+        """Send to keys that different nodes may own, and commit their earlier offsets together."""
+        message = random.randrange(10_000, 100_000)
+        sends: list[Body] = [{"type": "send", "key": key, "msg": message} for key in _SPREAD_KEYS]
+        commit = self._commit_latest()
+        return [*sends, commit] if commit["offsets"] else sends
+
+    def _commit_latest(self) -> Body:
         latest = {key: sends[-1][0] for key, sends in stored_sends(self.cluster).items()}
-        yield {"type": "commit_offsets", "offsets": latest}
+        return {"type": "commit_offsets", "offsets": latest}
+
+    def read_back(self, update: Body) -> Body:
+        if update["type"] == "commit_offsets":
+            return {"type": "list_committed_offsets", "keys": [*update["offsets"]]}
+        sends = stored_sends(self.cluster).get(update["key"])
+        return {"type": "poll", "offsets": {update["key"]: sends[-1][0] if sends else 0}}
 
     def check_replies(self) -> None:
         check_messages(self.cluster)
@@ -76,11 +83,15 @@ class LogContract(Contract):
 
     async def end_scenario(self) -> None:
         await self.verify()
+        log_step(self.cluster, f"every node receives a send and a commit for {self._keys[0]!r}")
         await self.eventually(self._check_accepts)  # last, because a send could repair a stale copy
 
     async def _check_accepts(self, overdue: bool) -> None:
+        key = self._keys[0]
         for node in self.cluster.members:
-            await call(self.cluster, node, {"type": "send", "key": self._keys[0], "msg": node})
+            reply = await call(self.cluster, node, {"type": "send", "key": key, "msg": node})
+            offsets = {key: SEND_RPC.read(node, reply).offset}
+            await call(self.cluster, node, {"type": "commit_offsets", "offsets": offsets})
 
     async def check_state(self, overdue: bool) -> None:
         for node in self.cluster.members:
@@ -102,7 +113,7 @@ class LogContract(Contract):
                         requirement = await diagnose_missing(cluster, member, key, send.body["msg"])
                     raise requirement.broken(
                         f"polls of {node} lacked offset {offset} of the key {key!r} after "
-                        f"{PATIENCE:g} s without a fault; expected the acknowledged {send}",
+                        f"{self.patience:g} s without a fault; expected the acknowledged {send}",
                         involved=[node, send.node],
                     )
 

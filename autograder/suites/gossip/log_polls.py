@@ -6,7 +6,6 @@ import asyncio
 from contextlib import suppress
 from typing import Any
 
-from autograder.maelstrom.workloads.kafka import SEND_RPC
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import crashes
 from autograder.suites.gossip.availability import call
@@ -19,17 +18,13 @@ POLL_LAG_AFTER_FAULT = 10.0  # seconds
 
 async def poll_all(cluster: Cluster, node: Member, key: str) -> list[Any]:
     """Return all messages of a key, polling until there are no more."""
-    return [message for _, message in await _entries_of(cluster, node, key)]
-
-
-async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[int, Any]]:
     entries: list[tuple[int, Any]] = []
     sent = len(calls_of(cluster, "send"))
     while len(entries) <= sent:
         offset = entries[-1][0] + 1 if entries else 0
         reply = await call(cluster, node, {"type": "poll", "offsets": {key: offset}})
         if not (more := reply["msgs"].get(key)):
-            return entries
+            return [message for _, message in entries]
         if more[-1][0] < offset:  # the polls would never end
             raise req.POLL_ORDER.broken(
                 f"a poll of {node.id} from offset {offset} returned {more!s:.80} for the key {key!r}; "
@@ -42,44 +37,6 @@ async def _entries_of(cluster: Cluster, node: Member, key: str) -> list[tuple[in
         f"expected at most the {sent} that clients had sent",
         involved=[node.id],
     )
-
-
-async def check_outcome(
-    cluster: Cluster,
-    node: Member,
-    key: str,
-    message: Any,
-    outcome: dict[str, Any] | BaseException,
-    story: str,
-) -> None:
-    """Check that a key's log agrees with the `outcome` (reply or error) of sending `message` once.
-
-    The message must be at the acknowledged offset, absent after a definite error, and otherwise
-    present at most once. `story` describes the faults for the failure message.
-    """
-    offsets = [offset for offset, each in await _entries_of(cluster, node, key) if each == message]
-    if isinstance(outcome, dict):
-        offset = SEND_RPC.read(node.id, outcome).offset
-        holds, expected = offsets == [offset], f"[{offset}], which it had acknowledged"
-    elif not isinstance(outcome, RPCError):
-        raise outcome
-    elif outcome.definite:
-        holds = not offsets
-        expected = f"none, because it had rejected the send with error {outcome.code} ({outcome})"
-    else:
-        holds, expected = len(offsets) <= 1, "at most one, because it was sent once"
-    if not holds:
-        if not offsets:
-            requirement = await diagnose_missing(cluster, node, key, message)
-        elif isinstance(outcome, RPCError) and outcome.definite:
-            requirement = req.REJECTED_UPDATE
-        else:
-            requirement = req.OWN_OFFSET
-        raise requirement.broken(
-            f"polls of {node.id} returned the message {message!r} of the key {key!r} at the offsets "
-            f"{offsets}; expected {expected}. {story}",
-            involved=[node.id],
-        )
 
 
 async def diagnose_missing(cluster: Cluster, node: Member, key: str, message: Any) -> Requirement:

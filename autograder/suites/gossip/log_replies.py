@@ -33,8 +33,12 @@ def stored_sends(cluster: Cluster) -> dict[str, list[tuple[int, Call]]]:
     for send in calls_of(cluster, "send"):
         if send.acknowledged:
             offset = send.reply.get("offset")
-            if type(offset) is not int or offset < 0:
+            if type(offset) is not int:
                 offset = SEND_RPC.read(send.node, send.reply).offset  # explains the mistake
+            if offset < 0:
+                raise req.OWN_OFFSET.broken(
+                    f"{send} got offset {offset}; expected 0 or more", involved=[send.node]
+                )
             stored.setdefault(send.body["key"], []).append((offset, send))
     return stored
 
@@ -101,12 +105,13 @@ def _check_polls(
             )
     offsets = sorted(log)
     for poll, entries in polls:
-        start = bisect_left(offsets, poll.body["offsets"][key])
+        start = bisect_left(offsets, first := poll.body["offsets"][key])
         due = offsets[start : start + len(entries)]
         if (found := [offset for offset, _ in entries]) != due:
+            skipped = [f"\nIt skipped offset {n}, from {log[n][1]}" for n in due if n not in found]
             raise req.POLL_ORDER.broken(
-                f"{poll} returned the offsets {short(found)} for the key {key!r}; "
-                f"expected {short(due)}",
+                f"a poll of {poll.node} from offset {first} returned the offsets {short(found)} for "
+                f"the key {key!r}; expected {short(due)}{''.join(skipped[:1])}",
                 involved=[poll.node],
                 moment=poll.replied,
             )

@@ -6,6 +6,7 @@ import asyncio
 from contextlib import suppress
 
 from autograder.suites.gossip import requirements as req
+from autograder.suites.gossip.availability import attempt
 from autograder.suites.gossip.log_scenarios import RECOVERY_TIME
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess, Member
 from labs.node import RPCError
@@ -31,15 +32,14 @@ async def _retry_commit(cluster: Cluster, key: str) -> None:
         return kills.pop() if kills and access.event == "disk.fsync" else GO
 
     cluster.on_file(kill_before_fsync)
-    with suppress(RPCError):
-        await cluster.call(node, commit)
+    await attempt(cluster, node, commit)
     kills.clear()
     if not (killed := [each for each in nodes if not each.running]):
         return  # the program does not sync its own disk for a commit
-    await _recover(cluster, killed)
+    await _recover(cluster, killed, key)
     await cluster.call(node, commit)
     await cluster.lose_power(*nodes)
-    await _recover(cluster, nodes)
+    await _recover(cluster, nodes, key)
     listed = await cluster.call(node, {"type": "list_committed_offsets", "keys": [key]})
     if listed["offsets"].get(key) != offset:
         raise req.LOG_SURVIVES.broken(
@@ -51,7 +51,7 @@ async def _retry_commit(cluster: Cluster, key: str) -> None:
         )
 
 
-async def _recover(cluster: Cluster, nodes: list[Member]) -> None:
-    for node in nodes:
-        await cluster.restart(node)
-    await asyncio.sleep(RECOVERY_TIME)
+async def _recover(cluster: Cluster, nodes: list[Member], key: str) -> None:
+    await cluster.restart(*nodes)
+    if not await attempt(cluster, "n1", {"type": "list_committed_offsets", "keys": [key]}):
+        await asyncio.sleep(RECOVERY_TIME)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Sequence
-from itertools import zip_longest
 from random import Random
 from typing import Any
 
@@ -15,16 +14,17 @@ from autograder.maelstrom.latency import between_servers
 from autograder.maelstrom.workload import Client, Request
 from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import check_history
-from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.availability import attempt, call
 from autograder.suites.gossip.broadcast_faults import FaultScript
 from autograder.suites.gossip.harness import drive, set_up
+from autograder.suites.gossip.log_contract import LogContract
 from autograder.suites.gossip.log_faults import wait_briefly
 from autograder.suites.gossip.log_polls import (
     POLL_LAG_AFTER_FAULT,
     check_lone_message,
-    check_outcome,
     poll_all,
 )
+from autograder.suites.gossip.log_replies import check_listings, check_messages
 from autograder.suites.gossip.outages import other_servers
 from autograder.suites.gossip.restarts import each_crash_point, new_group
 from autograder.testing import (
@@ -193,33 +193,15 @@ async def check_unusual_messages(script: Script) -> None:
     )
     for message in messages:
         await call(cluster, node, {"type": "send", "key": "odd", "msg": message})
-    await asyncio.sleep(_POLL_LAG)
-    for each in script.run.nodes:
-        found = await poll_all(cluster, each, "odd")
-        pairs = zip_longest(map(repr, found), map(repr, messages), fillvalue="nothing")
-        for number, (polled, sent) in enumerate(pairs, 1):
-            if polled != sent:
-                requirement = req.COMPLETE_POLLS if number > len(found) else req.POLL_ORDER
-                raise requirement.broken(
-                    f"polls of {each.id} returned {polled:.80} as message {number} of the key 'odd'; "
-                    f"expected {sent}, according to the {len(messages)} sends that {node.id} acknowledged",
-                    involved=[each.id],
-                )
+    await LogContract(cluster, _POLL_LAG).verify_at_deadline()
 
 
 async def check_identical_messages(run: Run) -> None:
     """Check that equal messages, sent concurrently to all nodes and repeatedly, get distinct offsets."""
-    cluster, offsets = run.cluster, list[int]()
     body = {"type": "send", "key": "twins", "msg": "again"}
     for _ in range(_IDENTICAL_ROUNDS):
-        sending = (cluster.call(node, body) for node in run.nodes)
-        replies = await asyncio.gather(*sending, return_exceptions=True)
-        offsets += [int(reply["offset"]) for reply in replies if isinstance(reply, dict)]
-    if len({*offsets}) != len(offsets):
-        raise req.OWN_OFFSET.broken(
-            f"sends of equal messages to one key got the offsets {offsets}; "
-            "expected a distinct offset for each send"
-        )
+        await asyncio.gather(*(attempt(run.cluster, node, body) for node in run.nodes))
+    check_messages(run.cluster)
 
 
 async def check_appended_once(run: Run) -> None:
@@ -227,7 +209,7 @@ async def check_appended_once(run: Run) -> None:
 
     The node that received the `send` may have forwarded it to that peer.
     """
-    cluster, [first, second], sends = run.cluster, run.nodes, []
+    cluster, [first, second] = run.cluster, run.nodes
     for key in ("once", "and once more"):
         # one of them may have to forward it
         for sender, other in ((first, second), (second, first)):
@@ -236,20 +218,16 @@ async def check_appended_once(run: Run) -> None:
             with cluster.network.rule(
                 reply, what=f"{other.id} is killed as it replies to {sender.id}"
             ):
-                sending = asyncio.ensure_future(cluster.call(sender, body, 2 * _REPLY_TIMEOUT))
+                sending = asyncio.ensure_future(attempt(cluster, sender, body))
                 await wait_briefly(reply.reached)
                 await cluster.crash(other)
             await cluster.restart(other)
-            await asyncio.wait([sending])
-            story = (
-                f"{other.id} was killed after {sender.id} received the send. Both nodes also crashed "
-                "at other times, possibly in the middle of a write"
-            )
-            sends.append((sender, key, sending.exception() or sending.result(), story))
-            await asyncio.sleep(RECOVERY_TIME)
-    await asyncio.sleep(POLL_LAG_AFTER_FAULT - RECOVERY_TIME)
-    for sender, key, outcome, story in sends:
-        await check_outcome(cluster, sender, key, sender.id, outcome, story)
+            if not await sending:
+                await asyncio.sleep(RECOVERY_TIME)
+    await LogContract(cluster, POLL_LAG_AFTER_FAULT).verify_at_deadline(
+        "both nodes crash several times, possibly in the middle of a write",
+        "each node receives sends, during which the other is killed as it replies",
+    )
 
 
 async def check_replies_match_log(run: Run) -> None:
@@ -259,15 +237,11 @@ async def check_replies_match_log(run: Run) -> None:
         # so that another node owns some
         keys = [f"{number} deaf {deaf.id}" for number in range(12)]
         with cluster.network.cut(other_servers(cluster, deaf.id), [deaf.id]):
-            sent = (
-                cluster.call(deaf, {"type": "send", "key": key, "msg": 1}, _REPLY_TIMEOUT)
-                for key in keys
-            )
-            outcomes = await asyncio.gather(*sent, return_exceptions=True)
-        await asyncio.sleep(POLL_LAG_AFTER_FAULT)
-        for key, outcome in zip(keys, outcomes, strict=True):
-            story = f"During the send, all messages from servers to {deaf.id} were lost"
-            await check_outcome(cluster, deaf, key, 1, outcome, story)
+            sends = ({"type": "send", "key": key, "msg": 1} for key in keys)
+            await asyncio.gather(*(attempt(cluster, deaf, body) for body in sends))
+        await LogContract(cluster, POLL_LAG_AFTER_FAULT).verify_at_deadline(
+            f"{deaf.id} receives sends, while all messages from servers to it are lost"
+        )
 
 
 async def check_overtaken_send(run: Run) -> None:
@@ -277,56 +251,34 @@ async def check_overtaken_send(run: Run) -> None:
         sends = []
         for message, node in enumerate([deaf, *[other] * _BATCH_SIZE]):
             body = {"type": "send", "key": "overtaken", "msg": message}
-            sends.append(asyncio.ensure_future(cluster.call(node, body, _REPLY_TIMEOUT)))
+            sends.append(asyncio.ensure_future(attempt(cluster, node, body)))
             await asyncio.sleep(0.01)
-    outcome, *_ = await asyncio.gather(*sends, return_exceptions=True)
-    await asyncio.sleep(POLL_LAG_AFTER_FAULT)
-    story = (
-        f"During the send, messages from servers to {deaf.id} were briefly lost, and {other.id} "
-        f"received {_BATCH_SIZE} more sends for that key"
+    await asyncio.gather(*sends)
+    await LogContract(cluster, POLL_LAG_AFTER_FAULT).verify_at_deadline(
+        f"{deaf.id} receives a send, while messages from servers to it are briefly lost",
+        f"meanwhile, {other.id} receives {_BATCH_SIZE} more sends for that key",
     )
-    await check_outcome(cluster, deaf, "overtaken", 0, outcome, story)
 
 
 async def check_isolated_commits(run: Run) -> None:
     """Check that an isolated node lists no stale offset and acknowledges no commit that is then lost."""
     cluster, [near, far, *_] = run.cluster, run.nodes
 
-    async def ask(node: Member, type: str, **fields: Any) -> dict[str, Any] | None:
-        try:
-            reply: dict[str, Any] = await cluster.call(
-                node, {"type": type, **fields}, _REPLY_TIMEOUT
-            )
-        except RPCError:
-            return None
-        return reply
+    async def ask(node: Member, type: str, **fields: Any) -> None:
+        await attempt(cluster, node, {"type": type, **fields})
 
     sends = ({"type": "send", "key": key, "msg": 1} for key in ("near", "near", "far"))
     old, new, own = [(await call(cluster, near, body))["offset"] for body in sends]
     await ask(near, "commit_offsets", offsets={"near": old})
     await ask(far, "list_committed_offsets", keys=["near"])
     with cluster.network.partition([far.id], other_servers(cluster, far.id)):
-        committed = await ask(near, "commit_offsets", offsets={"near": new})
-        listed, kept = await asyncio.gather(
+        await ask(near, "commit_offsets", offsets={"near": new})
+        await asyncio.gather(
             ask(far, "list_committed_offsets", keys=["near"]),
             ask(far, "commit_offsets", offsets={"far": own}),
         )
-    if committed and listed and listed["offsets"] != {"near": new}:
-        raise req.LATEST_COMMIT.broken(
-            f"{far.id} listed {listed['offsets']} while it was isolated; expected offset {new}, "
-            f"whose commit {near.id} had already acknowledged",
-            involved=[near.id, far.id],
-        )
-    if (
-        kept
-        and (listed := await ask(near, "list_committed_offsets", keys=["far"]))
-        and listed["offsets"] != {"far": own}
-    ):
-        raise req.LATEST_COMMIT.broken(
-            f"{near.id} listed {listed['offsets']}; expected offset {own}, whose commit {far.id} "
-            "had acknowledged while it was isolated",
-            involved=[near.id, far.id],
-        )
+    await ask(near, "list_committed_offsets", keys=["far"])
+    check_listings(cluster)
 
 
 def _on_link(source: str, target: str) -> Callable[[Message], bool]:
@@ -336,56 +288,22 @@ def _on_link(source: str, target: str) -> Callable[[Message], bool]:
 async def check_many_messages(run: Run) -> None:
     """Check hundreds of concurrent sends to one key, and that they hide no message of another key."""
     cluster, node = run.cluster, run.nodes[0]
-    acknowledged: dict[str, set[str]] = {"often": set(), "seldom": set()}  # acknowledged, by key
 
-    async def send(key: str, number: int) -> int | None:
-        message = f"{number:050}"
-        try:
-            reply = await cluster.call(node, {"type": "send", "key": key, "msg": message})
-        except RPCError:
-            return None
-        acknowledged[key].add(message)
-        return int(reply["offset"])
+    async def send(key: str, number: int) -> int:
+        return await attempt(cluster, node, {"type": "send", "key": key, "msg": f"{number:050}"})
 
-    await send("seldom", 1)
-    last = -1
+    total = await send("seldom", 1)
     for first in range(0, _MANY_MESSAGES, _BATCH_SIZE):
         sending = (send("often", number) for number in range(first, first + _BATCH_SIZE))
-        offsets = [each for each in await asyncio.gather(*sending) if each is not None]
-        if len({*offsets}) != len(offsets):
-            raise req.OWN_OFFSET.broken(
-                f"{node.id} assigned the offsets {sorted(offsets)} for one key; expected no duplicates",
-                involved=[node.id],
-            )
-        if offsets and min(offsets) <= last:
-            raise req.OWN_OFFSET.broken(
-                f"{node.id} assigned offset {min(offsets)}; expected one greater than {last}, which it "
-                "had already acknowledged for the same key",
-                involved=[node.id],
-            )
-        last = max(offsets, default=last)
-    await send("seldom", 2)
-    total = sum(map(len, acknowledged.values()))
+        total += sum(await asyncio.gather(*sending))
+    total += await send("seldom", 2)
     if total < _MIN_SUCCESS_RATE * _MANY_MESSAGES:
         raise req.LOG_AVAILABLE.broken(
             f"{node.id} acknowledged {total} of {_MANY_MESSAGES + 2} sends without any fault; "
             f"expected at least {_MIN_SUCCESS_RATE:.0%}",
             involved=[node.id],
         )
-    await asyncio.sleep(_POLL_LAG)
-    for key, messages in acknowledged.items():
-        polled = await poll_all(cluster, node, key)
-        if len({*polled}) != len(polled):
-            raise req.OWN_OFFSET.broken(
-                f"polls of {node.id} returned a message of the key {key!r} twice; expected each one once",
-                involved=[node.id],
-            )
-        if not (messages <= {*polled}):
-            raise req.COMPLETE_POLLS.broken(
-                f"polls of {node.id} lacked {len(messages - {*polled})} messages of the key {key!r}; "
-                f"expected all {len(messages)} that it had acknowledged",
-                involved=[node.id],
-            )
+    await LogContract(cluster, _POLL_LAG).verify_at_deadline()
 
 
 async def check_crash_points(cluster: Cluster, program: str) -> None:
@@ -434,14 +352,9 @@ async def check_commit_visible(run: Run) -> None:
             listing = asyncio.create_task(call(cluster, second, body))
             await asyncio.sleep(1.2 * _SLOW_LINK_DELAY)
             await call(cluster, first, {"type": "commit_offsets", "offsets": {"late": offset}})
-            listed = (await call(cluster, second, body))["offsets"]
+            await call(cluster, second, body)
             await listing
-        if listed != {"late": offset}:
-            raise req.LATEST_COMMIT.broken(
-                f"{second.id} listed {listed}; expected offset {offset}, whose commit {first.id} had "
-                "already acknowledged",
-                involved=[second.id, first.id],
-            )
+        check_listings(cluster)
 
 
 async def _list_at_every_client(script: Script, keys: list[str]) -> None:
@@ -461,11 +374,5 @@ async def check_commit_never_decreases(script: Script) -> None:
         await call(cluster, node, {"type": "commit_offsets", "offsets": committed})
     await cluster.lose_power(node)
     await cluster.restart(node)
-    listed = await call(cluster, node, {"type": "list_committed_offsets", "keys": ["c"]})
-    if listed["offsets"] != {"c": offsets[4]}:
-        later = f" before that of offset {offsets[1]}" if listed["offsets"] else ""
-        raise req.LOG_SURVIVES.broken(
-            f"{node.id} listed {listed['offsets']} after a power loss; expected offset {offsets[4]} "
-            f"for the key 'c', whose commit it had acknowledged{later}",
-            involved=[node.id],
-        )
+    await call(cluster, node, {"type": "list_committed_offsets", "keys": ["c"]})
+    check_listings(cluster)

@@ -9,14 +9,15 @@ from typing import Any
 from autograder.checkers.calls import succeeded
 from autograder.maelstrom.driver import new_client
 from autograder.maelstrom.workload import Request
-from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.anomalies import isolation
 from autograder.suites.gossip.availability import call
+from autograder.suites.gossip.broadcast_contract import BroadcastContract
 from autograder.suites.gossip.broadcast_faults import UNUSED_MESSAGE
-from autograder.suites.gossip.broadcast_scenarios import read, try_broadcast
+from autograder.suites.gossip.broadcast_scenarios import try_broadcast
 from autograder.suites.gossip.log_scenarios import Script
 from autograder.suites.gossip.outages import next_message
 from autograder.suites.gossip.transaction_scenarios import run_txn, wait_for_value
+from autograder.suites.support import scripts
 from autograder.suites.support.races import closing_unstarted, race
 from autograder.testing import GAPS, Cluster, Member, Run, cases
 
@@ -95,26 +96,17 @@ async def _race_with_reply(
 
 async def check_broadcast_as_sender_ends(cluster: Cluster) -> None:
     """Check that a message spreads if it arrives just as the delivery of the previous one completes."""
-    node, *others = cluster.members.values()
+    node, contract = cluster.members["n1"], BroadcastContract(cluster, _DEADLINE)
     for gap in cases(cluster, GAPS):
         messages = [5 * UNUSED_MESSAGE + 2 * gap + n for n in range(2)]
         broadcasts = (try_broadcast(cluster, node.id, message) for message in messages)
-        _, acknowledged = await _race_with_reply(cluster, node, gap, *broadcasts)
-        end = cluster.now + _DEADLINE
-        for other in others if acknowledged else ():
-            while True:
-                late = cluster.now >= end
-                if messages[1] in await read(cluster, other):
-                    break
-                if late:
-                    raise req.DELIVERED.broken(
-                        f"a read of {other.id} lacked message {messages[1]} ten seconds after "
-                        f"{node.id} had acknowledged it; expected every acknowledged message. "
-                        f"{node.id} received it right after forwarding {messages[0]}, together with "
-                        "any replies from its peers",
-                        involved=[other.id, node.id],
-                    )
-                await asyncio.sleep(0.1)
+        with scripts.script(cluster):
+            scripts.log_step(cluster, f"n1 receives broadcast({messages[0]}), and may forward it")
+            scripts.log_step(
+                cluster, f"n1 receives broadcast({messages[1]}) together with any replies"
+            )
+            await _race_with_reply(cluster, node, gap, *broadcasts)
+            await contract.eventually(contract.check_state)
 
 
 async def check_write_as_sender_ends(cluster: Cluster) -> None:

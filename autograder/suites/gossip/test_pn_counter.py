@@ -8,6 +8,7 @@ from dataclasses import replace
 from autograder.maelstrom.workload import Request
 from autograder.suites.gossip.anomalies import check_counter
 from autograder.suites.gossip.availability import call, check_all_succeeded
+from autograder.suites.gossip.counter_contract import CounterContract
 from autograder.suites.gossip.counter_scenarios import (
     CALM,
     add_while_gossip_is_late,
@@ -19,7 +20,6 @@ from autograder.suites.gossip.counter_scenarios import (
 )
 from autograder.suites.gossip.generated import with_generated_scenarios
 from autograder.suites.gossip.harness import drive
-from autograder.suites.gossip.lost_additions import diagnose_count
 from autograder.suites.gossip.restarts import new_group
 from autograder.suites.gossip.task_races import race_requests
 from autograder.testing import FAULTS, Cluster, Load, PNCounter, enforces, points
@@ -80,14 +80,7 @@ async def check_both_totals_survive(cluster: Cluster) -> None:
         await cluster.lose_power(node)
         await cluster.restart(node)
         await call(cluster, node, {"type": "add", "delta": 5})
-    await asyncio.sleep(CALM)
-    for each in (node, other):
-        value = (await call(cluster, each, {"type": "read"}))["value"]
-        if value != 11:
-            requirement = await diagnose_count(cluster, value, 11)
-            raise requirement.broken(
-                f"{each.id} read {value} ten seconds after the last addition; expected 11. In a new "
-                f"group, {node.id} added 10 and -4, lost power, and added 5 while it was partitioned "
-                f"from {other.id}",
-                involved=[node.id, other.id],
-            )
+    await CounterContract(cluster, CALM).verify_at_deadline(
+        "in a new group of two nodes, n1 receives add(10) and add(-4), and 10 s pass",
+        "during a partition, n1 loses power, restarts and receives add(5)",
+    )

@@ -28,8 +28,8 @@ class _TransactionContract(Contract):
     verbs: tuple[str, ...] = "r", "w", "w"
     values: tuple[Any, ...] = 0, -1, 2**53 + 1
 
-    def __init__(self, cluster: Cluster) -> None:
-        super().__init__(cluster)
+    def __init__(self, cluster: Cluster, patience: float = PATIENCE) -> None:
+        super().__init__(cluster, patience)
         self._new_keys = count(BURST_KEYS)
         self._scans: set[Call] = set()
 
@@ -129,7 +129,7 @@ class UncommittedContract(_TransactionContract):
                 if value != values[key]:
                     raise req.SAME_VALUES.broken(
                         f"{first} read {short(values[key])} and {node} read {short(value)} under key "
-                        f"{key} after {PATIENCE:g} s without a fault; expected the same value",
+                        f"{key} after {self.patience:g} s without a fault; expected the same value",
                         involved=[first, node],
                     )
         Dependencies(self.cluster, self.without_scans(), self.allows_dirty_reads).check_final(

@@ -17,6 +17,7 @@ from autograder.suites.gossip.harness import start_pair
 from autograder.suites.gossip.observations import describe_spread
 from autograder.suites.gossip.outages import long_outage
 from autograder.suites.gossip.restarts import each_crash_point, new_group
+from autograder.suites.gossip.transaction_contract import UncommittedContract
 from autograder.testing import FAULTS, Cluster, Member, Requirement, Run, Verdict
 from labs.node import CallTimeout
 from labs.node.errors import RPCError
@@ -195,17 +196,10 @@ async def check_tied_writes(cluster: Cluster, program: str) -> None:
         for cut in cuts:
             cut.remove()
             await asyncio.sleep(_RETRY_TIME)
-    await asyncio.sleep(10)
-    for key in range(2):
-        seen = {name: (await run_txn(cluster, name, ["r", key, None]))[0][2] for name in names}
-        if [*seen.values()] not in ([1, 1, 1], [2, 2, 2], [3, 3, 3]):
-            raise req.SAME_VALUES.broken(
-                f"the nodes read {seen} under key {key} ten seconds after a partition; expected the same "
-                "one of the written values at all nodes. In a new group, n1, n2 and n3 wrote 1, 2 and 3 "
-                "at the same time, and their links healed one after another",
-                [cluster.history.last(client_of(name)) for name in names],
-                involved=names,
-            )
+    await UncommittedContract(cluster, patience=10).verify_at_deadline(
+        "in a new group, n1, n2 and n3 are isolated, and write 1, 2 and 3 under one key at once",
+        "their links heal one after another",
+    )
 
 
 async def check_crash_points(cluster: Cluster, program: str, lag: float = 0.0) -> None:
