@@ -22,6 +22,7 @@ from autograder.suites.lock.diagnosis import Cause, find_mistake
 from autograder.suites.support.fake_store import FakeStore, all_late
 from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.last_requests import describe_requests
+from autograder.suites.support.lock_driver import REPLIES as REPLIES
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import Cluster, within
 
@@ -29,7 +30,6 @@ LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
 SECONDS = 10.0  # the default duration of a lease
 EXPIRY_LIMIT = SECONDS + PROGRESS_LIMIT  # seconds to acquire the lease of a stopped holder
 STORE_LATENCY = 0.1  # seconds per reply from a moderately slow store
-REPLIES = 30  # replies of a slow store by which every deadline is extended
 _REQUIREMENTS = {
     Cause.OVERWRITTEN: req.FULL_DURATION,
     Cause.HOLDER_GONE: req.FULL_DURATION,
@@ -76,6 +76,10 @@ class Holders(Contenders):
     def holder(self, name: str) -> Client | None:
         """Return the client with the latest grant, unless it has called `release`."""
         return self._held[name].client if name in self._held else None
+
+    def held_since(self, name: str) -> float:
+        """Return the earliest time at which the holder's lease can have started."""
+        return self._held[name].since
 
     def set_latency(self, seconds: float) -> None:
         """Delay every reply of the store by `seconds`, and extend the deadlines to match."""

@@ -40,7 +40,9 @@ async def test_calendar_jumps_back(cluster: Cluster) -> None:
     await holders.must_acquire(one, "a")
     await cluster.crash(one.member)
     waiting = await holders.must_wait(two, "a", cluster.now + 2)
-    cluster.jump_wall_clock(two.member, -DAY)
+    for _ in cluster.rounds(8):  # both while the waiter sleeps and while it waits for a reply
+        cluster.jump_wall_clock(two.member, -DAY / 8)
+        await asyncio.sleep(STORE_LATENCY / 5)
     await holders.must_get(waiting, two, EXPIRY_LIMIT)
 
 

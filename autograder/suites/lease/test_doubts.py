@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import NamedTuple
 
-from autograder.suites.lease.harness import SECONDS, STORE_LATENCY, Holders, start
+from autograder.suites.lease.harness import REPLIES, SECONDS, STORE_LATENCY, Holders, start
 from autograder.suites.lease.walk import lease_walks
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client
 from autograder.suites.support.fake_store import (
@@ -17,6 +17,7 @@ from autograder.suites.support.fake_store import (
     no_faults,
     unreliable,
 )
+from autograder.suites.support.lock_driver import skip_polling
 from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_pauses
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, cases, enforces, points, rules, within
@@ -26,15 +27,19 @@ MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
 
 class _Race(NamedTuple):
     seconds: float  # the lease's duration
+    latency: float = 0.03
     maybe: bool = False
     late_reply: bool = False
 
 
 _RACES = {
-    "the reply to a read just before the expiry is late": _Race(SECONDS, late_reply=True),
-    "the lease lasts 0.7 s": _Race(0.7),
+    "the reply to a read just before the expiry is late": _Race(
+        SECONDS, STORE_LATENCY, late_reply=True
+    ),
+    "the lease lasts 0.7 s": _Race(0.7, 0.007),
     "the lease lasts 200.5 s, and all puts raise Maybe": _Race(200.5, maybe=True),
     "the lease lasts 2,000 s": _Race(2_000.0),
+    "the lease lasts 400 s, and each reply takes 12 s": _Race(400.0, 12.0),
 }
 
 
@@ -50,7 +55,7 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     if cluster.engine.virtual:
         new_walk = lease_walks(holders, maybes=True)
         await lose_races(cluster, new_walk)
-        await sweep_cancellations(cluster, new_walk)
+        await sweep_cancellations(cluster, new_walk, only_maybes=True)
         await sweep_pauses(cluster, new_walk)
 
 
@@ -84,25 +89,18 @@ async def test_many_want_a_lost_lease(cluster: Cluster) -> None:
     await within(6 * SECONDS, asyncio.gather(*visits), what)
     for race in cases(cluster, _RACES):
         if cluster.engine.virtual or race.seconds <= SECONDS:
-            await _race(holders, others[0], others[1:3], *race)
+            await _race(holders, others[0], others[1:3], race)
 
 
-async def _race(
-    holders: Holders,
-    holder: Client,
-    clients: list[Client],
-    seconds: float,
-    maybe: bool,
-    late_reply: bool,
-) -> None:
+async def _race(holders: Holders, holder: Client, clients: list[Client], case: _Race) -> None:
     """Pause a holder, and check that two clients acquire its lease in turn, and then the holder again.
 
     With `late_reply`, one client reads the lease just before it expires, and gets the reply only
     after the other client has had time to acquire it.
     """
+    seconds, latency, maybe, late_reply = case
     cluster, name = holders.cluster, f"b{seconds:.0f}"
-    latency = STORE_LATENCY if late_reply else min(0.03, seconds / 100)
-    cluster.allow(cluster.now + 3 * seconds)
+    cluster.allow(cluster.now + 10 * (seconds + REPLIES * latency))
     await holders.set_duration(seconds)
     holders.set_latency(latency)
     await holders.must_acquire(holder, name)
@@ -118,13 +116,9 @@ async def _race(
 
     holders.store.policy = policy
     racers = {asyncio.create_task(holders.acquire(client, name)): client for client in clients}
-    if seconds > SECONDS:  # skip most of the polling
+    if seconds > SECONDS and latency < 1:
         await asyncio.sleep(PROGRESS_LIMIT)
-        for client in clients:
-            await cluster.pause(client.member)
-        await asyncio.sleep(expiry - 1 - cluster.now)
-        for client in clients:
-            await cluster.resume(client.member)
+        await skip_polling(cluster, expiry - 1 - cluster.now, *(each.member for each in clients))
     race = asyncio.wait(racers, return_when=asyncio.FIRST_COMPLETED)
     what = "one of two waiting clients acquires the lease of the paused holder"
     limit = expiry - cluster.now + PROGRESS_LIMIT + 1.5 * late_reply

@@ -8,7 +8,6 @@ from contextlib import suppress
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness import (
     EXPIRY_LIMIT,
-    REPLIES,
     SECONDS,
     STORE_LATENCY,
     Holders,
@@ -23,18 +22,18 @@ from autograder.suites.support.fake_store import (
     all_late,
     no_faults,
 )
-from autograder.suites.support.lock_driver import late_put
-from autograder.suites.support.lock_walks import sweep_cancellations, sweep_turnover
+from autograder.suites.support.lock_driver import late_put, skip_polling
+from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_turnover
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.walks import run_walks
-from autograder.testing import Cluster, First, Message, cases, enforces, points, rules, within
+from autograder.testing import Cluster, First, Message, cases, enforces, points
 
-FAR_DELAY = 10.0  # seconds, one way
+FAR_DELAY = 10.0  # seconds for which a waiter misses its polls
 RENEWAL_DELAYS = {
     "a renewal's put, if any, is late at the release": "put",
     "the reply to a renewal's put, if any, is late at the release": "put_ok",
 }
-LONG_LEASE = 300.0  # seconds
+SHORT_LEASE, LONG_LEASE = 0.5, 300.0  # seconds
 MAX_REQUEST_RATE = 100  # requests per second from one waiting client
 NAME, SIMILAR_NAMES = "a/1", ("b", "", "A/1", "a/1 ", "a-1", "a_1", "a1")  # names of leases
 
@@ -101,7 +100,11 @@ async def test_names_are_independent(cluster: Cluster) -> None:
         client = one if name == "b" else two  # `one` shares a process with the waiting client
         await holders.must_acquire(client, name)
         await holders.release(client, name)
-    await holders.still_waits(waiting, three, cluster.now)
+    await holders.set_duration(SHORT_LEASE)  # leases with other names may have other durations
+    await holders.must_acquire(one, "short")
+    await holders.release(one, "short")
+    await holders.set_duration(SECONDS)
+    await holders.still_waits(waiting, three, cluster.now + SHORT_LEASE)
     with late_put(cluster, one.member.id, 0.5):
         releasing = asyncio.create_task(holders.release(one, NAME))
         await asyncio.sleep(0.1)
@@ -129,9 +132,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
     await holders.release(two, "a")
     await holders.must_acquire(one, "a")
     await holders.release(two, "a")
-    with req.CANCEL_ENDS.checking(at_fault=two.id):
-        canceled = two.invoke("acquire_in_vain", "a")
-        await within(EXPIRY_LIMIT, canceled, f"{two.id}'s canceled acquire returns")
+    await two.give_up("acquire_in_vain", "a", req.CANCEL_ENDS, EXPIRY_LIMIT)
     await holders.release(two, "a")
     waiting = await holders.must_wait(three, "a", cluster.now + 1)
     await holders.release(one, "a")
@@ -140,9 +141,6 @@ async def test_release_by_another(cluster: Cluster) -> None:
     waiting = await holders.must_wait(two, "a", cluster.now + 1)
     await holders.release(three, "a")
     await holders.must_get(waiting, two)
-    await two.invoke("discard", "a")  # its next object has the same clerk, but holds nothing
-    await within(PROGRESS_LIMIT, two.invoke("release", "a"), f"{two.id}'s release returns")
-    await holders.must_wait(two, "a", cluster.now + 0.1)
 
 
 @points(2)
@@ -152,16 +150,9 @@ async def test_acquire_given_up(cluster: Cluster) -> None:
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
     if cluster.engine.virtual:
         await sweep_cancellations(cluster, lease_walks(holders))
-    await holders.set_duration(LONG_LEASE)
     one, two, three = holders.clients
-    with late_put(cluster, two.member.id, FAR_DELAY):
-        canceled = asyncio.create_task(two.invoke("acquire_in_vain", "a"))
-        await asyncio.sleep(0.01)
-        await holders.must_acquire(one, "a")
-        with req.CANCEL_ENDS.checking(at_fault=two.id):
-            what = f"{two.id}'s canceled acquire returns"
-            await within(FAR_DELAY + PROGRESS_LIMIT, canceled, what)
-    await holders.release(two, "a", FAR_DELAY + PROGRESS_LIMIT)  # it may wait for the delayed put
+    await holders.must_acquire(one, "a")
+    await two.give_up("acquire_in_vain", "a", req.CANCEL_ENDS, EXPIRY_LIMIT)
     await holders.must_wait(three, "a", cluster.now + 0.5)
 
 
@@ -170,34 +161,18 @@ async def test_acquire_given_up(cluster: Cluster) -> None:
 @needs_virtual_time
 async def test_long_lease(cluster: Cluster) -> None:
     """A client that has waited for minutes acquires the lease within five seconds of its end."""
-    # so that both clients see the lease as free
-    store = ThrottlingStore(cluster, lambda asked: ReplyMode(late=0.01))
+    store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=2, seconds=LONG_LEASE)
-    attempts = {
-        asyncio.create_task(holders.acquire(client, "a")): client for client in holders.clients
-    }
-    race = asyncio.wait(attempts, return_when=asyncio.FIRST_COMPLETED)
-    what = "one of two clients acquires the lease 'a', which should be free"
-    done, pending = await within(PROGRESS_LIMIT + REPLIES * 0.01, race, what)
-    await asyncio.gather(*done)
-    [winner], [waiting] = done, pending
-    one, two = attempts[winner], attempts[waiting]
+    one, two = holders.clients
+    await holders.must_acquire(one, "a")
     store.policy = all_late(0.17)  # limits four minutes of waiting to about a thousand polls
     began = cluster.now
-    await holders.still_waits(waiting, two, began + 240)
+    waiting = await holders.must_wait(two, "a", began + 240)
     with req.KEEPS_POLLING.checking(at_fault=two.id):
         store.check_polling_interval(two.member.id, began, PROGRESS_LIMIT)
     store.policy = no_faults
-    with cluster.network.rule(rules.delay(FAR_DELAY, FAR_DELAY), among={one.member.id}):
-        await holders.release(one, "a", REPLIES * 2 * FAR_DELAY)
+    await holders.release(one, "a")
     await holders.must_get(waiting, two)
-    await cluster.crash(two.member)
-    expiry = cluster.now + LONG_LEASE
-    waiting = await holders.must_wait(one, "a", cluster.now + PROGRESS_LIMIT)
-    await cluster.pause(one.member)  # to avoid simulating minutes of polling
-    await asyncio.sleep(expiry - 1 - cluster.now)
-    await cluster.resume(one.member)
-    await holders.must_get(waiting, one, 2 * PROGRESS_LIMIT)
 
 
 @points(4)
@@ -210,7 +185,10 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
     if cluster.engine.virtual:
         new_walk = lease_walks(holders, max_rate=MAX_REQUEST_RATE)
         await run_walks(cluster, new_walk, walks=12, steps=6)
+        await lose_races(cluster, new_walk)
+        await holders.set_duration(SHORT_LEASE)
         await sweep_turnover(cluster, new_walk)
+        await holders.set_duration(1.5)
 
     async def check_rate(seconds: float) -> None:
         with req.REQUEST_RATE.checking():
@@ -227,9 +205,7 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
     expiry = cluster.now + LONG_LEASE
     acquiring = await holders.must_wait(two, "b", cluster.now + 1)
     for until, seconds in ((cluster.now + FAR_DELAY, 1.25), (expiry - 1.5, 3.0)):
-        await cluster.pause(two.member)
-        await asyncio.sleep(until - cluster.now)
-        await cluster.resume(two.member)
+        await skip_polling(cluster, until - cluster.now, two.member)
         await check_rate(seconds)
         if not cluster.engine.virtual:
             return

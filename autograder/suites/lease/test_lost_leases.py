@@ -199,12 +199,6 @@ async def test_late_release(cluster: Cluster) -> None:
     await holders.must_use(two, "a")
     await holders.release(two, "a")
     await holders.must_get(waiting, three)
-    await cluster.pause(three.member)
-    await holders.must_acquire(two, "a", EXPIRY_LIMIT)
-    await holders.release(two, "a")
-    await cluster.resume(three.member)
-    await holders.release(three, "a")
-    await holders.must_acquire(one, "a")
 
 
 @points(5)

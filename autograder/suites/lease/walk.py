@@ -22,6 +22,7 @@ class LeaseWalk(ContenderWalk):
         self._holders = holders
         self._seconds = holders.seconds
         self._tokens: dict[Handle, int] = {}
+        self._claimed: dict[str, float] = {}  # the time from which the latest holder may count
 
     async def perform(self, handle: Handle, method: str) -> bool:
         """Check the tokens and the durations."""
@@ -32,18 +33,29 @@ class LeaseWalk(ContenderWalk):
             return False
         else:
             self._tokens[handle] = token
+            if self._holders.holder(handle.name) is client:
+                since = self._holders.held_since(handle.name)
+                self._claimed[handle.name] = min(since, self._last_put_sent(handle))
         return True
+
+    def _last_put_sent(self, handle: Handle) -> float:
+        for event in reversed(self.cluster.trace.events):
+            sent = event.kind == "send" and event.message
+            if sent and (sent.operation, sent.type) == (handle.operation, "put"):
+                return event.now / 1e6
+        return self.began
 
     def acquire_limit(self, name: str) -> float:
         """Allow for an expiry if a lease may have been abandoned, or regarded as expired by its holder."""
-        must_expire = name in self.abandoned or self.cluster.now - self.began > self._seconds / 2
+        age = self.cluster.now - self._claimed.get(name, self.began)
+        must_expire = name in self.abandoned or age > self._seconds / 2
         return PROGRESS_LIMIT + self._seconds * must_expire
 
     async def outwait(self, waiter: Handle) -> None:
         """Check that a paused or canceled call blocks the lease no longer than its duration."""
         await self._wait_for_expiry(waiter)
         await self.stepper.flow()
-        await self.must_progress([waiter])
+        await self.must_progress([waiter], PROGRESS_LIMIT + self._seconds)
         self.stepper.stepping = True
 
     async def _wait_for_expiry(self, waiter: Handle) -> None:

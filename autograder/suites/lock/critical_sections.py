@@ -90,6 +90,13 @@ class Client:
                 at_fault=self.id,
             ) from None
 
+    async def give_up(self, operation: str, name: str, ends: Requirement, limit: float) -> None:
+        """Run an operation that cancels its acquire, and must return within `limit` seconds."""
+        with ends.checking(at_fault=self.id):
+            await within(
+                limit, self.invoke(operation, name), f"{self.id}'s canceled acquire returns"
+            )
+
 
 class Contenders:
     """The base class for a group of clients that compete for locks or leases."""

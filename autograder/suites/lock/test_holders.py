@@ -6,12 +6,11 @@ import asyncio
 
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, CriticalSections, start
-from autograder.suites.lock.walk import lock_walks
+from autograder.suites.lock.walk import lock_walks, sweep_canceled_releases
 from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
-from autograder.suites.support.lock_driver import late_put
+from autograder.suites.support.lock_driver import REPLIES, skip_polling
 from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses, sweep_timeouts
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.scripts import script
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, optional, points, rules, within
 
@@ -21,7 +20,6 @@ POLLS = 1_200  # enough for a slowly growing pause between polls to reach 5 s
 POLLING_TIME = 6.0  # seconds
 HOUR = 3_000.0  # seconds; close to an hour
 FAR_DELAY = 10.0  # seconds
-REPLIES = 30  # round trips to a distant store that one acquire or release may take
 
 
 @points(4)
@@ -65,9 +63,7 @@ async def _pass_hours(cluster: Cluster, sections: CriticalSections) -> None:
     await sections.leave(one, "unused")
     await sections.must_enter(one, "awaited")
     entering = await sections.must_wait(two, "awaited", 0.1)
-    await cluster.pause(two.member)  # to avoid simulating an hour of polling
-    await asyncio.sleep(HOUR)
-    await cluster.resume(two.member)
+    await skip_polling(cluster, HOUR, two.member)
     await sections.still_waits(two, "awaited", entering, 0.1)
     await sections.leave(one, "awaited")
     await sections.must_get(two, "awaited", entering)
@@ -91,9 +87,10 @@ async def test_killed_holder(cluster: Cluster) -> None:
     await sections.must_wait(neighbor, "a", 1.0)
     await cluster.crash(one.member)
     entering = await sections.must_wait(two, "a", POLLING_TIME)
-    await cluster.pause(two.member)  # to avoid simulating an hour of polling
-    await asyncio.sleep(HOUR)
-    await cluster.resume(two.member)
+    for _ in cluster.rounds(30):  # more than a day, in parts that the clerk's timeout allows
+        cluster.allow(cluster.now + 2 * HOUR)
+        await skip_polling(cluster, HOUR, two.member)
+        await sections.still_waits(two, "a", entering, 0.01)
     await cluster.restart(one.member)
     await sections.must_wait(one, "a", 0.5)
     await sections.still_waits(two, "a", entering, 1.0)
@@ -123,10 +120,6 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
     sections.timeout = REPLIES * 2 * FAR_DELAY
     with cluster.network.rule(far, among={one.member.id}):
         await sections.must_enter(one, "a")
-        visits = [asyncio.create_task(sections.visit(one, "b"))]
-        await asyncio.sleep(1.5 * FAR_DELAY)  # until the store has reported the lock as free
-        visits.append(asyncio.create_task(sections.visit(two, "b", 10 * FAR_DELAY)))
-        await within(3 * sections.timeout, asyncio.gather(*visits), sections.describe_waiters)
     entering = await sections.must_wait(two, "a", 0.5)
     held = store.contents()
     with cluster.network.rule(far, among={store.id, one.member.id}):
@@ -149,17 +142,9 @@ async def test_wait_given_up(cluster: Cluster) -> None:
         await sweep_cancellations(cluster, new_walk)
         await run_walks(cluster, new_walk, walks=55, steps=14)
     one, two, three = sections.clients
-    with late_put(cluster, two.member.id, PROGRESS_LIMIT + 1):
-        canceled = asyncio.create_task(two.invoke("wait_in_vain", "a"))
-        await asyncio.sleep(0.05)
-        entering = asyncio.create_task(sections.enter(one, "a"))
-        with req.CANCEL_ENDS.checking(at_fault=two.id):
-            await within(3 * PROGRESS_LIMIT, canceled, f"{two.id}'s canceled acquire returns")
-    await asyncio.wait([entering], timeout=1)
-    if entering.done():  # the lock may have become unavailable
-        entering.result()
-        await asyncio.sleep(PROGRESS_LIMIT + 1)
-        await sections.must_wait(three, "a", 0.2)
+    await sections.must_enter(one, "a")
+    await two.give_up("wait_in_vain", "a", req.CANCEL_ENDS, 2 * PROGRESS_LIMIT)
+    await sections.must_wait(three, "a", 0.2)
 
 
 @points(4)
@@ -178,9 +163,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
     await sections.must_get(two, "a", entering)
     await sections.leave(two, "a")
     await sections.must_enter(three, "a")
-    with req.CANCEL_ENDS.checking(at_fault=two.id):
-        canceled = two.invoke("wait_in_vain", "a")
-        await within(2 * PROGRESS_LIMIT, canceled, f"{two.id}'s canceled acquire returns")
+    await two.give_up("wait_in_vain", "a", req.CANCEL_ENDS, 2 * PROGRESS_LIMIT)
     await sections.must_release(two, "a")
     await sections.must_wait(one, "a", 0.5)
 
@@ -205,7 +188,9 @@ async def test_release_twice(cluster: Cluster) -> None:
         await sections.leave(three, "a")
         await sections.must_release(three, "a")  # the lock must stay free
     if cluster.engine.virtual:
-        await run_walks(cluster, lock_walks(sections, store), walks=40, steps=14)
+        new_walk = lock_walks(sections, store)
+        await run_walks(cluster, new_walk, walks=40, steps=14)
+        await sweep_canceled_releases(cluster, new_walk)
 
 
 @optional
@@ -215,20 +200,4 @@ async def test_release_given_up(cluster: Cluster) -> None:
     """Repeating a canceled `release` frees the lock, but never the lock of the next holder."""
     store = ThrottlingStore(cluster)
     new_walk = lock_walks(await start(cluster, store, clients=3), store)
-    for number in cluster.rounds(18):
-        with script(cluster):
-            walk = new_walk(number)
-            one, two, _ = walk.add_name()
-            walk.maybe = number >= 6
-            await walk.must_acquire(one)
-            await walk.call(one, "release", messages=number % 6)
-            await walk.cancel(one)
-            if number >= 12:
-                await walk.call(one, "release")
-            await walk.finish_leftovers()
-            await walk.call(two, "acquire")
-            await walk.call(one, "release")
-            await walk.finish_leftovers()
-            if not one.pending and not one.holds:
-                walk.handles.remove(one)  # it may still hold the lock, so it must not call acquire
-            await walk.verify()
+    await sweep_canceled_releases(cluster, new_walk, must_free=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from contextlib import suppress
 
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
@@ -92,6 +93,13 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
         await sections.leave(client, "a")
         if len(stored) > HOLDERS - 100:  # a later object must not inherit the ID
             await client.invoke("discard", "a")
+    with suppress(TimeoutError):
+        await asyncio.wait_for(client.invoke("acquire_two_objects", "b"), 0.5)
+        raise req.ONE_HOLDER.broken(
+            f"one task of {client.id} acquired two Lock objects with the name 'b' without a release; "
+            "expected the second object to wait",
+            at_fault=client.id,
+        )
 
 
 @points(4)

@@ -6,24 +6,10 @@ import asyncio
 from collections.abc import Sequence
 
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.critical_sections import (
-    HOLD_TIME,
-    PROGRESS_LIMIT,
-    Client,
-    CriticalSections,
-    start,
-)
+from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client, CriticalSections, start
 from autograder.suites.lock.walk import lock_walks
-from autograder.suites.support.fake_store import (
-    FakeStore,
-    ReplyMode,
-    ThrottlingStore,
-    all_late,
-    no_faults,
-)
-from autograder.suites.support.lock_driver import late_put
-from autograder.suites.support.lock_walks import sweep_turnover
-from autograder.suites.support.requests import OK
+from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late, no_faults
+from autograder.suites.support.lock_walks import lose_races, sweep_pauses, sweep_turnover
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, points
 
@@ -54,34 +40,24 @@ async def test_pace(cluster: Cluster) -> None:
 @enforces(6)
 async def test_waiting_costs_little(cluster: Cluster) -> None:
     """A client that waits for a lock sends the store at most 200 requests in any second."""
-    store = FakeStore(cluster, lambda asked: ReplyMode(maybe=asked.error != OK))
+    store = FakeStore(cluster)
     sections = await start(cluster, store, clients=2 * CLIENTS_PER_PROCESS)
-    policy = store.policy
     if cluster.engine.virtual:
         new_walk = lock_walks(sections, store, True, MAX_REQUEST_RATE)
         await run_walks(cluster, new_walk, walks=25, steps=8)
         await sweep_turnover(cluster, new_walk)
-    store.policy = policy
+        await lose_races(cluster, new_walk)
+        await sweep_pauses(cluster, new_walk)
+    store.policy = no_faults
     one = sections.clients[0]
     other = await fastest_poller(sections, store, one, sections.clients[1::2])
-    with late_put(cluster, other.member.id, PROGRESS_LIMIT + 1):
-        entering = asyncio.create_task(sections.enter(other, "a"))
-        await asyncio.sleep(HOLD_TIME)
-        await sections.must_enter(one, "a")  # the delayed put is now rejected and raises Maybe
-    with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, PROGRESS_LIMIT + 3, other.member.id)
-    await sections.leave(one, "a")
-    await sections.must_get(other, "a", entering)
-    waiting = asyncio.create_task(sections.must_wait(one, "a", HOLD))
-    with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, HOLD, one.member.id)
-    await waiting
-    store.policy = all_late(STALL)  # the store stalls
-    with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, STALL, one.member.id)
-    store.policy = no_faults
-    with req.REQUEST_RATE.checking():
-        await store.check_request_rate(MAX_REQUEST_RATE, HOLD, one.member.id)
+    await sections.must_enter(one, "a")
+    entering = asyncio.create_task(sections.enter(other, "a"))
+    for latency, seconds in ((0, HOLD), (0, PROGRESS_LIMIT), (STALL, STALL), (0, HOLD)):
+        store.policy = all_late(latency)
+        with req.REQUEST_RATE.checking():
+            await store.check_request_rate(MAX_REQUEST_RATE, seconds, other.member.id)
+        await sections.still_waits(other, "a", entering, 0)
 
 
 async def fastest_poller(

@@ -10,8 +10,10 @@ from autograder.suites.lock.critical_sections import CriticalSections
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.lock_driver import PROGRESS_LIMIT, Handle
 from autograder.suites.support.lock_walks import ContenderWalk, NewWalk
+from autograder.suites.support.scripts import script
 from autograder.suites.support.traffic import Stepper
 from autograder.suites.support.walks import action
+from autograder.testing import Cluster
 
 _DELAYS = (0.3, 3.0, 12.0, 130.0)  # seconds
 
@@ -91,3 +93,29 @@ def lock_walks(
         return walk
 
     return new_walk
+
+
+async def sweep_canceled_releases(
+    cluster: Cluster, new_walk: NewWalk, must_free: bool = False
+) -> None:
+    """Cancel a release at each message, and repeat it if a rival can acquire the lock.
+
+    Rule 5 forbids that call to free the rival's lock. With `must_free`, the release is also repeated
+    at once and must then free the lock, which the handout only implies.
+    """
+    for number in cluster.rounds(12):
+        with script(cluster):
+            walk = new_walk(number)
+            one, two, _ = walk.add_name()
+            walk.maybe = number >= 6
+            await walk.must_acquire(one)
+            await walk.call(one, "release", messages=number % 6)
+            await walk.cancel(one)
+            if must_free:
+                await walk.call(one, "release")
+            await walk.finish_leftovers()
+            await walk.call(two, "acquire")
+            if two.holds:
+                await walk.call(one, "release")
+            walk.handles.remove(one)  # it may still hold the lock, so it must not call acquire
+            await walk.verify()

@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from autograder.suites.support.fake_store import FakeStore, HandledRequest, ReplyMode
 from autograder.suites.support.traffic import HOP, Stepper
 from autograder.suites.support.walks import Walk
-from autograder.testing import Cluster, First, Message, Requirement, Session, within
+from autograder.testing import Cluster, First, Member, Message, Requirement, Session, within
 
 CANCELED = "canceled"  # the applications' result for a call that the test has canceled
 PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
@@ -35,6 +35,15 @@ def late_put(cluster: Cluster, process: str, seconds: float) -> Iterator[None]:
     late = First(1, lambda message: (message.src, message.type) == (process, "put"), (seconds,))
     with cluster.network.rule(late, what=f"a put of {process} is delayed by {seconds:g} s"):
         yield
+
+
+async def skip_polling(cluster: Cluster, seconds: float, *processes: Member) -> None:
+    """Pause processes for `seconds`, which is much cheaper to simulate than their polling."""
+    for process in processes:
+        await cluster.pause(process)
+    await asyncio.sleep(seconds)
+    for process in processes:
+        await cluster.resume(process)
 
 
 @dataclass(eq=False)
@@ -259,11 +268,13 @@ class LockDriver(Walk):
     async def _drain(self, name: str) -> None:
         handles = self.on(name)
         await self._release_all(handles)
-        if self.acquire_limit(name) and not any(each.pending or each.holds for each in handles):
-            self.begin(min(handles, key=lambda handle: handle.operation), "acquire")
         for _ in handles:
-            await self.must_progress(handles)
+            await self.must_progress(handles, self.acquire_limit(name))
             await self._release_all(handles)
+        if (limit := self.acquire_limit(name)) and not any(h.pending or h.holds for h in handles):
+            # Only a later client shows whether the last release has freed the lock.
+            self.begin(min(handles, key=lambda handle: handle.operation), "acquire")
+            await self.must_progress(handles, limit)
         for handle in handles:
             handle.canceled = False  # `asyncio.wait_for` can swallow a cancellation
             await self.cancel(handle)
@@ -281,14 +292,14 @@ class LockDriver(Walk):
         """Acquire an unused lock without delays."""
         await self.stepper.flow()
         self.begin(handle, "acquire")
-        await self.must_progress([handle])
+        await self.must_progress([handle], PROGRESS_LIMIT)
         self.stepper.stepping = True
 
-    async def must_progress(self, handles: list[Handle]) -> None:
+    async def must_progress(self, handles: list[Handle], limit: float | None) -> None:
         """Check that one of these clients acquires the lock, if any waits and the handout sets a limit."""
         name = handles[0].name
         waiters = [each for each in handles if each.pending == "acquire" and not each.canceled]
-        if waiters and (limit := self.acquire_limit(name)):
+        if waiters and limit:
             what = (
                 f"a waiting client acquires the {self.kind} {name!r}, which no running client holds"
             )

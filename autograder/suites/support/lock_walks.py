@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from abc import abstractmethod
+from collections import Counter
 from collections.abc import Awaitable, Callable
 from itertools import product, starmap
 from random import Random
@@ -16,11 +18,12 @@ from autograder.suites.support.rates import BURST_FACTOR
 from autograder.suites.support.scripts import script
 from autograder.suites.support.traffic import HOP
 from autograder.suites.support.walks import action
-from autograder.testing import Cluster, Requirement, cases, within
+from autograder.testing import Cluster, Message, Requirement, cases, within
 
 _MESSAGES = (0, 1, 2, 2, 3, 3, 4, 5, ALL, ALL, ALL, ALL)  # delivered in one step of a walk
 _LOST_RACES = 35
-_SHORT_HOLDS = (0.003, 0.012, 0.06)  # seconds
+_LONG_PAUSE = 25.0  # seconds; more than twice the usual duration of a lease
+_SHORT_HOLDS = (0.0, 0.003, 0.012, 0.06)  # seconds; with 0, every poll finds a new hold
 _SAMPLE = 0.04  # seconds of polling that show whether a whole second is worth measuring
 
 
@@ -188,16 +191,20 @@ class _Cancellation(NamedTuple):
 _CHOICES = (range(7), (0, 2, 4, None), ("release", "acquire"), (0, 2, 3), (False, True))
 
 
-async def sweep_cancellations(cluster: Cluster, new_walk: NewWalk) -> None:
+async def sweep_cancellations(
+    cluster: Cluster, new_walk: NewWalk, only_maybes: bool = False
+) -> None:
     """Cancel an acquire at each message, with a rival that arrives at any earlier one or afterward.
 
-    The canceled object is then released, or acquired again.
+    The canceled object is then released, or acquired again. `only_maybes` skips the scenarios in
+    which no put raises `Maybe`.
     """
     with script(cluster):  # after a cancellation, a lock that nobody can acquire would pass
         walk = new_walk(0)
         walk.add_name()
         await walk.verify()
     scenarios = [*filter(_Cancellation.is_distinct, starmap(_Cancellation, product(*_CHOICES)))]
+    scenarios = [each for each in scenarios if each.maybe or not only_maybes]
     for number in cluster.rounds(len(scenarios)):
         with script(cluster):
             random = seeds.stream(cluster.seed, "cancel", number)
@@ -217,6 +224,8 @@ async def _cancel(walk: ContenderWalk, random: Random, scenario: _Cancellation) 
         await walk.call(rival, "release")
         await walk.call(rival := third, "acquire")
     await walk.cancel(quitter)
+    if point == arrival == 2:  # the cleanup may run out of patience with the overtaken put
+        await walk.pass_time(PROGRESS_LIMIT + 1)
     await walk.advance(quitter.operation, ALL if quitter.pending else cleanup)
     is_in_use = quitter.pending or third.pending or any(each.holds for each in walk.handles)
     if arrival == 4 and not is_in_use:
@@ -242,6 +251,8 @@ async def sweep_pauses(cluster: Cluster, new_walk: NewWalk) -> None:
             async with point.paused(slow.session.member.id, call, PROGRESS_LIMIT):
                 walk.stepper.stepping = True
                 if point.message:
+                    if not walk.writes:  # the call loses a race that it entered long before
+                        await walk.pass_time(_LONG_PAUSE)
                     await walk.outwait(rival)
                 if rival.holds and rival_leaves:
                     walk.begin(rival, "release")
@@ -287,14 +298,25 @@ async def sweep_turnover(cluster: Cluster, new_walk: NewWalk) -> None:
 async def _watch_turnover(walk: ContenderWalk, hold: float) -> None:
     holder, waiter, _ = walk.add_name()
     cluster, process = walk.cluster, waiter.session.member.id
+    reads, types = Counter[str](), Counter[str]()
+
+    def is_poll(message: Message) -> bool:
+        # A waiter may retry lost puts or follow a chain of keys without sleeping.
+        if message.src != process:
+            return False
+        key = repr(json.loads(bytes(message.line))["body"].get("key"))
+        reads[key] += 1
+        types[message.type] += 1
+        return message.type == "get" and reads[key] > 1 and types["put"] <= 2
 
     async def take_turns(seconds: float) -> None:
         end, steps = cluster.now + seconds, len(cluster.trace.script)
         while holder.holds and cluster.now < end:
-            requests = cluster.network.hold(lambda message: message.src == process)
+            requests = cluster.network.hold(is_poll)
             await asyncio.sleep(HOP / 2)  # for a request that is already in flight
+            await walk.stepper.until(lambda: requests.messages, end - cluster.now)  # noqa: B023
             for method in ("release", "acquire"):
-                if not holder.pending:  # a lock may serve the waiter first
+                if requests.messages and not holder.pending:  # a lock may serve the waiter first
                     await asyncio.wait([walk.begin(holder, method)], timeout=_SAMPLE)
             requests.stop()
             requests.release()
@@ -305,7 +327,7 @@ async def _watch_turnover(walk: ContenderWalk, hold: float) -> None:
     await walk.must_acquire(holder)
     await walk.stepper.flow()
     walk.begin(waiter, "acquire")
-    walk.log(f"{holder.label} releases and reacquires after every {hold * 1000:g} ms")
+    walk.log(f"{holder.label} releases and reacquires between polls, after at least {hold:g} s")
     await take_turns(2 * _SAMPLE)  # so that the waiter can adapt
     await walk.check_rate(take_turns, max(_SAMPLE, 2 * hold))
     walk.stepper.stepping = True
@@ -313,14 +335,18 @@ async def _watch_turnover(walk: ContenderWalk, hold: float) -> None:
 
 
 async def lose_races(cluster: Cluster, new_walk: NewWalk) -> None:
-    """Let a rival take a whole turn just before each put of one acquire arrives, dozens of times."""
+    """Let a rival take a whole turn just before each put of one acquire arrives, dozens of times.
+
+    The rival keeps the lock after the last race.
+    """
     outcomes = {"rejected puts raise PreconditionFailed": False, "all puts raise Maybe": True}
     for maybe in cases(cluster, outcomes):
         with script(cluster):
             walk = new_walk(0)
             walk.maybe = maybe
-            await _lose_races(walk)
-            await walk.verify()
+            if walk.maybes or not maybe:
+                await _lose_races(walk)
+                await walk.verify()
 
 
 async def _lose_races(walk: ContenderWalk) -> None:
@@ -340,8 +366,12 @@ async def _lose_races(walk: ContenderWalk) -> None:
 
     walk.begin(loser, "acquire")
     what = f"{loser.label} tries to acquire the {walk.kind} {loser.name!r}, which no client holds"
-    for _ in range(_LOST_RACES):
+    for remaining in reversed(range(_LOST_RACES)):
         await within(PROGRESS_LIMIT + REPLIES * delay, reach_put(), what)
+        if not remaining:
+            await walk.call(rival, "acquire")
+            await walk.advance(loser.operation)
+            return
         began, steps = walk.cluster.now, len(walk.cluster.trace.script)
         if not (loser.pending and await walk.visit(rival)):
             return
