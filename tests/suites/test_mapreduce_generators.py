@@ -70,7 +70,7 @@ MAP_TASK_MEANS_WAIT = [
         WORKER,
         "case MapTask():",
         """case MapTask(n_reduce=0):
-                (self._folder / f".log-{self._name}").write_text("idle")
+                self._commit(f"log-{self._name}", [b"idle"])
                 await asyncio.sleep(POLL)
             case MapTask():""",
     ),

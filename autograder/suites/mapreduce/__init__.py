@@ -4,8 +4,8 @@ Start with `job.py`: every test creates a `Job`, starts its nodes, injects fault
 output. The applications in `apps/` run inside the student's workers.
 
 Several tests follow their scripted job with generated ones. `generated.py` varies the data, `sweeps.py`
-the moment of a single fault, `takeovers.py` the history of a reassigned task, and `walks.py` whole
-sequences of faults. Every job ends with `Job.close`.
+the moment of a fault and the history of a task, and `walks.py` whole sequences of faults. Every job
+ends with `Job.close`.
 """
 
 MODULES = (

@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from random import Random
 from typing import NamedTuple
 
 from autograder.checkers.labels import counted
 from autograder.cluster import seeds
 from autograder.suites.mapreduce.apps.pairs import Traced
-from autograder.suites.mapreduce.inputs import WORDS, Pair, tricky_pairs
+from autograder.suites.mapreduce.inputs import WORDS, Pair, group_pairs, tricky_pairs
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.workers import APPS, make_app
 from autograder.suites.support.scripts import log_step, script
@@ -29,6 +29,7 @@ class Shape(NamedTuple):
     n_reduce: int
     workers: int = 1
     folder: str = "job"
+    faults: Callable[[Job], Awaitable[None]] | None = None  # called once the job has started
 
 
 def plain(number: int, keys: int) -> Callable[[Random], Inputs]:
@@ -67,11 +68,16 @@ def lookalikes(random: Random) -> Inputs:
     ]
 
 
-def bulky(random: Random) -> Inputs:
-    """Generate an input of over 1 MiB between two small ones, with a frequent key and many rare ones."""
-    first, middle, last = plain(3, 3)(random)
+def large(random: Random) -> Inputs:
+    """Generate an input of over 3 MB, with a frequent key and many rare ones."""
     keys = ("k0" if n % 2 else f"k{n // 2 % 5000}" for n in range(12_000))
-    return [first, (middle[0], [(key, random.randbytes(45).hex()) for key in keys]), last]
+    return [("large", [(key, random.randbytes(125).hex()) for key in keys])]
+
+
+def bulky(random: Random) -> Inputs:
+    """Generate a large input between two small ones."""
+    first, last = plain(2, 3)(random)
+    return [first, *large(random), last]
 
 
 def oversized(random: Random) -> Inputs:
@@ -101,9 +107,7 @@ def oddly_named(random: Random) -> Inputs:
 
 def sequential_output(app: Traced, emitted: list[list[Pair]]) -> dict[str, str]:
     """Reduce the pairs of each input as `sequential.py` does, which a suite may not import."""
-    groups: dict[str, list[str]] = {}
-    for key, value in (pair for pairs in emitted for pair in pairs):
-        groups.setdefault(key, []).append(value)
+    groups = group_pairs(pair for pairs in emitted for pair in pairs)
     return {key: app.reduce(key, groups[key]) for key in sorted(groups)}
 
 
@@ -125,9 +129,7 @@ async def run_generated_jobs(
     """
     for shape in cases(cluster, shapes):
         with script(cluster):
-            job = await _run_job(cluster, shape, {"sort": not ordered, "named": named})
-            check(job)
-            await job.close()
+            check(await _run_job(cluster, shape, {"sort": not ordered, "named": named}))
 
 
 async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) -> Job:
@@ -147,7 +149,11 @@ async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) ->
     )
     limit = 60 + PER_TASK * (len(inputs) + job.n_reduce)
     cluster.allow(cluster.now + 2 * limit)
+    job.expected = sequential_output(app, job.pairs)
     await job.start(shape.workers)
-    await job.finish(sequential_output(app, job.pairs), within=limit)
+    if shape.faults:
+        await shape.faults(job)
+    await job.done(limit)
+    await job.close()
     job.invariants.check_files()
     return job

@@ -92,12 +92,17 @@ def to_json(pairs: Iterable[Pair]) -> str:
     return json.dumps(list(pairs), ensure_ascii=False)
 
 
-def expected_pairs_output(pairs: Iterable[Pair]) -> dict[str, str]:
-    """Return the expected output of the `Pairs` application."""
+def group_pairs(pairs: Iterable[Pair]) -> dict[str, list[str]]:
+    """Return the values of each key, in order."""
     values: dict[str, list[str]] = {}
     for key, value in pairs:
         values.setdefault(key, []).append(value)
-    return {key: "|".join(found) for key, found in values.items()}
+    return values
+
+
+def expected_pairs_output(pairs: Iterable[Pair]) -> dict[str, str]:
+    """Return the expected output of the `Pairs` application."""
+    return {key: "|".join(values) for key, values in group_pairs(pairs).items()}
 
 
 def record_lines(random: Random) -> str:

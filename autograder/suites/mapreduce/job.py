@@ -71,10 +71,10 @@ class Job(Workers):
         cluster.trace.faults_since = cluster.engine.now  # earlier faults hit another job
         self.watch = OutputWatcher(cluster, self.folder, n_reduce)
         self.done_at = math.inf  # when all output files were first seen
-        self._expected: Mapping[str, str] | None = None  # None stands for the word counts
+        self.expected: Mapping[str, str] | None = None  # None stands for the word counts
         self._snapshots = Snapshots(self.folder, n_reduce)
         self.invariants = Invariants(self, self.is_complete)
-        self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete)
+        self._livelocks = LivelockWatcher(self, n_reduce, self.is_complete, self.evidence)
         self.folder.mkdir(exist_ok=True)
         for name, content in files.items():
             path = self.folder / name
@@ -122,7 +122,7 @@ class Job(Workers):
             await self.wait_until(self.is_settled, _SETTLING_TIME)
         try:
             if self.done_at < math.inf:
-                self.check(self._expected)
+                self.check(self.expected)
             # Students make their files atomic in the step that introduces crashes.
             if any(event.kind in ("crash", "pause") for event in self.evidence().events):
                 self.invariants.check_files()
@@ -267,13 +267,11 @@ class Job(Workers):
         return len(missing) < self.n_reduce
 
     def _expected_output(self) -> Mapping[str, str]:
-        if self._expected is not None:
-            return self._expected
-        return count_words(self.files)
+        return count_words(self.files) if self.expected is None else self.expected
 
     async def finish(self, expected: Mapping[str, str] | None = None, within: float = 60.0) -> None:
         """Wait for the job to complete, and check its output as `check` does."""
-        self._expected = expected
+        self.expected = expected
         await self.done(within)
         await self.wait_until(lambda: not self.coordinator.running or self.is_idling(), END_LIMIT)
         self.check(expected)
@@ -302,7 +300,7 @@ class Job(Workers):
 
     def check(self, expected: Mapping[str, str] | None = None) -> None:
         """Raise `AssertionError` unless the output matches `expected`, by default the word counts."""
-        self._expected = expected
+        self.expected = expected
         if not self.is_complete():
             check_outputs_exist(self.folder, self.n_reduce)
         check_contents(self.folder, self.n_reduce, self._expected_output())
@@ -339,7 +337,7 @@ class Job(Workers):
     async def wait_for_coordinator_exit(self) -> None:
         """Wait for the coordinator of a completed job to exit."""
         left = max(0.0, self.done_at + END_LIMIT - self.cluster.now)
-        if not await self.poll_until(lambda: not self.coordinator.running, left):
+        if not await self.wait_until(lambda: not self.coordinator.running, left + _POLL_INTERVAL):
             raise req.COORDINATOR_EXITS.broken(
                 f"the coordinator was still running {END_LIMIT:g} s after the last output file appeared "
                 f"at {self.done_at:.1f} s; expected it to exit by then",
@@ -349,7 +347,7 @@ class Job(Workers):
     async def wait_for_worker_exits(self, since: float) -> None:
         """Wait for all workers to exit, given that they cannot reach the coordinator from `since` on."""
         left = max(0.0, since + GIVE_UP_LIMIT - self.cluster.now)
-        if not await self.poll_until(lambda: not self.running(), left):
+        if not await self.wait_until(lambda: not self.running(), left + _POLL_INTERVAL):
             names = [member.id for member in self.running()]
             ended = (self.coordinator.ended_at or 0) / 1e6
             raise req.WORKER_EXITS.broken(

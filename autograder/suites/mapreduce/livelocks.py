@@ -2,7 +2,8 @@
 
 A round trip takes under a millisecond, so such a job would run for about 100,000 rounds before its
 deadline. The provided messages only raise the suspicion, because students may give them another meaning.
-A failure also needs evidence from the files or from the calls of `map` and `reduce`.
+A failure also needs evidence from the files or from the calls of `map` and `reduce`. A job with any
+other message, or with an assignment that is not one of its tasks, never fails here.
 """
 
 from __future__ import annotations
@@ -13,11 +14,12 @@ from collections.abc import Callable
 from glob import glob
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.diagnosis.evidence import file_changes
+from autograder.suites.mapreduce.diagnosis.evidence import Evidence, file_changes
 from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, fields_of, read_step
+from autograder.suites.mapreduce.diagnosis.scheduling import invalid_task
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.workers import Workers
-from autograder.testing import Event, Member, Message
+from autograder.testing import Event, Member, Message, Violation
 
 _REPEATS = 20  # that make a livelock
 # Times in seconds.
@@ -31,10 +33,16 @@ _STALL = 22.0  # rule 5 allows 15, but a timeout that is merely long should fail
 class LivelockWatcher:
     """A trace watcher for one job, which fails a run that repeats a task or withholds all tasks."""
 
-    def __init__(self, job: Workers, n_reduce: int, is_complete: Callable[[], bool]) -> None:
+    def __init__(
+        self,
+        job: Workers,
+        n_reduce: int,
+        is_complete: Callable[[], bool],
+        evidence: Callable[[], Evidence],
+    ) -> None:
         self.undismissed: set[str] = set()  # workers that get Wait after the last report
         self._unreported = set(range(n_reduce))
-        self._job, self._is_complete = job, is_complete
+        self._job, self._is_complete, self._evidence = job, is_complete, evidence
         self._polls: dict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_REPEATS))
         self._runs = Counter[tuple[str, str, int]]()  # by worker, assignment and number of files
         self._lost_at: dict[str, float] = {}  # the latest loss of a message from or to each node
@@ -90,12 +98,13 @@ class LivelockWatcher:
         if worker.id not in self._has_worked or (step := read_step(event)) is None:
             return
         self._has_worked.remove(worker.id)
-        files = len(glob("mr-*", root_dir=self._job.folder))
+        is_repeat = (worker.id, str(step.fields), 0) in self._runs  # listing the files is slow
+        files = len(glob("mr-*", root_dir=self._job.folder)) if is_repeat else 0
         self._runs[run := (worker.id, str(step.fields), files)] += 1
-        if self._runs[run] > _REPEATS:
+        if self._runs[run] == _REPEATS:
             sentence = f"{worker.id} ran {step.task} {_REPEATS} times, and received it again"
             involved = worker.id, self._job.coordinator.id
-            self._job.cluster.engine.fail(req.RUNS_ONCE.broken(sentence, involved=involved))
+            self._fail(req.RUNS_ONCE.broken(sentence, involved=involved))
 
     def _check_stall(self, worker: Member) -> None:
         job, now = self._job, self._job.cluster.now
@@ -114,7 +123,11 @@ class LivelockWatcher:
                 f"{worker.id} received only Wait from {since:.1f} s to {now:.1f} s, "
                 "although the job was incomplete and no task was running"
             )
-            job.cluster.engine.fail(req.PROGRESSES.broken(sentence, involved=(job.coordinator.id,)))
+            self._fail(req.PROGRESSES.broken(sentence, involved=(job.coordinator.id,)))
+
+    def _fail(self, violation: Violation) -> None:
+        if (run := self._evidence()).steps and not any(invalid_task(run)):
+            self._job.cluster.engine.fail(violation)
 
 
 def _is_poll(message: Message) -> bool:

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable, Mapping
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
 
 from autograder.checkers.labels import counted
-from autograder.suites.mapreduce.diagnosis.protocol import REPORTS, describe, fields_of
+from autograder.suites.mapreduce.diagnosis.protocol import describe, fields_of
 from autograder.suites.mapreduce.job import END_LIMIT, GIVE_UP_LIMIT, Job
 from autograder.suites.support.final_checks import heal
-from autograder.suites.support.scripts import log_step
+from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, Member, Message
 
 ANIMALS = ("ant", "bee", "cat", "cod", "dog", "eel", "elk", "fox", "hen", "owl", "ram", "yak")
 # Times in seconds.
 OVERDUE = 10.5  # a replacement that joined earlier would only poll
 HANDOVER = 5.0  # for an idle worker to receive an overdue task
+PER_TASK = 15.0  # for a task to reach a worker
+WAIT_LIMIT = 60.0  # for a node to reach a point
 _JOB_TIME = 3600.0  # more than all of a job's waits together
 _EXIT_GRACE = 4 * END_LIMIT  # an exit that is merely late costs points only in `test_end.py`
 
@@ -37,9 +41,19 @@ async def start_small_job(cluster: Cluster, n_map: int, n_reduce: int) -> Job:
     return await start_job(cluster, files, n_reduce)
 
 
-def virtual_rounds(cluster: Cluster, number: int) -> Iterable[int]:
-    """Return rounds that are skipped in real time, where they would take minutes."""
-    return cluster.rounds(number if cluster.engine.virtual else 0)
+def scenarios(cluster: Cluster, values: Sequence[Any] = (None,)) -> Iterator[Any]:
+    """Yield each value with a script of its own, except in real time, where that would take minutes."""
+    for index in cluster.rounds(len(values) if cluster.engine.virtual else 0):
+        with script(cluster):
+            yield values[index]
+
+
+async def kill(job: Job, *workers: Member) -> None:
+    """Kill workers that are still running, and add those steps to the script."""
+    for worker in (each for each in workers if each.running):
+        during = "".join(f", during {c.task}" for c in job.calls_on(worker) if c.end == math.inf)
+        log_step(job.cluster, f"{worker.id} is killed at {job.cluster.now:.1f} s{during}")
+        await job.cluster.crash(worker)
 
 
 async def join(job: Job, note: str = "", /, **naps: float) -> Member:
@@ -54,11 +68,6 @@ def old_requests(job: Job) -> list[Message]:
     return list(
         {(m.src, m.type, str(fields_of(m))): m for m in sent if m.in_reply_to is None}.values()
     )
-
-
-def old_reports(job: Job) -> list[Message]:
-    """Return a job's reports if it uses the provided messages, whose reports never request a task."""
-    return [m for m in old_requests(job) if m.type in REPORTS] if job.evidence().steps else []
 
 
 async def duplicate(job: Job, messages: list[Message]) -> None:
@@ -82,6 +91,12 @@ async def recover(job: Job, within: float = 60.0) -> None:
             break
     job.invariants.check_nobody_left()
     job.check_done(within)
+
+
+async def finish(job: Job, within: float = 60.0) -> None:
+    """Recover a job, and check its files."""
+    await recover(job, within)
+    await job.close()
 
 
 async def shut_down(job: Job, busy: float) -> None:

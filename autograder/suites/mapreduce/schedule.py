@@ -14,6 +14,7 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import Call
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import read_output
+from autograder.testing import Member
 
 # Times in seconds.
 _TIMEOUT = 10.0
@@ -47,6 +48,24 @@ def check_schedule(job: Job) -> None:
                     + ("had not begun" if is_new else f"had been overdue since {since:.1f} s"),
                     involved=(job.coordinator.id, worker),
                 )
+
+
+def check_is_offered_work(job: Job, idle: Member) -> None:
+    """Raise `AssertionError` if it is too late to send the only running task to an idle worker.
+
+    A worker that has received no message since that task began may still be waiting for a lost one.
+    """
+    call, now = job.runs()[-1], job.cluster.now
+    if now < call.begin + _TIMEOUT + _HANDOVER + _MARGIN / 2 or job.calls_on(idle):
+        return
+    received = [time for time, _ in job.evidence().messages(idle.id, "deliver")]
+    is_unfinished = all(each.end == math.inf for each in job.runs())
+    if idle.running and is_unfinished and received and received[-1] > call.begin:
+        raise req.REASSIGNS.broken(
+            f"{idle.id} was idle from {received[-1]:.1f} s to {now:.1f} s, "
+            f"although {call.task} had been overdue since {call.begin + _TIMEOUT:.1f} s",
+            involved=(job.coordinator.id, idle.id),
+        )
 
 
 def _calls_by_task(job: Job) -> dict[str, list[Call]]:

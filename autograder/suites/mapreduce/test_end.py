@@ -5,15 +5,15 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce import sweeps, takeovers
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.invariants import check_exit_is_obeyed
 from autograder.suites.mapreduce.job import END_LIMIT, Job
-from autograder.suites.mapreduce.recovery import join, start_job, virtual_rounds
+from autograder.suites.mapreduce.recovery import join, kill, scenarios, start_job
 from autograder.suites.mapreduce.walks import ShutdownWalk
 from autograder.suites.support.final_checks import heal
 from autograder.suites.support.marks import needs_crash_points
-from autograder.suites.support.scripts import log_step, script
+from autograder.suites.support.scripts import log_step
 from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, points
 
@@ -72,23 +72,17 @@ async def test_everybody_ends(cluster: Cluster) -> None:
         await job.add_worker()
         await asyncio.sleep(JOIN_INTERVAL)
     await job.wait_for_all_exits()
-    for _ in virtual_rounds(cluster, 1):
-        with script(cluster):
-            await _notify_last_worker(cluster)
-
-
-async def _notify_last_worker(cluster: Cluster) -> None:
-    """Check that a notified worker exits, even while its coordinator waits for another worker."""
-    job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
-    worker = await join(job, "; its reduce takes 1 s", reduce=1)
-    await job.begun("reduce")
-    idle = await join(job)
-    await asyncio.sleep(0.3)
-    log_step(cluster, f"{idle.id} is killed")
-    await cluster.crash(idle)
-    await job.done()
-    await job.wait_until(job.is_settled, END_LIMIT)
-    check_exit_is_obeyed(job.evidence(), worker)
+    for _ in scenarios(cluster):
+        # A notified worker must exit even while its coordinator waits for another worker.
+        job = await start_job(cluster, {"book": "whale"}, n_reduce=1)
+        worker = await join(job, "; its reduce takes 1 s", reduce=1)
+        await job.begun("reduce")
+        idle = await join(job)
+        await asyncio.sleep(0.3)
+        await kill(job, idle)
+        await job.done()
+        await job.wait_until(job.is_settled, END_LIMIT)
+        check_exit_is_obeyed(job.evidence(), worker)
 
 
 @points(2)
@@ -108,10 +102,9 @@ async def test_everybody_ends_when_some_were_absent(cluster: Cluster) -> None:
     await cluster.resume(paused)
     await job.wait_for_worker_exits(since=max(cluster.now, 26))
     await sweeps.pause_worker_until_the_end(cluster)
-    await takeovers.race_with_backup(cluster)
-    for _ in virtual_rounds(cluster, 1):
-        with script(cluster):
-            await _outlast_stragglers(cluster)
+    await sweeps.race_with_backup(cluster)
+    for _ in scenarios(cluster):
+        await _outlast_stragglers(cluster)
 
 
 async def _outlast_stragglers(cluster: Cluster) -> None:
@@ -130,10 +123,9 @@ async def _outlast_stragglers(cluster: Cluster) -> None:
             await asyncio.sleep(8.5)
             await join(job, note, reduce=_LONG_TIME)
             await job.begun("reduce", number)
-    if idle.running:
-        log_step(cluster, f"{idle.id} is killed")
-        await cluster.crash(idle)
-    await job.done(within=_LONG_TIME)
+    await kill(job, idle)
+    await job.wait_until(lambda: job.workers[0] not in job.busy_workers(), _LONG_TIME)
+    await job.done()
     job.invariants.check_nobody_left()
     await job.wait_for_coordinator_exit()
     await cluster.crash(*job.workers)

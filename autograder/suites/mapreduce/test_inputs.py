@@ -26,9 +26,7 @@ KEY_REPEATS = 10_000  # occurrences of one key in one input
 MEMORY_LIMIT = 40 << 20  # bytes by which a worker's memory may grow
 
 _CONTENTS = {
-    "one input and one reduce task": Shape(generated.plain(1, 9), 1),
     "similar keys in one reduce task": Shape(generated.lookalikes, 1),
-    "12 inputs and 12 reduce tasks": Shape(generated.plain(12, 40), 12, workers=2),
     "a value of a million characters": Shape(generated.oversized, 1),
 }
 _PARTITIONS = {"103 reduce tasks": Shape(generated.plain(1, 400), 103)}
@@ -38,7 +36,10 @@ _ORDERS = {
     ),
     "an input with 12,000 pairs": Shape(generated.uniform(generated.bulky), 1),
 }
-_EMITTED = {"an input with several values per key": Shape(generated.plain(1, 40), 1)}
+_EMITTED = {
+    "an input with several values per key": Shape(generated.plain(1, 40), 1),
+    "an input with 12,000 pairs": Shape(generated.large, 1),
+}
 _REPEATED = {"`files` lists an input three times": Shape(generated.repeated, 2)}
 _NAMES = {"unusual names": Shape(generated.oddly_named, 2, folder="my [mr-job] v1.")}
 

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.mapreduce import sweeps, takeovers
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.faults import CHANGING, RENAMING, WRITING, tear_outputs
+from autograder.suites.mapreduce.generated import Shape, large, run_generated_jobs
 from autograder.suites.mapreduce.inputs import expected_pairs_output, texts, to_json
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.recovery import OVERDUE, join, recover
 from autograder.suites.mapreduce.workers import make_app
 from autograder.suites.support.marks import needs_crash_points
+from autograder.suites.support.scripts import log_step
 from autograder.testing import DIE, Cluster, cases, enforces, optional, points, tear
 
 
@@ -81,14 +84,25 @@ async def test_killed_before_renaming(cluster: Cluster) -> None:
     job = Job(cluster, texts(cluster, 2), n_reduce=2)
     await job.start(1, map=0.2)
     await job.kill(job.workers[0], RENAMING, nth=2)
-    worker = await job.add_replacement(reduce=0.2)
-    await job.begun("reduce")
-    await job.kill(worker, RENAMING)
-    await job.add_worker()  # receives the other reduce task first
+    await job.add_replacement()
     await job.finish()
     for fault in (DIE, sweeps.TORN_AFTER_A_LINE):
         await sweeps.interrupt_file_operations(cluster, fault)
-    await takeovers.rerun_after_later_tasks(cluster)
+    await sweeps.rerun_after_later_tasks(cluster)
+    if cluster.engine.virtual:
+        shape = Shape(large, 1, faults=_interrupt_each_phase)
+        await run_generated_jobs(cluster, {"an input with 12,000 pairs": shape})
+
+
+async def _interrupt_each_phase(job: Job) -> None:
+    """Interrupt large tasks just before they commit, when their workers may have spilled to files."""
+    log_step(job.cluster, f"{job.workers[0].id} is killed before its first rename")
+    await job.kill(job.workers[0], RENAMING)
+    await asyncio.sleep(OVERDUE)
+    if job.missing():
+        await job.kill(await join(job, ", and is killed before its second rename"), RENAMING, 2)
+        await asyncio.sleep(OVERDUE)
+    await recover(job)
 
 
 @points(2)

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
-from autograder.suites.mapreduce import sweeps, takeovers
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.support.marks import needs_crash_points
@@ -67,7 +67,7 @@ async def test_long_silence(cluster: Cluster) -> None:
         await asyncio.sleep(OUTAGE)
     await job.finish()
     await sweeps.pause_coordinator(cluster)
-    await takeovers.isolate_at_messages(cluster)
+    await sweeps.isolate_at_messages(cluster)
 
 
 @points(2)
@@ -84,16 +84,6 @@ async def test_duplicated_messages(cluster: Cluster) -> None:
     await job.start(3, map=1, reduce=0.1)
     await job.finish(within=JOB_LIMIT)
     twice.remove()
-    job = Job(cluster, texts(cluster, 2), n_reduce=2, folder="late")
-    with cluster.network.rule(
-        lambda message, random: (0.0, 3.0), what="every message is duplicated 3 s later"
-    ):
-        await job.start(1, reduce=6)
-        await job.begun("reduce")
-        await asyncio.sleep(4)
-    await cluster.crash(job.workers[0])  # before its reduce task finishes
-    await job.add_replacement()
-    await job.finish()
     await sweeps.duplicate_during_tasks(cluster)
 
 

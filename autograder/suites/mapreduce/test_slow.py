@@ -6,12 +6,13 @@ import asyncio
 from itertools import count
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce import sweeps, takeovers
+from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
 from autograder.suites.mapreduce.output import join_names
+from autograder.suites.mapreduce.schedule import check_is_offered_work
 from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
 from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import GO, Cluster, First, enforces, points
@@ -33,8 +34,10 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     while cluster.now < SLOW_MAP - REASSIGN_LIMIT:  # each reassignment goes to a new worker
         await asyncio.sleep(BEFORE_TIMEOUT)
         async with job.cut_off(idle):
+            check_is_offered_work(job, idle)
             await job.begun_on(await job.add_worker(map=SLOW_MAP))
     await job.finish(within=SLOW_MAP + 5)
+    job.invariants.check_nobody_left()
     await cluster.crash(*job.workers)
     job = Job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard")
     await job.start(0)
@@ -61,27 +64,8 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
         await cluster.crash(job.worker(lost.node))
         await job.begun_again(lost, within=REASSIGN_LIMIT)
     await job.finish()
-    job = Job(cluster, texts(cluster, 1), folder="again")
-    await job.start(1, map=2.5)
-    lost = await job.begun("map")
-    for _ in range(3):
-        await cluster.crash(job.worker(lost.node))
-        await job.add_replacement(map=2.5)
-        lost = await job.begun_again(lost, within=REASSIGN_LIMIT - BEFORE_TIMEOUT)
-    await job.finish()
-    job = Job(cluster, texts(cluster, 2), n_reduce=1, folder="two")
-    await job.start(1, map=9)
-    await job.begun("map")
-    await asyncio.sleep(3)
-    second = await job.begun_on(await job.add_worker(map=9))
-    await cluster.crash(*job.workers)
-    await asyncio.sleep(BEFORE_TIMEOUT - 3)
-    for _ in range(2):  # one is still busy with the first task when the second task times out
-        await job.add_worker(map=9)
-    await job.begun_again(second, within=second.begin + REASSIGN_LIMIT - cluster.now)
-    await job.finish()
-    await sweeps.kill_all_reducers(cluster)
-    await takeovers.reassign_after_history(cluster)
+    await sweeps.lose_tasks_repeatedly(cluster)
+    await sweeps.reassign_after_history(cluster)
 
 
 @points(4)
@@ -118,7 +102,7 @@ async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
         await asyncio.sleep(0.002)  # until both requests have arrived
     await job.finish()
     check_no_repeats(job.runs("map"), although="it took only 9.5 s")
-    await takeovers.reassign_after_lost_replies(cluster)
+    await sweeps.reassign_after_lost_replies(cluster)
 
 
 @points(3)
@@ -158,6 +142,7 @@ async def test_paused_worker(cluster: Cluster) -> None:
 async def test_output_is_never_torn(cluster: Cluster) -> None:
     """A file is complete from the moment it exists, even if two workers write it."""
     job = Job(cluster, texts(cluster, 2), n_reduce=2)
+    job.watch.include_intermediates(2)
     async with job.watched():
         await job.start(1, reduce=0.1)
         slow = job.workers[0]
@@ -168,11 +153,6 @@ async def test_output_is_never_torn(cluster: Cluster) -> None:
         await cluster.resume(slow)
         await job.finish()
         await asyncio.sleep(1)
-    job = Job(cluster, texts(cluster, 2), n_reduce=2, folder="maps")
-    job.watch.include_intermediates(2)
-    async with job.watched():
-        await job.start_overlapping("map")
-        await job.finish()
     # Task 1 finishes during one of the tasks 10 to 19, whose file names begin like its own.
     # There are enough keys that tasks 0 and 1 have some, without which their workers would not sleep.
     job = Job(cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes")

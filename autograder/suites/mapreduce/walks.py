@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import math
 from random import Random
 
 from autograder.suites.mapreduce.faults import WRITING, AtFileOperation
 from autograder.suites.mapreduce.inputs import WORDS
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.recovery import (
+    PER_TASK,
     duplicate,
     join,
+    kill,
     old_requests,
     recover,
     shut_down,
@@ -23,7 +24,6 @@ from autograder.testing import First, Member, tear
 
 _KEYS = 4
 _MAX_WORKERS = 3  # at a time
-_PER_TASK = 15.0  # seconds for a task to reach a worker
 
 
 class _JobWalk(Walk):
@@ -44,7 +44,7 @@ class _JobWalk(Walk):
     async def add_worker(self, random: Random) -> None:
         """Start a worker, and give it a moment to begin a task."""
         active = self.job.active_workers()
-        if self.job.missing() and len(active) < _MAX_WORKERS and len(self._busy()) == len(active):
+        if self.job.missing() and len(active) < _MAX_WORKERS and self.job.busy_workers() == active:
             per_map, per_key = random.choices(self.speeds, k=2)
             note = f"; its map takes {per_map:g} s, and its reduce {per_key:g} s per key"
             await join(self.job, note, map=per_map, reduce=per_key)
@@ -56,37 +56,32 @@ class _JobWalk(Walk):
         job, calls = self.job, len(self.job.runs())
         if job.missing() and job.active_workers():
             self.log("the job runs until the next call of map or reduce")
-            await job.wait_until(lambda: len(job.runs()) > calls, max(_PER_TASK, *self.speeds))
+            await job.wait_until(lambda: len(job.runs()) > calls, max(PER_TASK, *self.speeds))
             await asyncio.sleep(random.choice((0.01, 0.01, 2)))
 
     @action(always=True)
     async def kill_busy_worker(self, random: Random) -> None:
         """Kill a worker during a call. If it was the last one, leave the coordinator alone for a while."""
-        if self.job.missing() and (busy := self._busy()):
+        if self.job.missing() and (busy := self.job.busy_workers()):
             await self._kill(random.choice(busy), random)
 
     async def _kill(self, worker: Member, random: Random) -> None:
-        self.log(f"{worker.id} is killed at {self.cluster.now:.1f} s")
-        await self.cluster.crash(worker)
+        await kill(self.job, worker)
         if not self.job.active_workers():
             seconds = random.choice((8, 11, 130))
             self.log(f"no worker runs for {seconds} s")
             await asyncio.sleep(seconds)
             await self.add_worker(random)
 
-    def _busy(self) -> list[Member]:
-        in_calls = {call.node for call in self.job.runs() if call.end == math.inf}
-        return [worker for worker in self.job.active_workers() if worker.id in in_calls]
-
     async def verify(self) -> None:
         job = self.job
         work = (len(job.inputs) + _KEYS) * max(self.speeds)  # if one slow worker does everything
         self.log(f"from {self.cluster.now:.1f} s on, the job runs without new faults")
-        await recover(job, 60 + work + _PER_TASK * (len(job.inputs) + job.n_reduce))
+        await recover(job, 60 + work + PER_TASK * (len(job.inputs) + job.n_reduce))
         if self.requires_exits:
             await shut_down(job, busy=work)
         else:
-            await job.wait_until(lambda: not self._busy(), work)
+            await job.wait_until(lambda: not self.job.busy_workers(), work)
         await job.close()
 
 

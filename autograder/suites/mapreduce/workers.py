@@ -71,10 +71,17 @@ class Workers:
         """Return the workers that are running and not paused."""
         return [worker for worker in self.workers if worker.running and not worker.paused]
 
-    async def wait_until(self, condition: Callable[[], bool], within: float) -> None:
-        """Wait for a condition on calls and exits, or for the time limit, whichever comes first."""
+    def busy_workers(self) -> list[Member]:
+        """Return the active workers that are in a call of `map` or `reduce`."""
+        return [
+            w for w in self.active_workers() if any(c.end == math.inf for c in self.calls_on(w))
+        ]
+
+    async def wait_until(self, condition: Callable[[], bool], within: float) -> bool:
+        """Return whether a condition on calls and exits becomes true within the time limit."""
         with suppress(AssertionError):
             await self.cluster.until(condition, within)
+        return condition()
 
     async def add_replacement(self, **naps: float) -> Member:
         """Start a worker in nine seconds, just before a crashed worker's task can be reassigned."""
@@ -101,6 +108,10 @@ class Workers:
         matches = call_log.read_calls(self.workers, self.nonce)
         return [run for run in matches if kind in (None, run.kind)]
 
+    def calls_on(self, worker: Member, kind: str | None = None) -> list[Call]:
+        """Return one worker's calls so far."""
+        return [c for c in call_log.read_calls([worker], self.nonce) if kind in (None, c.kind)]
+
     def memory(self, worker: Member) -> int:
         """Return the growth of a worker's peak memory in bytes, as printed by `apps/records.py`."""
         matches = (re.fullmatch(rf"@{self.nonce} peak (\d+)", line) for line in worker.printed())
@@ -113,8 +124,7 @@ class Workers:
 
     def idle(self) -> Member:
         """Return the worker with the fewest calls, which is idle if there are more workers than tasks."""
-        nodes = [run.node for run in self.runs()]
-        return min(self.workers, key=lambda worker: nodes.count(worker.id))
+        return min(self.workers, key=lambda worker: len(self.calls_on(worker)))
 
     async def begun(self, kind: str, nth: int = 1) -> Call:
         """Wait for the nth call of `map` or `reduce` to begin, and return it."""
@@ -124,12 +134,15 @@ class Workers:
 
     async def begun_on(self, worker: Member) -> Call:
         """Wait for a worker's first call of `map` or `reduce`, and return it."""
+        what = f"{worker.id} calls map or reduce"
+        await self._until(lambda: bool(self.calls_on(worker)), what, worker.id)
+        return self.calls_on(worker)[0]
 
-        def own() -> list[Call]:
-            return [run for run in self.runs() if run.node == worker.id]
-
-        await self._until(lambda: bool(own()), f"{worker.id} calls map or reduce", worker.id)
-        return own()[0]
+    async def wait_for_call(
+        self, worker: Member, kind: str | None, nth: int, within: float
+    ) -> bool:
+        """Return whether a worker begins its nth call of a kind within the time limit."""
+        return await self.wait_until(lambda: len(self.calls_on(worker, kind)) >= nth, within)
 
     async def begun_again(self, run: Call, within: float) -> Call:
         """Wait until another worker repeats a call, and return the new call."""
@@ -221,5 +234,4 @@ class Workers:
             await self.cluster.until(condition, 60, what)
 
     def _has_done(self, worker: Member, kind: str) -> bool:
-        done = [run for run in self.runs(kind) if run.node == worker.id and run.end < math.inf]
-        return bool(done)
+        return any(call.end < math.inf for call in self.calls_on(worker, kind))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import suppress
 from itertools import combinations, groupby
 from pathlib import PurePath
@@ -16,7 +16,7 @@ from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
 from autograder.suites.mapreduce.diagnosis.intermediates import read_bytes, read_pairs
 from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, Task
 from autograder.suites.mapreduce.faults import WRITING
-from autograder.suites.mapreduce.inputs import Pair
+from autograder.suites.mapreduce.inputs import group_pairs
 from autograder.suites.mapreduce.output import WrongOutput, read_output
 from autograder.testing import Requirement
 
@@ -74,7 +74,7 @@ def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
         if stored:
             yield _at(run, "reduce", f"{stored}the reduce tasks' output is wrong")
         return
-    wanted = _group(pair for pairs in run.pairs for pair in pairs)
+    wanted = group_pairs(pair for pairs in run.pairs for pair in pairs)
     received = {key: values for _, _, key, values in calls}
     skipped = sorted(wanted.keys() - received.keys())
     omitted = _omitted_tasks(run, received)
@@ -208,13 +208,6 @@ def _sole_workers(run: Evidence) -> dict[Task, str]:
     steps = [step for step in run.steps if step.delivers(*ASSIGNMENTS)]
     counts = Counter(task for task, _ in {(step.task, step.worker) for step in steps})
     return {step.task: step.worker for step in steps if counts[step.task] == 1}
-
-
-def _group(pairs: Iterable[Pair]) -> dict[str, list[str]]:
-    groups: dict[str, list[str]] = {}
-    for key, value in pairs:
-        groups.setdefault(key, []).append(value)
-    return groups
 
 
 def _show(value: object) -> str:
