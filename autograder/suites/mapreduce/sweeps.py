@@ -102,7 +102,7 @@ async def duplicate_during_tasks(cluster: Cluster) -> None:
 
     Nor may it change because the task is the last of its phase, and all others were quick.
     """
-    points = ("map", 11, 11, 1), ("reduce", 1, 2, 2), ("reduce", len(ANIMALS), 1, 11)
+    points = ("reduce", 1, 2, 2), ("map", 11, 11, 1), ("reduce", len(ANIMALS), 1, 11)
     for kind, nth, n_map, n_reduce in scenarios(cluster, points):
         job = await start_small_job(cluster, n_map, n_reduce)
         worker = await join(job, **{f"{kind} #{nth}": WAIT_LIMIT})

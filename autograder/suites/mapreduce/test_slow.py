@@ -35,7 +35,10 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
         await asyncio.sleep(BEFORE_TIMEOUT)
         async with job.cut_off(idle):
             check_is_offered_work(job, idle)
-            await job.begun_on(await job.add_worker(map=SLOW_MAP))
+            worker = await job.add_worker(map=SLOW_MAP)
+            if cluster.now < SLOW_MAP - REASSIGN_LIMIT:  # or else the first report may come sooner
+                await job.begun_on(worker)
+            await job.wait_for_call(worker, "map", 1, SLOW_MAP - cluster.now)
     await job.finish(within=SLOW_MAP + 5)
     job.invariants.check_nobody_left()
     await cluster.crash(*job.workers)
