@@ -96,11 +96,13 @@ class _CrowdedWalk(DuplicateWalk):
 
     async def verify(self) -> None:
         await self.run(self.new("c6", ("put", "large", "-" * 2**20)))
-        crowd = [self.new(f"c{200 + n}", ("append", "large", ".")) for n in range(66)]
-        for sent in crowd:
-            await self.run(sent)
-        for sent in crowd[1:-1]:  # a server would drop its oldest reply or its newest one
-            del self.outcomes[sent]
+        await self.run(self.new("c7", ("append", "large", ".")))
+        self.log("65 other clerks each append '' to that key")  # which spares copies of the value
+        with self.system.lose_replies(65):
+            for n in range(65):
+                request = await self.send(self.new(f"c{200 + n}", ("append", "large", "")))
+                await request.ends_within(0.1)
+        await self.run(self.new("c8", ("append", "large", ".")))
         await super().verify()
 
 
