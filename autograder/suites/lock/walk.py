@@ -103,13 +103,19 @@ async def sweep_canceled_releases(
     Rule 5 forbids that call to free the rival's lock. With `must_free`, the release is also repeated
     at once and must then free the lock, which the handout only implies.
     """
+    finished = set()  # the reply modes with which the release has no further message
     for number in cluster.rounds(12):
+        maybe, point = divmod(number, 6)
+        if maybe in finished:
+            continue
         with script(cluster):
             walk = new_walk(number)
             one, two, _ = walk.add_name()
-            walk.maybe = number >= 6
+            walk.maybe = bool(maybe)
             await walk.must_acquire(one)
-            await walk.call(one, "release", messages=number % 6)
+            await walk.call(one, "release", messages=point)
+            if not one.pending:
+                finished.add(maybe)
             await walk.cancel(one)
             if must_free:
                 await walk.call(one, "release")
