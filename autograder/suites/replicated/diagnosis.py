@@ -174,7 +174,8 @@ def _wrong_result(
     if {error.outcome, *error.allowed} - {DEPOSED} == {MISSING, MISMATCH}:
         return req.RIGHT_REJECTION
     history = [each for each in cluster.history if each.args[0] == exchange.key]
-    if check(history, VersionedStore).verdict is Verdict.FAIL:
+    is_restored = exchange.request.type == "put" and exchange.restored
+    if is_restored or check(history, VersionedStore).verdict is Verdict.FAIL:
         return req.STORE_RESULT
     return req.READS_AT_ENTRY if exchange.request.type == "get" else rsm.OWN_RESULT
 

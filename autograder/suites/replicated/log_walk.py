@@ -195,7 +195,7 @@ class LogWalk(Walk):
         if random.random() < 0.5:
             await self._elect(old, random)
 
-    @action(0.4)
+    @action(0.7)
     async def restart(self, random: Random) -> None:
         """Crash and restart the leader, and elect it."""
         await self._interrupt(random)
