@@ -14,6 +14,7 @@ from typing import Any, NoReturn
 
 import pytest
 
+from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.cluster.runner.interrupts import interrupts_deferred
 from labs.node.hosts.zygote import die_with_parent
 
@@ -27,14 +28,16 @@ class ForkedWorkers:
     def __init__(self, jobs: int) -> None:
         self._jobs = jobs
         self._workers: dict[Connection, tuple[int, int]] = {}  # each worker's number and PID
+        self._queues: dict[int, list[int]] = {}  # the rest of each worker's batch, by its number
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtestloop(self, session: pytest.Session) -> bool | None:
         if session.testsfailed:  # pytest reports the errors of the collection
             return None
-        waiting = iter(range(len(session.items)))
+        batches = _batches(session.items)
+        waiting = iter(batches)
         try:
-            for number in range(min(self._jobs, len(session.items))):
+            for number in range(min(self._jobs, len(batches))):
                 self._assign(self._fork(session, number), waiting)
             while self._workers:
                 ready = wait(list(self._workers))
@@ -56,15 +59,19 @@ class ForkedWorkers:
         theirs.close()
         return link
 
-    def _assign(self, link: Connection, waiting: Iterator[int]) -> None:
+    def _assign(self, link: Connection, waiting: Iterator[list[int]]) -> None:
         """Give a worker the next test, or stop it if none is left."""
-        if (index := next(waiting, None)) is None:
+        number, _ = self._workers[link]
+        queue = self._queues[number] = self._queues.get(number) or next(waiting, [])
+        if not queue:
             self._reap(link)
         else:
             with suppress(ConnectionError):  # `_receive` replaces a dead worker
-                link.send(index)
+                link.send(queue.pop(0))
 
-    def _receive(self, session: pytest.Session, link: Connection, waiting: Iterator[int]) -> None:
+    def _receive(
+        self, session: pytest.Session, link: Connection, waiting: Iterator[list[int]]
+    ) -> None:
         config = session.config
         try:
             reports = link.recv()
@@ -82,6 +89,14 @@ class ForkedWorkers:
             link.close()
             os.waitpid(pid, 0)
         return number
+
+
+def _batches(items: list[pytest.Item]) -> list[list[int]]:
+    """Group the tests' indexes, so that one worker gets a test and the test that can reuse its runs."""
+    batches: dict[str, list[int]] = {}
+    for index, item in enumerate(items):
+        batches.setdefault(item.nodeid.removesuffix(WITHOUT_FALLBACK), []).append(index)
+    return [*batches.values()]
 
 
 class _Forwarder:

@@ -54,6 +54,14 @@ async def test_passes(cluster):
 async def test_fails(cluster):
     assert False, f"drew {cluster.random.random()}"
 
+@points(1)
+async def test_pid(cluster):
+    assert False, os.getpid()
+
+@points(1)
+async def test_pid_without_fallback(cluster):
+    assert False, os.getpid()
+
 async def hang(cluster):
     await cluster.start("kv/server.py:KVServer")
     Path(__file__).with_name(f"{os.getpid()}.hangs").touch()
@@ -166,3 +174,9 @@ def test_a_notebook_check_with_two_jobs_reports_each_test_once(tmp_path: Path) -
     assert all(isinstance(event, Decided) for event in events)
     decided = [(event.verdict.name, event.verdict.verdict) for event in events]
     assert sorted(decided) == sorted((name, Verdict.PASS) for name in SUITE_TESTS)
+
+
+def test_a_test_without_its_fallback_gets_the_worker_that_can_reuse_runs(tmp_path: Path) -> None:
+    with grader(tmp_path, 2, "test_pid", "test_pid_without_fallback") as process:
+        first, second = (int(test.evidence.split()[0]) for test in result_of(process).labs[0].tests)
+    assert first == second
