@@ -100,13 +100,22 @@ async def test_copies_half_an_hour_late(cluster: Cluster) -> None:
         await one.put("j", "ours")
         await one.put("j", "ours")
     await other.put("j", "other")
-    for _ in range(30):
+    first = await store.send_append("third", 1, "j", "!")
+    for _ in range(30):  # the server's periodic timers run here, but not in the walks' outages
         await other.put("k", "other")
         await asyncio.sleep(HALF_AN_HOUR / 30)
     await asyncio.sleep(1)
     cluster.injected("duplicates of c1's puts have arrived half an hour late")
     await other.must_get("k", "other")
-    await other.must_get("j", "other")
+    cluster.injected("a duplicate of an append arrives half an hour late")
+    again = await store.send_append("third", 1, "j", "!")
+    outcome = "failed or had no reply" if again is None else f"returned {again!r}"
+    requirement = req.ANSWERS_DUPLICATE if None in (first, again) else req.SAME_RESULT
+    requirement.check(
+        again == first,
+        f"a duplicate of a clerk's last append {outcome}; expected {first!r} again",
+    )
+    await other.must_get("j", "other!")
     await walk_server(store, OutageWalk, walks=5)
 
 

@@ -66,7 +66,7 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
 @enforces(6)
 @needs_processes
 async def test_memory_of_large_appends(cluster: Cluster) -> None:
-    """The server keeps no large request, and a large reply only until any next request of its clerk."""
+    """The server keeps no large request, and each large reply exactly until its clerk's next request."""
     store = await start_server(cluster, 2, step=3, program=TIDY)
     one, other = store.clerks
     async with limit_growth(store, at_most=4 * MIB, requirement=req.FREES_REPLIES, emptied="k"):

@@ -12,7 +12,7 @@ from autograder.testing import Cluster, Event
 class LivelockMonitor:
     """A trace watcher that counts the prompt replies to each operation since any operation began.
 
-    The first reply should end the operation, and about `limit` replies end the run.
+    The first reply should end the operation, and about twice `limit` replies end the run.
     """
 
     def __init__(self, cluster: Cluster, limit: int = 25) -> None:
