@@ -91,11 +91,13 @@ async def test_names_are_independent(cluster: Cluster) -> None:
     for name in NAMES:
         await holders.release(two, name)
     earlier = {key for key, _ in store.contents()}
+    await holders.set_duration(LONG_LEASE)  # so that it outlasts the calls on the other names
     await holders.must_acquire(two, NAME)
     await holders.release(two, NAME)
     await holders.must_acquire(one, NAME)
     stored = {key for key, _ in store.contents()}
     waiting = await holders.must_wait(three, NAME, cluster.now + 1)
+    await holders.set_duration(SECONDS)
     for name in (*SIMILAR_NAMES, *sorted(stored - earlier - {NAME})):
         client = one if name == "b" else two  # `one` shares a process with the waiting client
         await holders.must_acquire(client, name)

@@ -171,7 +171,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
 @points(4)
 @enforces(5)
 async def test_release_twice(cluster: Cluster) -> None:
-    """A second `release` has no effect, whatever the other clients do and however late messages are."""
+    """A second `release` never frees another client's lock, even if the first was slow or canceled."""
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3)
     one, two, three = sections.clients

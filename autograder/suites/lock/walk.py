@@ -100,8 +100,8 @@ async def sweep_canceled_releases(
 ) -> None:
     """Cancel a release at each message, and repeat it if a rival can acquire the lock.
 
-    Rule 5 forbids that call to free the rival's lock. With `must_free`, the release is also repeated
-    at once and must then free the lock, which the handout only implies.
+    Rule 5 forbids that call to free the rival's lock. The handout only implies the checks that
+    `must_free` adds: a release that is repeated at once frees the lock, and raises no exception.
     """
     finished = set()  # the reply modes with which the release has no further message
     for number in cluster.rounds(12):
@@ -113,6 +113,8 @@ async def sweep_canceled_releases(
             one, two, _ = walk.add_name()
             walk.maybe = bool(maybe)
             await walk.must_acquire(one)
+            if not must_free:
+                await one.session.invoke("ignore_errors", one.name)
             await walk.call(one, "release", messages=point)
             if not one.pending:
                 finished.add(maybe)
@@ -124,4 +126,11 @@ async def sweep_canceled_releases(
             if two.holds:
                 await walk.call(one, "release")
             walk.handles.remove(one)  # it may still hold the lock, so it must not call acquire
-            await walk.verify()
+            if must_free:
+                await walk.verify()
+            elif two.holds:
+                await walk.finish_leftovers()
+                await walk.challenge(two)
+            for handle in walk.handles:
+                await walk.cancel(handle)
+            await walk.stepper.flow()

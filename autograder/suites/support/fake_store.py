@@ -151,12 +151,12 @@ class FakeStore:
             if len(times) > most * seconds:  # the mean can no longer be met
                 seconds = min(seconds, waited + 1)
                 break
-        mean = len(times) / seconds
-        assert mean <= most, (
+        mean, peak = len(times) / seconds, peak_per_second(times)
+        # Legal bursts can raise the mean if the period ends with a fraction of a second.
+        assert min(mean, peak) <= most, (
             f"the store received {mean:.0f} requests per second while one client waited, "
             f"on average over {seconds:g} s; the limit is {most}"
         )
-        peak = peak_per_second(times)
         assert peak <= BURST_FACTOR * most, (
             f"the store received {peak} requests in one second while one client waited; the limit is {most}"
         )

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Callable
+from contextlib import suppress
 from contextvars import copy_context
 from typing import Any
 
@@ -26,6 +27,7 @@ class Contender:
         self._objects: dict[str, Any] = {}
         self._calls: dict[str, Any] = {}  # the tasks that `cancel` can still cancel
         self._tokens: dict[str, Any] = {}  # the latest result of each object's `acquire`
+        self._ignored: dict[str, list[type[Exception]]] = {}
 
     async def acquire(self, name: str) -> str | None:
         """Call `acquire` as if the process's latest holder had started this task; see `_call`."""
@@ -36,7 +38,13 @@ class Contender:
 
     async def release(self, name: str) -> str | None:
         """Call `release`; see `_call`."""
-        return await self._call(name, self._object(name).release())
+        with suppress(*self._ignored.get(name, ())):
+            return await self._call(name, self._object(name).release())
+        return None
+
+    async def ignore_errors(self, name: str) -> None:
+        """Ignore the exceptions from later calls of the named object's `release`."""
+        self._ignored[name] = [Exception]
 
     async def cancel(self, name: str) -> None:
         """Cancel the pending call on the named object."""
