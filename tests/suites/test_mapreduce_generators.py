@@ -86,6 +86,47 @@ MAP_TASK_MEANS_WAIT = [
     ],
 )
 def test_a_provided_message_may_have_another_meaning(edits, test, tmp_path) -> None:
+    check_passes(edits, test, tmp_path)
+
+
+# With these times, the first report arrives before the last new worker can receive the task.
+SLOW_POLLS = [
+    Edit(WORKER, "POLL = 0.1", "POLL = 3"),
+    Edit(WORKER, "CALL_TIMEOUT = 0.3", "CALL_TIMEOUT = 5"),
+    Edit(WORKER, "TRIES = 50", "TRIES = 6"),
+]
+PINGS_BETWEEN_SLOW_RETRIES = [
+    Edit(WORKER, "POLL = 0.1", "POLL = 1"),
+    Edit(WORKER, "CALL_TIMEOUT = 0.3", "CALL_TIMEOUT = 19"),
+    Edit(WORKER, "TRIES = 50", "TRIES = 3"),
+    Edit(WORKER, "import Exit,", "import Noted, Exit,"),
+    Edit(WORKER, "import CallTimeout,", "import handler, CallTimeout,"),
+    Edit(
+        WORKER,
+        "async def main(",
+        """@handler
+    async def ping(self, message: Noted) -> None:
+        pass
+
+    async def main(""",
+    ),
+    Edit(
+        COORDINATOR,
+        "await self._job_is_over.wait()",
+        """while not self._job_is_over.is_set():
+            await asyncio.sleep(15)
+            for name in self._last_seen:
+                self.send(name.partition("-")[0], Noted())""",
+    ),
+]
+
+
+@pytest.mark.parametrize("edits", [SLOW_POLLS, PINGS_BETWEEN_SLOW_RETRIES], ids=["polls", "pings"])
+def test_a_patient_worker_passes_the_test_of_long_tasks(edits, tmp_path) -> None:
+    check_passes(edits, "tasks_that_take_longer", tmp_path)
+
+
+def check_passes(edits: list[Edit], test: str, tmp_path: Path) -> None:
     mutant = Mutant("mapreduce", "edited", Recipe("", [test], edits))
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     outcome = run_on(root, suite_of("mapreduce")[f"test_{test}"], host="inline")

@@ -53,12 +53,13 @@ def check_schedule(job: Job) -> None:
 def check_is_offered_work(job: Job, idle: Member) -> None:
     """Raise `AssertionError` if it is too late to send the only running task to an idle worker.
 
-    A worker that has received no message since that task began may still be waiting for a lost one.
+    Only a `Wait` since that task began shows that the worker is no longer waiting for a lost reply.
+    A message of a student's own protocol may be just a heartbeat.
     """
     call, now = job.runs()[-1], job.cluster.now
     if now < call.begin + _TIMEOUT + _HANDOVER + _MARGIN / 2 or job.calls_on(idle):
         return
-    received = [time for time, _ in job.evidence().messages(idle.id, "deliver")]
+    received = [s.now for s in job.evidence().steps if s.worker == idle.id and s.delivers("wait")]
     is_unfinished = all(each.end == math.inf for each in job.runs())
     if idle.running and is_unfinished and received and received[-1] > call.begin:
         raise req.REASSIGNS.broken(
