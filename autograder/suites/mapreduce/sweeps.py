@@ -230,6 +230,18 @@ async def lose_tasks_repeatedly(cluster: Cluster) -> None:
         check_schedule(job)
 
 
+async def reassign_after_late_report(cluster: Cluster) -> None:
+    """Check that a long task, which no other worker took over, does not extend the next timeout."""
+    for _ in scenarios(cluster):
+        job = await start_small_job(cluster, n_map=2, n_reduce=1)
+        worker = await join(job, "; each map takes 20 s", map=20)
+        await job.wait_for_call(worker, "map", 2, WAIT_LIMIT)
+        await kill(job, worker)
+        await asyncio.sleep(OVERDUE)
+        await finish(job)
+        check_schedule(job)
+
+
 async def reassign_after_history(cluster: Cluster) -> None:
     """Check that a worker takes over tasks on time after a series of slow or overdue tasks."""
     speeds, n_map = (9, 12), 6

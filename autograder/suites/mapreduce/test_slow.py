@@ -69,6 +69,7 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
     await job.finish()
     await sweeps.lose_tasks_repeatedly(cluster)
     await sweeps.reassign_after_history(cluster)
+    await sweeps.reassign_after_late_report(cluster)
 
 
 @points(4)
