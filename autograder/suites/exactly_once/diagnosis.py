@@ -70,9 +70,9 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         return Mistake(req.KEEPS_RETRYING, requests, "" if is_relayed else clerk)
     if timed_out(error) or symptom is Symptom.OVERDUE:
         if sessions:
-            if any(reply.code for _, reply in wire.replies[-1:]):  # the server may be at fault
-                clerk = ""
-            delay = wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, clerk)
+            # After an error reply, the server may be at fault.
+            suspect = "" if any(reply.code for _, reply in wire.replies[-1:]) else clerk
+            delay = wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, suspect)
             return delay._replace(proof=delay.proof or requests)
         had_invalid = any(call.body.number < 1 for call in wire.calls)
         return Mistake(req.SURVIVES_INVALID if had_invalid else req.SERVER_REPLIES)
