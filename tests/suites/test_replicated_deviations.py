@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from autograder.testing import Kind, suite_of
+from autograder.cluster.replay import Loop
+from autograder.testing import Cluster, Kind, suite_of
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import SOLUTIONS, apply
@@ -32,3 +33,12 @@ def test_a_needless_maybe_fails_one_test(tmp_path):
     }
     failed = {name: o.failure.kind for name, o in outcomes.items() if o.verdict is not Verdict.PASS}
     assert failed == {"test_what_is_a_maybe": Kind.DEVIATION}
+
+
+@pytest.mark.lab("replicated")
+def test_a_late_snapshot_passes_a_minimized_run(tmp_path, monkeypatch):
+    late = edited("replicated/rsm.py", "0 < self._max_log <", "0 < 1.5 * self._max_log <")
+    monkeypatch.setattr(Cluster, "loop", lambda _: Loop(()))
+    test = suite_of("replicated")["test_snapshot_takes_the_place_of_all"]
+    outcome = run_on(apply(late, SOLUTIONS, tmp_path / "root"), test, host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen

@@ -221,7 +221,9 @@ async def test_snapshot_takes_the_place_of_all(cluster: Cluster) -> None:
         await group.pad()
     await run_races(group, SNAPSHOT_RACES)
     await _entry_follows_the_snapshot(group)
-    await group.read(own)  # so that the final check expects it to be gone, even in a minimized run
+    # The final check expects that key to be gone on both servers, even in a minimized run.
+    await group.take_snapshot()
+    await group.read(own)
 
 
 async def _entry_follows_the_snapshot(group: KVGroup) -> None:
