@@ -1258,7 +1258,7 @@ NAMES: dict[str, str] = {
         unreliable_network=autograder.suites.gossip.log_faults:unreliable_network""",
     "suites.gossip.logs": """
         ANSWERED=_MIN_SUCCESS_RATE AT_ONCE=_BATCH_SIZE
-        DOWN=autograder.suites.gossip.log_faults:_DOWNTIME FAR=_SLOW_LINK_DELAY KNOWN=_POLL_LAG
+        DOWN=autograder.suites.gossip.log_faults:_DOWNTIME FAR=_SLOW_LINK_DELAY KNOWN=POLL_LAG
         MANY=_MANY_MESSAGES ODD=_UNUSUAL_MESSAGES
         POOR=autograder.suites.gossip.log_faults:_UNRELIABLE_TIME Plan=FaultScript
         SOON=_REPLY_TIMEOUT Sent=autograder.suites.gossip.log_faults:Sent TWINS=_IDENTICAL_ROUNDS

@@ -230,20 +230,13 @@ async def check_additions_during_gossip(cluster: Cluster, program: str, kill: bo
 
 async def _add_until_gossip(
     cluster: Cluster, node: Member, others: Collection[str], kill: bool
-) -> tuple[int, int]:
-    """Add 5 repeatedly until the node sends a message to a peer, and then kill it if `kill` is set.
-
-    Return the numbers of acknowledged and of attempted additions.
-    """
+) -> None:
+    """Add 5 repeatedly until the node sends a message to a peer, and then kill it if `kill` is set."""
     gossip = First(1, lambda message: message.src == node.id and message.dest in others, rules.PASS)
-    acknowledged = attempted = 0
 
     async def add() -> None:
-        nonlocal acknowledged, attempted
         while not gossip.reached.is_set():
-            attempted += 1
             await call(cluster, node, {"type": "add", "delta": 5})
-            acknowledged += 1
             await asyncio.sleep(0.01)
 
     with cluster.network.rule(gossip, what=f"waiting for {node.id} to message a peer"):
@@ -253,7 +246,6 @@ async def _add_until_gossip(
         if kill:
             await cluster.crash(node)
         await asyncio.gather(adding, return_exceptions=kill)
-    return acknowledged, attempted
 
 
 async def run_final_reads(run: Run) -> None:

@@ -56,6 +56,7 @@ async def _run(cluster: Cluster, program: str, nodes: int, walks: int, backlog: 
     new_walk = partial(NetworkWalk if nodes > 1 else CrashWalk, contract)
     if not cluster.engine.virtual:  # all scenarios would exceed a run's limit on real time
         await run_walks(cluster, new_walk, 1, _STEPS)
+        check_services(cluster)
         return
     if nodes > 1:  # first, while no node has an update of its own
         await _run_sequence(new_walk(0), sequences.recover_as_bystander)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterator
 from random import Random
 from typing import Any
@@ -11,7 +12,7 @@ from autograder.suites.gossip import requirements as req
 from autograder.suites.gossip.availability import call
 from autograder.suites.gossip.calls import Body, calls_of
 from autograder.suites.gossip.contract import Contract
-from autograder.suites.gossip.log_polls import diagnose_missing
+from autograder.suites.gossip.log_polls import POLL_LAG, diagnose_missing
 from autograder.suites.gossip.log_replies import POLL, check_listings, check_messages, stored_sends
 from autograder.suites.support.scripts import log_step
 
@@ -61,7 +62,7 @@ class LogContract(Contract):
         yield self._commit_latest()
 
     def related_updates(self, random: Random) -> list[Body]:
-        """Send to keys that different nodes may own, and commit their earlier offsets together."""
+        """Send to keys that different nodes may own, and commit the latest offsets of all keys."""
         message = random.randrange(10_000, 100_000)
         sends: list[Body] = [{"type": "send", "key": key, "msg": message} for key in _SPREAD_KEYS]
         commit = self._commit_latest()
@@ -102,6 +103,9 @@ class LogContract(Contract):
         keys = sorted({send.body["key"] for send in calls_of(cluster, "send")})
         if not keys:
             return
+        if overdue and stored:  # a node may have completed a send long after the client's timeout
+            latest = max(send.replied for sends in stored.values() for _, send in sends)
+            await asyncio.sleep(max(0, latest / 1e6 + POLL_LAG - cluster.now))
         polled = await self._drain(node, keys)
         await call(cluster, node, {"type": "list_committed_offsets", "keys": keys})
         for key, sends in stored.items():

@@ -13,6 +13,7 @@ from autograder.suites.gossip.calls import calls_of
 from autograder.testing import Cluster, Member, Requirement
 from labs.node import RPCError
 
+POLL_LAG = 3.0  # seconds after the last message until polls must return every message
 POLL_LAG_AFTER_FAULT = 10.0  # seconds
 
 

@@ -20,6 +20,7 @@ from autograder.suites.gossip.harness import drive, set_up
 from autograder.suites.gossip.log_contract import LogContract
 from autograder.suites.gossip.log_faults import wait_briefly
 from autograder.suites.gossip.log_polls import (
+    POLL_LAG,
     POLL_LAG_AFTER_FAULT,
     check_lone_message,
     poll_all,
@@ -45,7 +46,6 @@ _MIN_SUCCESS_RATE = 0.99  # without faults
 
 # messages for one key, and how many are sent concurrently
 _MANY_MESSAGES, _BATCH_SIZE = (500, 50)
-_POLL_LAG = 3.0  # seconds until polls must return every message
 RECOVERY_TIME = 5.0  # seconds after a fault until every node must accept messages
 _IDENTICAL_ROUNDS = 10
 _SLOW_LINK_DELAY = 0.02  # seconds
@@ -193,7 +193,7 @@ async def check_unusual_messages(script: Script) -> None:
     )
     for message in messages:
         await call(cluster, node, {"type": "send", "key": "odd", "msg": message})
-    await LogContract(cluster, _POLL_LAG).verify_at_deadline()
+    await LogContract(cluster, POLL_LAG).verify_at_deadline()
 
 
 async def check_identical_messages(run: Run) -> None:
@@ -303,7 +303,7 @@ async def check_many_messages(run: Run) -> None:
             f"expected at least {_MIN_SUCCESS_RATE:.0%}",
             involved=[node.id],
         )
-    await LogContract(cluster, _POLL_LAG).verify_at_deadline()
+    await LogContract(cluster, POLL_LAG).verify_at_deadline()
 
 
 async def check_crash_points(cluster: Cluster, program: str) -> None:
