@@ -101,7 +101,9 @@ class SerialContract(_TransactionContract):
 
     def boundary_updates(self, node: str) -> list[Body]:
         appends = [["append", 499, value] for value in (None, *self.values)]
-        return [*super().boundary_updates(node), {"type": "txn", "txn": appends}]
+        own_list = [["w", 498, [7]], ["r", 498, None], ["append", 498, 8]]
+        txns = ({"type": "txn", "txn": txn} for txn in (appends, own_list))
+        return [*super().boundary_updates(node), *txns]
 
     def check_replies(self) -> None:
         check_serial(self.cluster)
