@@ -6,7 +6,11 @@ import asyncio
 
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, CriticalSections, start
-from autograder.suites.lock.walk import lock_walks, sweep_canceled_releases
+from autograder.suites.lock.walk import (
+    lock_walks,
+    sweep_acquires_after_cancel,
+    sweep_canceled_releases,
+)
 from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
 from autograder.suites.support.lock_driver import REPLIES, skip_polling
 from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses, sweep_timeouts
@@ -197,7 +201,8 @@ async def test_release_twice(cluster: Cluster) -> None:
 @enforces(5)
 @needs_virtual_time
 async def test_release_given_up(cluster: Cluster) -> None:
-    """Repeating a canceled `release` frees the lock, but never the lock of the next holder."""
+    """Repeating a canceled `release` frees the lock, and no later call takes it from the next holder."""
     store = ThrottlingStore(cluster)
     new_walk = lock_walks(await start(cluster, store, clients=3), store)
     await sweep_canceled_releases(cluster, new_walk, must_free=True)
+    await sweep_acquires_after_cancel(cluster, new_walk)

@@ -134,3 +134,18 @@ async def sweep_canceled_releases(
             for handle in walk.handles:
                 await walk.cancel(handle)
             await walk.stepper.flow()
+
+
+async def sweep_acquires_after_cancel(cluster: Cluster, new_walk: NewWalk) -> None:
+    """Cancel a release at each message. If a rival then gets the lock, the next acquire must wait."""
+    for point in cluster.rounds(4):
+        with script(cluster):
+            walk = new_walk(point)
+            one, two, _ = walk.add_name()
+            await walk.must_acquire(one)
+            await walk.call(one, "release", messages=point)
+            await walk.cancel(one)
+            await walk.finish_leftovers()
+            await walk.call(two, "acquire")
+            await walk.call(one, "acquire" if two.holds else "release")
+            await walk.verify()

@@ -1,6 +1,7 @@
 """An application that uses the student's leases and sends their fencing tokens to a resource."""
 
 import asyncio
+from collections.abc import Awaitable
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
@@ -27,6 +28,12 @@ class Use(Request[Used]):
     token: int
 
 
+async def cancel_soon(operation: Awaitable[Any]) -> None:
+    """Cancel an operation unless it finishes within 50 ms."""
+    with suppress(asyncio.TimeoutError):
+        await asyncio.wait_for(operation, 0.05)
+
+
 class Leases(Contender):  # type: ignore[misc]
     """A client whose leases last `seconds`, and protect the node with the address `resource`."""
 
@@ -49,8 +56,7 @@ class Leases(Contender):  # type: ignore[misc]
 
     async def acquire_in_vain(self, name: str) -> None:
         """Start an `acquire` and cancel it after 50 ms."""
-        with suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(self._object(name).acquire(), 0.05)
+        await cancel_soon(self._object(name).acquire())
 
     async def use(self, name: str) -> bool:
         """Send the latest token to the resource, and return whether it was accepted."""
