@@ -54,6 +54,8 @@ async def test_only_shards_that_are_here(cluster: Cluster) -> None:
         await group.write("ann", here, "a", 0)
         await group.check(put("ann", here, "b", 0), MISMATCH, because="the key has version 1")
         await group.check(Get(here), ("a", 1), because="one put of that key has succeeded")
+        await group.write("ann", here, "a", 1)
+        await group.check(Get(here), ("a", 2), because="two puts of that value have succeeded")
         for operation in (put("ann", elsewhere, "a", 0), Get(elsewhere)):
             await group.check(operation, WRONG_GROUP, because="the group never had that shard")
     group.condition = NO_FAULTS
