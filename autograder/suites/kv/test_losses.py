@@ -104,7 +104,7 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
 @points(2)
 @enforces(3)
 async def test_silent_server_is_not_hammered(cluster: Cluster) -> None:
-    """While a call gets no reply, its clerk keeps retrying it, at most 50 times per second."""
+    """While the server is unreachable, a clerk keeps retrying and sends at most 50 requests per second."""
     store = await start_clerks(cluster, clerks=2)
     getter, putter = store.clerks
     await putter.must_put("x", "a", 0)
