@@ -25,7 +25,7 @@ GUARANTEES = {
         "clock": no(NO_CALENDAR),
     },
     "each put is applied once, even if its shard moves": {
-        "loss": shown("test_put_across_a_move", unseen=WITHHELD_REPLY),
+        "loss": shown("test_put_across_a_move"),
         "duplication": shown("test_shard_travels_back_and_forth", unseen=SENT_TWICE),
         "delay": shown("test_servers_die"),
         "partition": no(SEE_REPLICATED),

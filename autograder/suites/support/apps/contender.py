@@ -7,8 +7,8 @@ from contextvars import copy_context
 from typing import Any
 
 from labs.node import Node
+from labs.node.hosts import sessions
 from labs.node.hosts.load import load
-from labs.node.hosts.sessions import current_invocation
 
 
 class Contender:
@@ -32,7 +32,7 @@ class Contender:
     async def acquire(self, name: str) -> str | None:
         """Call `acquire` as if the process's latest holder had started this task; see `_call`."""
         for variable, value in vars(self._node).get("holder_context", {}).items():
-            if variable is not current_invocation:
+            if variable is not sessions.current_invocation:
                 variable.set(value)
         return await self._call(name, self._acquire(name))
 
