@@ -33,6 +33,7 @@ from book.browser.pack import SITE_DIRECTORY, pack
 from book.browser.workspace.pages import find_workspaces, lab_index, write_workspaces
 from book.tooling.cache_key import cache_key
 from book.tooling.contents import built_contents
+from book.tooling.kernel_manager import UnixSocketKernelManager
 from book.tooling.styles import remove_unused_css
 
 KERNEL = f"""
@@ -128,7 +129,10 @@ def prepare_kernels(app: Sphinx, config: Config) -> None:
     (profile / "ipython_kernel_config.py").write_text(KERNEL, encoding="utf-8")
     # A kernel may send output in several chunks. Unless they are joined, each starts a new line.
     executors.executenb = partial(
-        executors.executenb, startup_timeout=KERNEL_TIMEOUT, coalesce_streams=True
+        executors.executenb,
+        kernel_manager_class=UnixSocketKernelManager,
+        startup_timeout=KERNEL_TIMEOUT,
+        coalesce_streams=True,
     )
     os.environ |= {"IPYTHONDIR": str(home), "PYTHONPATH": str(_project(app)), "BOOK_STATIC": "1"}
 

@@ -14,6 +14,7 @@ from nbclient.exceptions import CellExecutionError
 from nbformat import NotebookNode
 
 from autograder.catalog import REPOSITORY
+from book.tooling.kernel_manager import UnixSocketKernelManager
 
 SKIP = "skip-execution"
 TIMEOUT = 600  # seconds for a cell on a busy machine
@@ -31,7 +32,12 @@ def executed(chapter: Path, **options: Any) -> NotebookNode:
     notebook = notebook_of(chapter)
     resources = {"metadata": {"path": str(REPOSITORY / "book")}}
     client = NotebookClient(
-        notebook, resources=resources, timeout=TIMEOUT, kernel_name="python3", coalesce_streams=True
+        notebook,
+        resources=resources,
+        timeout=TIMEOUT,
+        kernel_name="python3",
+        kernel_manager_class=UnixSocketKernelManager,
+        coalesce_streams=True,
     )
     client.execute(**options)
     return notebook

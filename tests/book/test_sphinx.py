@@ -62,6 +62,19 @@ print("the same line", flush=True)
 print("\\nthe third", flush=True)
 ```
 """
+# Takes each port that Jupyter picks before the kernel can bind it, as another process might.
+TAKE_PORTS = """
+import socket
+from jupyter_client.connect import LocalPortCache
+
+taken = []
+
+def pick_and_take(cache, ip):
+    taken.append(socket.create_server((ip, 0)))
+    return taken[-1].getsockname()[1]
+
+LocalPortCache.find_available_port = pick_and_take
+"""
 
 
 @pytest.fixture(scope="module")
@@ -97,6 +110,13 @@ def test_flushed_output_gains_no_line_breaks(page: BeautifulSoup) -> None:
     """Each flush sends a chunk of the output in a separate message."""
     [output] = page.select(".cell_output pre")
     assert output.get_text() == "one and the same line\n\nthe third\n"
+
+
+def test_a_kernel_starts_although_its_ports_are_taken(tmp_path: Path) -> None:
+    settings = {"execute_notebooks: off": "execute_notebooks: cache"}
+    files = {"sitecustomize.py": TAKE_PORTS}
+    built = build_small_book(tmp_path, CHAPTER + CHUNKED_OUTPUT, files, **settings)
+    assert not built.failed, built.output
 
 
 def test_warnings_are_errors(tmp_path: Path) -> None:

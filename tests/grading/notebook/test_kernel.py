@@ -11,12 +11,13 @@ from typing import Any
 import nbformat
 import psutil
 import pytest
-from jupyter_client.manager import start_new_kernel
+from jupyter_client.manager import KernelManager
 from nbclient import NotebookClient
 from nbformat.v4 import new_code_cell, new_notebook
 
 from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.testing import suite_of
+from book.tooling.kernel_manager import UnixSocketKernelManager, socket_options
 from tests.course.nbgrader.courses import contents
 from tests.helpers import write_root
 
@@ -69,7 +70,13 @@ def cell_of(notebook: Any, id: str) -> Any:
 def execute(notebook: Any, folder: Path) -> Any:
     """Run all cells, continuing after errors."""
     metadata = {"metadata": {"path": str(folder)}}
-    NotebookClient(notebook, timeout=120, allow_errors=True, resources=metadata).execute()
+    NotebookClient(
+        notebook,
+        timeout=120,
+        allow_errors=True,
+        resources=metadata,
+        kernel_manager_class=UnixSocketKernelManager,
+    ).execute()
     return notebook
 
 
@@ -155,12 +162,16 @@ def test_an_import_gets_the_current_code_before_and_after_exploring(labs: Path) 
 
 def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> None:
     """The interrupt is sent as soon as the first verdict is displayed."""
-    manager, client = start_new_kernel(kernel_name="python3", cwd=str(labs / "lock"))
+    manager = KernelManager(kernel_name="python3", **socket_options())
+    manager.start_kernel(cwd=str(labs / "lock"))
+    client = manager.client()
     boards: list[str] = []
     error: dict[str, Any] = {}
     kernel: Any = manager.provisioner
     interrupted = False
     try:
+        client.start_channels()
+        client.wait_for_ready(timeout=60)
         client.execute('from autograder.notebook import check\ncheck("lock")')
         while not error:
             message = client.get_iopub_msg(timeout=60)
