@@ -28,10 +28,10 @@ class Gated(MemoryStorage):
 class Hangs(MemoryStorage):
     def __init__(self, disk):
         super().__init__(disk)
-        self.fifo = disk.folder + "/fifo"
+        self.marker = disk.folder + "/entered"
 
     def put(self, key, value, version):
-        open(self.fifo, "w").close()
+        open(self.marker, "w").close()
         threading.Event().wait()
 
 class Watched(MemoryStorage):

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import socket
 from collections.abc import Callable
 from pathlib import Path
@@ -16,7 +15,7 @@ from autograder.services.kv.client import NO_PROXY, open_channel
 from autograder.services.kv.solution import Solution
 from autograder.services.kv.status_codes import NotAStore
 from book.programs.grpc_service import order
-from labs.node import CallTimeout, RPCError, UsageError
+from labs.node import CallTimeout, KeyDoesNotExist, RPCError, UsageError
 from tests.services.kv.services import (
     DEADLINE,
     connected_caller,
@@ -69,14 +68,16 @@ def test_unreachable_server_times_out(lab: Solution) -> None:
 
 
 def test_server_crash_during_a_call_times_out(lab: Solution, tmp_path: Path, backends: str) -> None:
-    os.mkfifo(tmp_path / "fifo")
-
     async def body() -> None:
         with served("--storage", f"{backends}:Hangs", "--folder", tmp_path) as (process, address):
             async with connected_caller(lab, address) as caller:
+                with pytest.raises(KeyDoesNotExist):  # connect before the put's timeout starts
+                    await caller.call("server", make.get("k"), DEADLINE)
                 call = caller.call("server", make.put("k", "v", 0), timeout=3)
                 put = asyncio.create_task(call)
-                await asyncio.to_thread((tmp_path / "fifo").read_bytes)
+                while not (tmp_path / "entered").exists():
+                    assert not put.done(), "the put never reached the backend"
+                    await asyncio.sleep(0.01)
                 process.kill()
                 with pytest.raises(CallTimeout):
                     await put
