@@ -13,7 +13,7 @@ import pytest
 
 from tests.helpers import SHARED_RUNNERS, runner
 
-pytest_plugins = ["tests.prerequisites", "tests.tiers"]
+pytest_plugins = ["tests.prerequisites", "tests.tiers", "tests.watchdog"]
 
 # Without COLUMNS, captured reports are not wrapped, so tests can search them for long phrases.
 os.environ.pop("COLUMNS", None)

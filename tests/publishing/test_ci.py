@@ -1,4 +1,4 @@
-"""CI fails if a prerequisite is missing, but not if GitHub Pages is disabled."""
+"""CI fails if a prerequisite is missing or a test hangs, but not if GitHub Pages is disabled."""
 
 from __future__ import annotations
 
@@ -29,6 +29,15 @@ def test_never_run(): pytest.skip("not applicable at none")
 @pytest.mark.xfail
 def test_expected_failure(): assert False
 """
+HANGS = """
+import threading, conftest
+
+def test_before(): conftest.TIME_LIMIT = 3
+
+def test_hangs(): threading.Event().wait()
+
+def test_after(): ...
+"""
 
 
 def run(directory: Path, *command: str, **variables: str) -> subprocess.CompletedProcess[str]:
@@ -57,6 +66,17 @@ def test_skips_fail_if_everything_is_required(tmp_path, required, code, summary)
     done = run(tmp_path, *command, REQUIRE_ALL=required, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
     assert summary in done.stdout
     assert done.returncode == code
+
+
+@pytest.mark.slow
+def test_a_hanging_test_fails_with_its_stack_and_the_others_run(tmp_path):
+    shutil.copy(REPOSITORY / "tests" / "watchdog.py", tmp_path / "conftest.py")
+    (tmp_path / "test_it.py").write_text(HANGS)
+    command = [sys.executable, "-m", "pytest", "-p", "xdist", "-n", "1", "--dist", "worksteal"]
+    done = run(tmp_path, *command, PYTEST_DISABLE_PLUGIN_AUTOLOAD="1")
+    assert "FAILED test_it.py::test_hangs" in done.stdout
+    assert "1 failed, 2 passed" in done.stdout
+    assert "line 6 in test_hangs" in done.stderr
 
 
 @pytest.mark.slow
