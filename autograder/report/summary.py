@@ -106,7 +106,9 @@ def preference(test: TestVerdict) -> tuple[int, ...]:
     if test.failure is None or test.failure.stub:
         return _rank(test)
     is_hidden = not test.command  # students cannot repeat it
-    complications = 0 if test.smaller else len(test.failure.faults) + len(test.failure.script)
+    complications = len(test.failure.faults) + len(test.failure.script)
+    if test.smaller:  # the remaining steps are all needed, so they count as one fault
+        complications = min(complications, 1)
     size = test.events > _HUGE, complications, test.events
     return *_rank(test), is_hidden, not _names_program(test), *size
 

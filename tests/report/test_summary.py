@@ -166,3 +166,9 @@ def test_the_text_of_a_record_is_sanitized() -> None:
 def test_a_short_failure_with_faults_is_shown_instead_of_a_huge_one_without() -> None:
     huge = verdict("huge", replace(UNSAFE, faults=()), events=40_000)
     assert group_failures([huge, verdict("short", UNSAFE, events=30)])[0][0].name == "short"
+
+
+@pytest.mark.parametrize(("events", "shown"), [(30, "plain"), (300, "minimized")])
+def test_a_minimized_run_is_shown_unless_one_with_a_single_fault_is_shorter(events, shown) -> None:
+    minimized = verdict("minimized", replace(UNSAFE, script=("a", "b")), events=99, smaller="less")
+    assert group_failures([minimized, verdict("plain", UNSAFE, events=events)])[0][0].name == shown
