@@ -10,9 +10,9 @@ through them.
 
 import sys
 
-if not (3, 11) <= sys.version_info[:2] < (3, 15):  # check before any import that could fail
+if sys.version_info < (3, 11):  # noqa: UP036 - check before any import that could fail
     running = ".".join(map(str, sys.version_info[:3]))
-    sys.exit(f"autograder: this is Python {running}, but Python 3.11 to 3.14 is required.")
+    sys.exit(f"autograder: this is Python {running}, but Python 3.11 or later is required.")
 
 from autograder._compat import ALIASES
 

@@ -255,7 +255,7 @@ def test_labs_lists_every_test_with_its_points() -> None:
     assert "mapreduce: MapReduce, 100 points" in result.stdout
 
 
-@pytest.mark.parametrize(("version", "code"), [((3, 10, 13), 1), ((3, 15, 0), 1), ((3, 14, 2), 0)])
+@pytest.mark.parametrize(("version", "code"), [((3, 10, 13), 1), ((3, 11, 0), 0), ((3, 99, 0), 0)])
 def test_unsupported_python_gets_a_one_line_error(version: tuple[int, ...], code: int) -> None:
     program = f"import sys; sys.version_info = {version}; import autograder"
     result = subprocess.run([sys.executable, "-c", program], cwd=REPOSITORY, capture_output=True)

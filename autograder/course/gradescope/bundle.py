@@ -32,11 +32,11 @@ cd "$home/source"
 
 supported() {
     "$1" -c 'import ensurepip, sys; v = sys.version_info
-sys.exit(not ((3, 11) <= v[:2] <= (3, 14) and v.releaselevel == "final"))' 2>/dev/null
+sys.exit(not (v >= (3, 11) and v.releaselevel == "final"))' 2>/dev/null
 }
 
 python=
-for candidate in python3 python3.13 python3.12 python3.11 python3.14; do
+for candidate in python3 python3.13 python3.12 python3.11 python3.{14..30}; do
     if supported "$candidate"; then python=$candidate; break; fi
 done
 
