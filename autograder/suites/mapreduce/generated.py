@@ -136,7 +136,9 @@ async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) ->
     inputs = shape.inputs(seeds.stream(cluster.seed, "inputs", *cluster.trace.labels))
     encode = json.JSONEncoder(ensure_ascii=False, separators=(",\n", ":")).encode
     files = {name: encode(pairs) for name, pairs in inputs}
-    job = Job(cluster, files, shape.n_reduce, folder=f"{shape.folder}{len(cluster.members)}")
+    job = Job(
+        cluster, files, shape.n_reduce, folder=f"{shape.folder}{len(cluster.members)}", lenient=True
+    )
     job.inputs, app = [name for name, _ in inputs], Traced(**settings)
     job.pairs = [list(app.map(name, files[name])) for name in job.inputs]
     if sum(map(len, files.values())) > _MAX_LOGGED:

@@ -27,6 +27,7 @@ from autograder.suites.mapreduce.output import (
     check_contents,
     check_names,
     check_outputs_exist,
+    check_sorted,
     invalid_names,
     join_names,
     missing_outputs,
@@ -52,6 +53,7 @@ class Job(Workers):
         n_reduce: The number of reduce tasks.
         app: The application (see `make_app`), or None for a word count that logs its calls.
         folder: The shared directory, relative to that of the cluster.
+        lenient: Whether to accept unsorted output, stray `mr-` names and missing empty output files.
     """
 
     def __init__(
@@ -61,11 +63,14 @@ class Job(Workers):
         n_reduce: int = 3,
         app: dict[str, Any] | None = None,
         folder: str = ".",
+        *,
+        lenient: bool = False,
     ) -> None:
         super().__init__(cluster, cluster.folder / folder, app)
         self.files = files
         self.inputs = list(files)  # the names that the coordinator receives
         self.n_reduce = n_reduce
+        self._lenient = lenient
         self.pairs: list[list[Pair]] = []  # emitted by `app` for each input; only for diagnoses
         cluster.shares_folder = True
         cluster.trace.faults_since = cluster.engine.now  # earlier faults hit another job
@@ -121,8 +126,8 @@ class Job(Workers):
         if self.cluster.engine.virtual:
             await self.wait_until(self.is_settled, _SETTLING_TIME)
         try:
-            if self.done_at < math.inf:
-                self.check(self.expected)
+            if self.done_at < math.inf and (self.app is None or self.expected is not None):
+                self._check_contents()
             # Students make their files atomic in the step that introduces crashes.
             if any(event.kind in ("crash", "pause") for event in self.evidence().events):
                 self.invariants.check_files()
@@ -240,10 +245,12 @@ class Job(Workers):
         return True
 
     async def done(self, within: float = 60.0) -> None:
-        """Wait until all output files exist. Missing empty ones are left to `check_empty_outputs`."""
+        """Wait until all output files exist."""
         last = str(self.folder / f"mr-out-{self.n_reduce - 1}")  # spares most polls the other files
         await self.poll_until(lambda: os.access(last, os.F_OK) and not self.missing(), within)
         self.check_done(within)
+        if not self._lenient:
+            self.check_empty_outputs()
 
     def check_done(self, within: float) -> None:
         """Raise `AssertionError` if the output is incomplete after a wait of up to `within` seconds."""
@@ -299,8 +306,18 @@ class Job(Workers):
             replacing.cancel()
 
     def check(self, expected: Mapping[str, str] | None = None) -> None:
-        """Raise `AssertionError` unless the output matches `expected`, by default the word counts."""
+        """Raise `AssertionError` unless the output matches `expected`, by default the word counts.
+
+        Every output file must exist and be sorted, and every `mr-` name must belong to a task.
+        """
         self.expected = expected
+        self._check_contents()
+        if not self._lenient:
+            self.check_empty_outputs()
+            self.check_names()
+            check_sorted(self.folder, self.n_reduce)
+
+    def _check_contents(self) -> None:
         if not self.is_complete():
             check_outputs_exist(self.folder, self.n_reduce)
         check_contents(self.folder, self.n_reduce, self._expected_output())

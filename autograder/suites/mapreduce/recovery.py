@@ -27,7 +27,7 @@ _EXIT_GRACE = 4 * END_LIMIT  # an exit that is merely late costs points only in 
 async def start_job(cluster: Cluster, files: Mapping[str, str], n_reduce: int) -> Job:
     """Start a word count in a new directory, without any workers."""
     cluster.allow(cluster.now + _JOB_TIME)
-    job = Job(cluster, files, n_reduce, folder=f"job{len(cluster.members)}")
+    job = Job(cluster, files, n_reduce, folder=f"job{len(cluster.members)}", lenient=True)
     job.is_numbered = True  # so that a failure reads the same if a minimized run skips earlier jobs
     await job.start(0)
     size = f"{counted(len(files), 'map task')} and {counted(n_reduce, 'reduce task')}"

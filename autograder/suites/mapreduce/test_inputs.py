@@ -51,7 +51,7 @@ async def test_any_text(cluster: Cluster) -> None:
     inputs = {f"pairs-{n}": tricky_pairs(cluster.random) for n in range(3)}
     inputs["pairs-0"] += [("long", LONG_VALUE), ("nothing", ""), *[("often", "")] * KEY_REPEATS]
     files = {name: to_json(pairs) for name, pairs in inputs.items()}
-    job = Job(cluster, files, n_reduce=12)
+    job = Job(cluster, files, n_reduce=12, lenient=True)
     job.use_logged_app(str(APPS / "pairs.py:Pairs"), sort=True)
     job.pairs = list(inputs.values())
     await job.start(2)
@@ -70,7 +70,7 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
     """`reduce` receives a list of all values for its key, in the order of the inputs."""
     inputs = [[("key", str(cluster.random.random()))] * 2 for _ in range(12)]
     files = {f"input-{12 - n}": to_json(pairs) for n, pairs in enumerate(inputs)}
-    job = Job(cluster, files, n_reduce=1)
+    job = Job(cluster, files, n_reduce=1, lenient=True)
     job.use_logged_app(str(APPS / "pairs.py:Pairs"), sort=False)
     job.pairs = inputs
     await job.start(3)
@@ -108,7 +108,7 @@ async def test_inputs_as_they_are(cluster: Cluster) -> None:
         absolute: odd * 3,
         "empty": b"",
     }
-    job = Job(cluster, files, folder="job")
+    job = Job(cluster, files, folder="job", lenient=True)
     job.use_logged_app(str(APPS / "contents.py:Contents"))
     job.pairs = [[(name, text.decode(errors="replace"))] for name, text in files.items()]
     await job.start(2)
@@ -122,7 +122,7 @@ async def test_empty_inputs(cluster: Cluster) -> None:
     """A job with empty inputs, or with none, produces empty output files."""
     for number in (3, 0):
         files = dict.fromkeys(map(str, range(number)), "")
-        job = Job(cluster, files, n_reduce=2, folder=f"job-{number}")
+        job = Job(cluster, files, n_reduce=2, folder=f"job-{number}", lenient=True)
         await job.start(1)
         await job.finish({})
         job.check_empty_outputs()
@@ -133,7 +133,7 @@ async def test_empty_inputs(cluster: Cluster) -> None:
 async def test_many_inputs(cluster: Cluster) -> None:
     """One worker completes a job with 300 inputs, even if `reduce` needs a deep call stack."""
     files = {str(n): f"sea {n}" for n in range(MANY_INPUTS)}
-    job = Job(cluster, files, n_reduce=1, app=make_app("deep.py:Deep"))
+    job = Job(cluster, files, n_reduce=1, app=make_app("deep.py:Deep"), lenient=True)
     await job.start(1)
     await job.finish({"sea": "|".join(files)}, within=MANY_INPUTS * PER_TASK)
 
@@ -142,7 +142,7 @@ async def test_many_inputs(cluster: Cluster) -> None:
 @enforces(1)
 async def test_one_input(cluster: Cluster) -> None:
     """A job with one input and one reduce task completes, although there are more workers than tasks."""
-    job = Job(cluster, texts(cluster, 1), n_reduce=1)
+    job = Job(cluster, texts(cluster, 1), n_reduce=1, lenient=True)
     await job.start(2)
     await job.finish()
 
@@ -152,7 +152,7 @@ async def test_one_input(cluster: Cluster) -> None:
 @enforces(section="What must always hold")
 async def test_more_reduces_than_keys(cluster: Cluster) -> None:
     """Every reduce task creates an output file, even if it has no keys."""
-    job = Job(cluster, {"one": "sea whale sea", "two": "whale"}, n_reduce=7)
+    job = Job(cluster, {"one": "sea whale sea", "two": "whale"}, n_reduce=7, lenient=True)
     await job.start(2)
     await job.finish()
     job.check_empty_outputs()
@@ -167,7 +167,7 @@ async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     if cluster.transcript is not None:  # a step's output counts toward the peak until the step ends
         cluster.transcript.raises_limit = False
     text = record_lines(cluster.random)
-    job = Job(cluster, {"large": text}, n_reduce=10)
+    job = Job(cluster, {"large": text}, n_reduce=10, lenient=True)
     job.app = make_app("records.py:Records", nonce=job.nonce)
     expected = expected_records_output(text)
     job.pairs = [list(expected.items())]

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.inputs import WORDS, texts, word_pairs
+from autograder.suites.mapreduce.inputs import WORDS, count_words, texts, word_pairs
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.support.marks import needs_crash_points
@@ -14,11 +14,11 @@ from autograder.testing import Cluster, enforces, points
 @enforces(1, 2)
 async def test_word_count(cluster: Cluster) -> None:
     """Three workers produce the correct word counts for eight inputs."""
-    job = Job(cluster, texts(cluster, 8), n_reduce=4)
+    job = Job(cluster, texts(cluster, 8), n_reduce=4, lenient=True)
     job.use_logged_app("mapreduce/apps/word_count.py:WordCount")
     job.pairs = word_pairs(job.files)
     await job.start(3)
-    await job.finish()
+    await job.finish(count_words(job.files))
     check_sorted(job.folder, job.n_reduce)
 
 
@@ -26,7 +26,7 @@ async def test_word_count(cluster: Cluster) -> None:
 @enforces(1, 2)
 async def test_inverted_index(cluster: Cluster) -> None:
     """Two workers produce a correct index of the inputs in which each word occurs."""
-    job = Job(cluster, texts(cluster, 5, words=15))
+    job = Job(cluster, texts(cluster, 5, words=15), lenient=True)
     job.use_logged_app("mapreduce/apps/inverted_index.py:InvertedIndex")
     await job.start(2)
     files = {name: text.split() for name, text in sorted(texts_of(job).items())}
@@ -41,7 +41,7 @@ async def test_word_search(cluster: Cluster) -> None:
     """Two workers find the lines that contain a word, with their file names and line numbers."""
     word = cluster.random.choice([word for word in WORDS if word != "at"])
     files = {name: text.replace(" at ", "\n") for name, text in texts(cluster, 3).items()}
-    job = Job(cluster, files)
+    job = Job(cluster, files, lenient=True)
     job.use_logged_app("mapreduce/apps/word_search.py:WordSearch", word=word)
     await job.start(2)
     for name, text in files.items():
@@ -54,7 +54,7 @@ async def test_word_search(cluster: Cluster) -> None:
 @enforces(2, 4)
 async def test_files_have_their_names(cluster: Cluster) -> None:
     """Map task X writes mr-X-Y, reduce task Y writes mr-out-Y, and no other name begins with mr-."""
-    job = Job(cluster, texts(cluster, 3), n_reduce=2)
+    job = Job(cluster, texts(cluster, 3), n_reduce=2, lenient=True)
     await job.start(2, reduce=0.1)
     await job.begun("reduce")
     absent = [x for x in range(3) if not list(job.folder.glob(f"mr-{x}-*"))]
@@ -74,7 +74,7 @@ async def test_files_have_their_names(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_workers_share_nothing(cluster: Cluster) -> None:
     """A new worker can reduce the intermediate files of workers that have crashed."""
-    job = Job(cluster, texts(cluster, 4))
+    job = Job(cluster, texts(cluster, 4), lenient=True)
     await job.start(2, map=0.5, reduce=0.1)
     await job.begun("reduce")
     for worker in list(job.workers):

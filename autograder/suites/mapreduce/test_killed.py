@@ -21,7 +21,7 @@ from autograder.testing import DIE, Cluster, cases, enforces, optional, points, 
 @needs_crash_points
 async def test_killed_before_writing(cluster: Cluster) -> None:
     """A task completes even if its worker is killed before receiving it, while reading or computing."""
-    job = Job(cluster, texts(cluster, 3))
+    job = Job(cluster, texts(cluster, 3), lenient=True)
     await job.start(1)
     await job.kill_before_reply(job.workers[0])
     await job.kill(await job.add_worker(map=0.2), WRITING)
@@ -40,7 +40,7 @@ async def test_killed_before_writing(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_killed_while_writing(cluster: Cluster) -> None:
     """A file that a killed worker wrote only partially is never treated as complete."""
-    job = Job(cluster, texts(cluster, 2), n_reduce=2, folder="shared")
+    job = Job(cluster, texts(cluster, 2), n_reduce=2, folder="shared", lenient=True)
     job.is_mounted = True
     size, nth = cluster.random.randint(1, 8), cluster.random.randint(1, 2)
     async with job.watched():
@@ -63,7 +63,7 @@ async def test_killed_while_writing(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_killed_while_writing_late(cluster: Cluster) -> None:
     """A worker that is killed while rewriting a completed task's files does not corrupt them."""
-    job = Job(cluster, texts(cluster, 3))
+    job = Job(cluster, texts(cluster, 3), lenient=True)
     await job.start(1, map=0.2)
     late = job.workers[0]
     await job.begun("map", 3)
@@ -81,7 +81,7 @@ async def test_killed_while_writing_late(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_killed_before_renaming(cluster: Cluster) -> None:
     """A task is re-executed if its worker is killed before all of its files are in place."""
-    job = Job(cluster, texts(cluster, 2), n_reduce=2)
+    job = Job(cluster, texts(cluster, 2), n_reduce=2, lenient=True)
     await job.start(1, map=0.2)
     await job.kill(job.workers[0], RENAMING, nth=2)
     await job.add_replacement()
@@ -110,7 +110,7 @@ async def _interrupt_each_phase(job: Job) -> None:
 @needs_crash_points
 async def test_killed_before_reporting(cluster: Cluster) -> None:
     """A task is re-executed if its worker is killed after writing the files but before reporting."""
-    job = Job(cluster, texts(cluster, 2), n_reduce=2)
+    job = Job(cluster, texts(cluster, 2), n_reduce=2, lenient=True)
     async with job.watched():
         await job.start(1, map=0.2)
         await job.kill_before_reporting(job.workers[0], "map")
@@ -125,7 +125,7 @@ async def test_killed_before_reporting(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_killed_while_idle(cluster: Cluster) -> None:
     """The job completes even if an idle worker is killed."""
-    job = Job(cluster, texts(cluster, 1))
+    job = Job(cluster, texts(cluster, 1), lenient=True)
     await job.start(2, map=3)
     await asyncio.sleep(1)
     await cluster.crash(job.idle())
@@ -140,7 +140,7 @@ async def test_restarted_worker(cluster: Cluster) -> None:
     pairs = [(f"k{n}", cluster.random.randbytes(100).hex()) for n in range(1500)]
     app = make_app("pairs.py:Pairs", sort=True)
     for nth in cases(cluster, {f"killed at file operation {n}": n for n in (2, 4)}):
-        job = Job(cluster, {"pairs": to_json(pairs)}, 1, app, folder=f"job{nth}")
+        job = Job(cluster, {"pairs": to_json(pairs)}, 1, app, folder=f"job{nth}", lenient=True)
         job.pairs = [pairs]
         await job.start(1)
         await job.kill(job.workers[0], CHANGING, nth)

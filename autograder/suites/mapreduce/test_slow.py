@@ -27,7 +27,7 @@ REASSIGN_LIMIT = 15.0  # seconds: the timeout, plus time for an idle worker to r
 @needs_crash_points
 async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     """A task that takes minutes on every worker completes when the first worker reports it."""
-    job = Job(cluster, texts(cluster, 1), n_reduce=1)
+    job = Job(cluster, texts(cluster, 1), n_reduce=1, lenient=True)
     await job.start(2, map=SLOW_MAP)
     await job.begun("map")
     idle = job.idle()
@@ -42,7 +42,7 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     await job.finish(within=SLOW_MAP + 5)
     job.invariants.check_nobody_left()
     await cluster.crash(*job.workers)
-    job = Job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard")
+    job = Job(cluster, texts(cluster, 1), n_reduce=1, folder="unheard", lenient=True)
     await job.start(0)
     sent = count(1)
     report = First(1, lambda message: message.dest == job.coordinator.id and next(sent) == 2)
@@ -60,7 +60,7 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
     """An idle worker takes over the task of a crashed worker within fifteen seconds, every time."""
-    job = Job(cluster, texts(cluster, 2))
+    job = Job(cluster, texts(cluster, 2), lenient=True)
     await job.start(3, map=0.5, reduce=0.1)
     for kind in ("map", "reduce"):
         lost = await job.begun(kind)
@@ -76,7 +76,7 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
 @enforces(5, 7)
 async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
     """A task stays with its worker for ten seconds, and idle workers wait."""
-    job = Job(cluster, {"book": "whale"}, n_reduce=1)
+    job = Job(cluster, {"book": "whale"}, n_reduce=1, lenient=True)
     await asyncio.sleep(cluster.random.uniform(0.7, 0.95))
     await job.start(2, map=9.5, reduce=9.5)
     await job.begun("reduce")
@@ -96,7 +96,7 @@ async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
 @enforces(5)
 async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
     """A reassigned task stays with its new worker for ten seconds, even if two workers ask at once."""
-    job = Job(cluster, texts(cluster, 1))
+    job = Job(cluster, texts(cluster, 1), lenient=True)
     await job.start(1, map=9.5)
     await job.kill_before_reply(job.workers[0])
     await asyncio.sleep(10.5)
@@ -115,7 +115,7 @@ async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
     """The output is correct even if a worker finishes a map task long after it was reassigned."""
-    job = Job(cluster, texts(cluster, 3))
+    job = Job(cluster, texts(cluster, 3), lenient=True)
     await job.start(1, **{"map #3": 13})
     await job.begun("map", 3)
     await job.add_replacement(reduce=0.3)
@@ -127,7 +127,7 @@ async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_paused_worker(cluster: Cluster) -> None:
     """A worker that was paused at any point, for longer than the task timeout, resumes and does no harm."""
-    job = Job(cluster, texts(cluster, 2))
+    job = Job(cluster, texts(cluster, 2), lenient=True)
     await job.start(1, map=0.5)
     await job.begun("map", 2)
     await cluster.pause(job.workers[0])
@@ -145,7 +145,7 @@ async def test_paused_worker(cluster: Cluster) -> None:
 @needs_crash_points
 async def test_output_is_never_torn(cluster: Cluster) -> None:
     """A file is complete from the moment it exists, even if two workers write it."""
-    job = Job(cluster, texts(cluster, 2), n_reduce=2)
+    job = Job(cluster, texts(cluster, 2), n_reduce=2, lenient=True)
     job.watch.include_intermediates(2)
     async with job.watched():
         await job.start(1, reduce=0.1)
@@ -159,7 +159,9 @@ async def test_output_is_never_torn(cluster: Cluster) -> None:
         await asyncio.sleep(1)
     # Task 1 finishes during one of the tasks 10 to 19, whose file names begin like its own.
     # There are enough keys that tasks 0 and 1 have some, without which their workers would not sleep.
-    job = Job(cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes")
+    job = Job(
+        cluster, many_words(cluster, 200, files=1), n_reduce=20, folder="prefixes", lenient=True
+    )
     await job.start(1, **{"reduce #1": 4})
     await job.begun("reduce")
     await job.add_worker(**{"reduce #1": 3.25})

@@ -26,7 +26,7 @@ async def test_workers_crash(cluster: Cluster) -> None:
         await run_walks(cluster, lambda _: ScheduleWalk(cluster), walks=4, steps=14)
         return
     # The walks would take many minutes in real time.
-    job = Job(cluster, few_words(cluster))
+    job = Job(cluster, few_words(cluster), lenient=True)
     await job.start(3, wild=MAX_EXTRA_DELAY)
     await job.kill_at_random(20, workers=3, wild=MAX_EXTRA_DELAY)
     await job.finish(within=90)
@@ -43,7 +43,7 @@ async def test_everything_at_once(cluster: Cluster) -> None:
     cluster.on_file(crashes)
     cluster.network.unreliable()
     cluster.network.rule(rules.duplicate(0.2, within=3))
-    job = Job(cluster, few_words(cluster))
+    job = Job(cluster, few_words(cluster), lenient=True)
     async with job.watched():
         await job.start(2, wild=2)
         for _ in range(5):

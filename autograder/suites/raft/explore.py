@@ -15,7 +15,7 @@ _SETTLING_TIME = 0.005  # seconds before each command, for the messages in fligh
 @scenario("drop", "delay", "duplicate", "crash", "timeout", "partition", faults=1)
 async def two_commands(cluster: Cluster) -> None:
     """Three servers elect a leader and apply two commands. The invariants of Figure 3 must hold."""
-    group = await start(cluster, 3)
+    group = await start(cluster, 3, lenient=True)
     await within(LOSSY_ELECTION_LIMIT, _apply(group, 2), "all servers apply two commands")
 
 

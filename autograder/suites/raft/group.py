@@ -51,10 +51,10 @@ class Group:
 
     _checker = Figure3
 
-    def __init__(self, cluster: Cluster, ids: Collection[str]) -> None:
+    def __init__(self, cluster: Cluster, ids: Collection[str], *, lenient: bool = False) -> None:
         self.cluster = cluster
         self.servers: list[Member] = []
-        self.invariants = self._checker(cluster, ids)
+        self.invariants = self._checker(cluster, ids, lenient=lenient)
         cluster.trace.diagnoses.append(self.invariants.find_cause)
         self.unreachable: set[Member] = set()  # the servers that the test does not wait for
 
@@ -305,10 +305,10 @@ async def _within(
         raise failure() from None
 
 
-async def start(cluster: Cluster, number: int, every: int = 0) -> Group:
+async def start(cluster: Cluster, number: int, every: int = 0, *, lenient: bool = False) -> Group:
     """Start `number` servers. Each takes a snapshot every `every` commands, or never if it is 0."""
     names = tuple(f"n{n}" for n in range(1, number + 1))
-    group = Group(cluster, names)
+    group = Group(cluster, names, lenient=lenient)
     starting = [cluster.start(MEMBER, id, names, raft=RAFT, every=every) for id in names]
     group.servers += await asyncio.gather(*starting)
     return group

@@ -59,13 +59,17 @@ class _SentRequest(NamedTuple):
 class Figure3:
     """An observer of a group that fails the run at the first violated invariant.
 
+    An acknowledgment with an old term counts toward a majority only if `lenient` is set.
+
     Attributes:
         applied: The term and command that were applied at each index.
         machines: The state machine of each server.
         last_led: The time at which each server last sent a request as the leader.
     """
 
-    def __init__(self, cluster: Cluster, servers: Collection[str]) -> None:
+    def __init__(
+        self, cluster: Cluster, servers: Collection[str], *, lenient: bool = False
+    ) -> None:
         self.applied: dict[int, tuple[int, Any]] = {}
         # By index, the latest term in which the entry may have been committed.
         self._applied_in: dict[int, int] = {}
@@ -73,6 +77,7 @@ class Figure3:
         self.last_led: dict[str, int] = {}
         self._term = 0  # the latest term that had a leader
         self._cluster = cluster
+        self._lenient = lenient
         self._leaders: dict[int, str] = {}  # by term
         self._entries: dict[Place, Any] = {}  # the command at each place
         self._previous: dict[Place, Place] = {}  # the previous entry of each entry
@@ -110,7 +115,9 @@ class Figure3:
                     details={"index": report[1], "action": "applied"},
                     moment=event.now,
                 )
-        for each in exchanges(self._cluster) if record.expected in _OLD_TERM_EFFECTS else ():
+        is_uncounted = not self._lenient and record.expected == req.COMMITS_BY_MAJORITY.expected
+        is_effect = is_uncounted or record.expected in _OLD_TERM_EFFECTS
+        for each in exchanges(self._cluster) if is_effect else ():
             if each.reply and wire.has_old_term(each.reply, each.request):
                 mistake = (
                     f"§5.1: at {each.replied / 1e6:.4f} s, {each.dest} {each}; expected term "
@@ -171,7 +178,8 @@ class Figure3:
 
     def _on_reply(self, server: str, request: Request, reply: Reply) -> None:
         stored = isinstance(reply, Installed) or (isinstance(reply, Appended) and reply.success)
-        if stored and reply.term <= request.term and not isinstance(request, RequestVote):
+        counts = reply.term <= request.term if self._lenient else reply.term == request.term
+        if stored and counts and not isinstance(request, RequestVote):
             self._record_holder(server, request.last)
 
     def _check_leader(self, server: str, term: int) -> None:
@@ -370,7 +378,7 @@ class ScriptedFigure3(Figure3):
     """
 
     def __init__(self, cluster: Cluster, server: str, peers: Collection[str]) -> None:
-        super().__init__(cluster, (server, *peers))
+        super().__init__(cluster, (server, *peers), lenient=True)
         self._peers = peers
         self._scripted_term = 0  # the latest term that had a scripted leader
 

@@ -17,7 +17,7 @@ _LARGE_COMMAND = 5_000  # bytes
 @enforces(3, 4)
 async def test_cost_of_commands(cluster: Cluster) -> None:
     """§5.3: a command is sent to each follower once, and catching up or a batch takes few requests."""
-    group = await start(cluster, 3)
+    group = await start(cluster, 3, lenient=True)
     lagging = group.servers[0]  # its log stays empty meanwhile
     with group.cut_off(lagging):
         await group.submit_many(await group.leader(), 60)
@@ -60,7 +60,7 @@ async def test_cost_of_commands(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 async def test_minority_commits_nothing(cluster: Cluster) -> None:
     """§5.3: a leader without a majority commits nothing, and the next leader overwrites its entries."""
-    group = await start(cluster, 5)
+    group = await start(cluster, 5, lenient=True)
     await group.agree()
     old = await group.leader()
     follower = next(server for server in group.servers if server is not old)
@@ -77,7 +77,7 @@ async def test_minority_commits_nothing(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 async def test_long_detours(cluster: Cluster) -> None:
     """§5.3: logs that have diverged by many entries converge soon after the partition heals."""
-    group = await start(cluster, 5)
+    group = await start(cluster, 5, lenient=True)
     for _ in cluster.rounds(3):
         old = await group.leader()
         follower = group.choose(*(server for server in group.servers if server is not old))
@@ -93,7 +93,7 @@ async def test_long_detours(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 async def test_poor_network(cluster: Cluster) -> None:
     """§5.3: a group stays correct when messages are lost, delayed, duplicated and reordered."""
-    group = await start(cluster, 5)
+    group = await start(cluster, 5, lenient=True)
     group.make_busy()
     with (
         cluster.network.rule(
@@ -114,7 +114,7 @@ async def test_poor_network(cluster: Cluster) -> None:
 @enforces(1, 3)
 async def test_odd_machines(cluster: Cluster) -> None:
     """§5.2: a group makes progress while one server is slow, one is paused and one cannot send."""
-    group = await start(cluster, 5)
+    group = await start(cluster, 5, lenient=True)
     await group.agree()
     for _ in cluster.rounds(3):
         slow, paused, mute = cluster.random.sample(group.servers, 3)

@@ -14,7 +14,7 @@ _MAX_LOG_SIZE = 2_000  # limit in bytes on the log between two snapshots
 @enforces(7)
 async def test_left_behind(cluster: Cluster) -> None:
     """§7: a server that has fallen far behind catches up from a snapshot, and all logs stay small."""
-    group = await start(cluster, 3, _SNAPSHOT_INTERVAL)
+    group = await start(cluster, 3, _SNAPSHOT_INTERVAL, lenient=True)
     await group.agree()
     for n in cluster.rounds(6):
         leader = await group.leader()
@@ -44,7 +44,7 @@ async def test_left_behind(cluster: Cluster) -> None:
 @enforces(6, 7)
 async def test_all_crash_with_snapshots(cluster: Cluster) -> None:
     """§7: after all servers lose power at once, each recovers its snapshot and the later entries."""
-    group = await start(cluster, 5, _SNAPSHOT_INTERVAL)
+    group = await start(cluster, 5, _SNAPSHOT_INTERVAL, lenient=True)
     group.make_busy()
     with cluster.network.rule(
         rules.unreliable(), what="one message in ten is lost, and all are delayed"

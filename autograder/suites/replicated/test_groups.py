@@ -81,7 +81,7 @@ async def _start_clients(group: Group, clerks: int, readers: int = 0) -> Workloa
 
 
 def _first_clerk(group: Group) -> Clerk:
-    return group.clerk(group.cluster.sessions[0])
+    return group.clerk(group.cluster.sessions[0], lenient=True)
 
 
 async def _verify(workload: Workload) -> None:

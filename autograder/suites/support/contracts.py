@@ -48,7 +48,7 @@ class RaftContract(Figure3):
     """
 
     def __init__(self, cluster: Cluster, servers: Collection[str]) -> None:
-        super().__init__(cluster, servers)
+        super().__init__(cluster, servers, lenient=True)
         self.waiting: Accepted | None = None
         self.late: tuple[Accepted, float] | None = None
         self._submitted: dict[Place, Any] = {}

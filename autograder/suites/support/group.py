@@ -49,9 +49,9 @@ class Group:
             await asyncio.sleep(_POLL_INTERVAL)
         raise AssertionError(f"no running server sent a result for {LOSSY_OPERATION_LIMIT:g} s")
 
-    def clerk(self, session: Session) -> Clerk:
+    def clerk(self, session: Session, *, lenient: bool = False) -> Clerk:
         """Return a handle for a client, with the limits that apply to this kind of group."""
-        clerk = Clerk(self.cluster, session, tolerates_maybe=True)
+        clerk = Clerk(self.cluster, session, tolerates_maybe=lenient)
         clerk.max_rate, clerk.timeout = _MAX_REQUEST_RATE, self.operation_limit
         return clerk
 

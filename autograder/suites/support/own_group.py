@@ -64,9 +64,9 @@ class OwnGroup(Group):
         ]
         return up if 2 * len(up) > len(self.servers) else []
 
-    def clerk(self, session: Session) -> Clerk:
+    def clerk(self, session: Session, *, lenient: bool = False) -> Clerk:
         """Return a handle for a client, whose operation may outlast all faults of a test."""
-        clerk = super().clerk(session)
+        clerk = super().clerk(session, lenient=lenient)
         clerk.timeout = 5 * _STALL_LIMIT
         return clerk
 

@@ -50,12 +50,14 @@ class Deployment:
         coordinator: Group,
         groups: Mapping[str, Group],
         clients: Sequence[Session],
+        *,
+        lenient: bool = False,
     ) -> None:
         self.cluster = cluster
         self.coordinator = coordinator
         self.groups = groups
         self.clients = clients
-        self.monitor = Monitor(cluster)
+        self.monitor = Monitor(cluster, lenient=lenient)
         if isinstance(coordinator, OwnGroup):
             self.monitor.slack = _OWN_SLACK
         elif isinstance(coordinator, SteeredGroup):
@@ -184,6 +186,8 @@ async def deploy(
     coordinators: int = 1,
     replicas: int = 1,
     own_raft: bool = False,
+    *,
+    lenient: bool = False,
 ) -> Deployment:
     """Start the store, and wait until its groups have leaders.
 
@@ -194,6 +198,8 @@ async def deploy(
         replicas: The number of servers in each participant group.
         own_raft: Whether the coordinator runs on the student's Raft instead of the fake log. In a
             test on the student's own layers, all groups do.
+        lenient: Whether to accept a transaction number below 1, and a coordinator that routinely
+            sends a group needless writes or decisions.
     """
     sessions = await harness.start_clerks(
         cluster, clients, coordinators, replicas, own_raft or uses_own_layers(cluster)
@@ -209,6 +215,6 @@ async def deploy(
 
     coordinator = await start(COORDINATOR)
     groups = {name: await start(name) for name in GROUPS}
-    deployment = Deployment(cluster, coordinator, groups, sessions)
+    deployment = Deployment(cluster, coordinator, groups, sessions, lenient=lenient)
     await deployment.wait_for_leaders()
     return deployment

@@ -64,6 +64,7 @@ class Monitor:
     Args:
         cluster: The cluster.
         clerks_only: Whether the coordinator is scripted, so that only `Transact` is checked.
+        lenient: Whether a harmless deviation is only recorded, instead of failing the test.
 
     Attributes:
         ledger: The transactions so far.
@@ -74,7 +75,9 @@ class Monitor:
         slack: The seconds that `must_release` adds to its limit.
     """
 
-    def __init__(self, cluster: Cluster, *, clerks_only: bool = False) -> None:
+    def __init__(
+        self, cluster: Cluster, *, clerks_only: bool = False, lenient: bool = False
+    ) -> None:
         self.ledger = Ledger(cluster.trace.glossary)
         self.decisions: dict[Transaction, Decision] = {}
         self.deviations: dict[Transaction, Violation] = {}
@@ -84,6 +87,7 @@ class Monitor:
         self._cluster = cluster
         self._refused: dict[Transaction, int] = {}  # the time at which a no vote arrived
         self._clerks_only = clerks_only
+        self._lenient = lenient
         self._requested: set[Transaction] = set()
         self._interrupted: set[Transaction] = set()  # begun before a crash or change of leader
         self._latest: dict[str, int] = {}  # the highest number that each client has sent
@@ -212,6 +216,8 @@ class Monitor:
             if body.number <= 0 and not self.clerk_deviation:
                 sentence = f"a clerk sent {transaction} with the number {body.number}"
                 broken = req.POSITIVE_NUMBER
+                if not self._lenient:
+                    return broken, sentence
                 self.clerk_deviation = self._violation(message, sighting, broken, sentence)
             return self._transact_problem(transaction, body)
         is_awaited = transaction.number == self._latest.get(transaction.client)
@@ -233,7 +239,7 @@ class Monitor:
             only_adds_writes = problem[0] is req.ONLY_SHARE and all(
                 group_of_key(key) == group for key in body.checks
             )
-            if message.type == "prepare" and not only_adds_writes:
+            if not self._lenient or (message.type == "prepare" and not only_adds_writes):
                 return problem
             if not self.deviations:
                 self.deviation_cases = [*self._cluster.trace.labels]

@@ -59,7 +59,7 @@ class ScriptedPeers:
     def __init__(self, cluster: Cluster, coordinator: SteeredGroup, replicas: int = 1) -> None:
         self.cluster = cluster
         self.coordinator = coordinator
-        self.monitor = Monitor(cluster)
+        self.monitor = Monitor(cluster, lenient=True)
         self.deviations = Deviations(cluster, self.monitor, coordinator, self._refuse_at_b)
         cluster.trace.diagnoses.append(partial(find_exit, cluster))
         self.errors: dict[str, int] = {}

@@ -54,7 +54,7 @@ class _Servers:
         self.leader = 1
         self.last_request = 0.0
         self.cluster = cluster
-        self.monitor = Monitor(cluster, clerks_only=True)
+        self.monitor = Monitor(cluster, clerks_only=True, lenient=True)
         self._ledger = self.monitor.ledger
         self._first_event = 0  # of the current call
         self._result = ""  # of the latest commit

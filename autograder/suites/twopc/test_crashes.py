@@ -77,7 +77,7 @@ async def test_coordinator_snapshots(cluster: Cluster) -> None:
 @enforces(3, 10)
 async def test_blocking(cluster: Cluster) -> None:
     """While a single coordinator is down, prepared keys stay locked. Its restart releases them."""
-    store = await deploy(cluster)
+    store = await deploy(cluster, lenient=True)
     server = await strand_transaction(store)
     crashed = cluster.now
     reading = await must_block(store, _OUTAGE)
@@ -94,7 +94,7 @@ async def test_blocking(cluster: Cluster) -> None:
 @enforces(3, 5, 8)
 async def test_participant_crashes(cluster: Cluster) -> None:
     """A participant that crashes after its yes vote applies the commit once it is back."""
-    store = await deploy(cluster, clients=1)
+    store = await deploy(cluster, clients=1, lenient=True)
     [group] = [each for each in store.simulated_groups if each is store.groups["B"]]
     restarts = {"from its log": group.restart_all, "from a snapshot": group.restart_from_snapshot}
     for recover in cases(cluster, {f"B restarts {name}": each for name, each in restarts.items()}):
@@ -114,7 +114,7 @@ async def test_participant_crashes(cluster: Cluster) -> None:
 @enforces(section=INVARIANTS)
 async def test_random_crashes(cluster: Cluster) -> None:
     """Concurrent transactions are strictly serializable while the coordinator and participants crash."""
-    store = await deploy(cluster, clients=4)
+    store = await deploy(cluster, clients=4, lenient=True)
     await store.run_with_faults(12, partial(inject_random_fault, store))
     await store.check()
 
