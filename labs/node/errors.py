@@ -26,6 +26,8 @@ import inspect
 from types import FunctionType
 from typing import Any, ClassVar
 
+from labs.node import declared_errors
+
 
 class NodeError(Exception):
     """The base class of the exceptions that the node library defines."""
@@ -36,8 +38,9 @@ class RPCError(NodeError):
 
     Raise one in a handler to reply with an error. The caller's `Node.call` then raises it.
 
-    To define your own error, subclass this class and set `code` to 1000 or more. The caller receives
-    a plain `RPCError` with that code, so it must check `error.code` instead of catching your class.
+    To define your own error, subclass this class and set `code` to 1000 or more. The caller can
+    catch it by its class. A reply carries only `code` and `text`, so the caller's copy is created without
+    your `__init__`, and classes that have the same code catch each other's errors.
 
     Args:
         text: An explanation, which is sent to the caller.
@@ -51,6 +54,7 @@ class RPCError(NodeError):
         by_code: The built-in error classes, by code.
     """
 
+    text: str = ""
     code: int = 13
     definite: bool = False
     by_code: ClassVar[dict[int, type[RPCError]]] = {}
@@ -62,14 +66,21 @@ class RPCError(NodeError):
             self.code = code
 
     def __init_subclass__(cls) -> None:
-        if cls.code < 1000:
-            RPCError.by_code.setdefault(cls.code, cls)
+        if cls.__module__ == __name__:
+            RPCError.by_code[cls.code] = cls
+        elif "code" in vars(cls):
+            declared_errors.declare(cls)
 
     @staticmethod
     def from_code(code: int, text: str) -> RPCError:
-        """Create the built-in error with this code, or a plain `RPCError` if there is none."""
-        known = RPCError.by_code.get(code)
-        return known(text) if known else RPCError(text, code)
+        """Create the built-in or declared error with this code, or else a plain `RPCError`."""
+        if built_in := RPCError.by_code.get(code):
+            return built_in(text)
+        cls = declared_errors.class_for(code) or RPCError
+        error: RPCError = cls.__new__(cls)
+        Exception.__init__(error, text)  # its own `__init__` may take other arguments
+        vars(error).update(text=text, code=code, definite=cls.definite and code < 1000)
+        return error
 
 
 class CallTimeout(RPCError):

@@ -1,7 +1,7 @@
 """The client library of the sharded store: it routes each request to the key's replica group."""
 
 # Your imports here.
-from labs.node import CallTimeout, KeyDoesNotExist, Node, Request, RPCError
+from labs.node import CallTimeout, KeyDoesNotExist, Node, Request
 from shards.config import KEY, Config, shard_of
 from shards.messages import Get, Put, WrongGroup
 from shards.parts import Ask, ReplyT, Store

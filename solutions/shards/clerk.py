@@ -5,14 +5,13 @@ import asyncio
 import contextlib
 
 # END SOLUTION
-from labs.node import CallTimeout, KeyDoesNotExist, Node, Request, RPCError
+from labs.node import CallTimeout, KeyDoesNotExist, Node, Request
 from shards.config import KEY, Config, shard_of
 from shards.messages import Get, Put, WrongGroup
 from shards.parts import Ask, ReplyT, Store
 
 # BEGIN SOLUTION
 _PAUSE = 0.05  # seconds to sleep when no group serves the shard
-_RETRY_CODES = WrongGroup.code, CallTimeout.code
 # END SOLUTION
 
 
@@ -71,10 +70,8 @@ class Clerk:
             return None
         try:
             return await self._ask(config.groups[config.owners[shard]], request)
-        except RPCError as error:
+        except (WrongGroup, CallTimeout):
             # A put is safe to retry at any group: the deduplication table moves with the shard.
-            if error.code not in _RETRY_CODES:
-                raise
             return None
 
     async def _refresh_or_wait(self) -> None:

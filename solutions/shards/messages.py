@@ -43,10 +43,7 @@ class Put(Request[PutOk]):
 
 
 class WrongGroup(RPCError):
-    """This group does not currently serve the shard, so the request had no effect.
-
-    The caller receives a plain `RPCError` with this code.
-    """
+    """This group does not currently serve the shard, so the request had no effect."""
 
     code = 1005
 

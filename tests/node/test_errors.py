@@ -64,15 +64,6 @@ def test_from_code_returns_the_built_in_class(code: int) -> None:
     assert str(error) == "because"
 
 
-def test_a_custom_error_is_indefinite_and_arrives_as_rpc_error() -> None:
-    class NotLeader(RPCError):
-        code = 1000
-
-    assert (NotLeader("n2").code, NotLeader("n2").definite) == (1000, False)
-    error = RPCError.from_code(1000, "n2")
-    assert (type(error), error.code, error.definite) == (RPCError, 1000, False)
-
-
 def test_a_subclass_does_not_take_over_an_inherited_code() -> None:
     class NoSuchUser(KeyDoesNotExist):
         pass

@@ -14,6 +14,7 @@ import os
 import sys
 import threading
 from collections.abc import Callable
+from contextvars import Context
 from functools import partial
 from typing import Any, cast
 
@@ -148,6 +149,7 @@ class ThreadHandle(NodeHandle):
         self._start = start
         self._process = ThreadProcess(start, host.engine, absorb, perform)
         self._loop = asyncio.new_event_loop()
+        self._context = Context()  # shared by the node's main task and the test's inputs
         self._thread = threading.Thread(target=self._run, name=start.id, daemon=True)
         self._unpaused = threading.Event()
         self._unpaused.set()
@@ -166,7 +168,7 @@ class ThreadHandle(NodeHandle):
         self._loop.set_exception_handler(lambda _, context: self._process.report_context(context))
         with self._listener, asyncio.Runner(loop_factory=lambda: self._loop) as runner:
             try:
-                code = runner.run(self._run_node())
+                code = runner.run(self._run_node(), context=self._context)
             except SystemExit as end:
                 code = self._process.leave(end)
             except asyncio.CancelledError:
@@ -204,7 +206,7 @@ class ThreadHandle(NodeHandle):
 
     def _call(self, function: Callable[[], object]) -> None:
         try:
-            self._loop.call_soon_threadsafe(function)
+            self._loop.call_soon_threadsafe(function, context=self._context)
         except RuntimeError:
             pass  # the node has ended, and its loop is closed
 

@@ -43,7 +43,7 @@ async def unless_full(work: Awaitable[ResultT]) -> ResultT:
             raise
         if operation.doubts:
             text = f"{operation.refusal}. An earlier attempt may have been applied"
-            raise RPCError(text, MAYBE) from None
+            raise RPCError.from_code(MAYBE, text) from None
         raise Aborted(operation.refusal) from None
     finally:
         _current.reset(token)

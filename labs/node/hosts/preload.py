@@ -20,7 +20,7 @@ from labs.node.messages import Message, codec_for
 
 # Provided modules that import no student file. They are imported before `determinism` patches
 # the clocks and the sources of randomness, so they must not bind any of those functions to a
-# name.
+# name. `storage/storage.py` is left out, because one of its errors has the code of `OldRequest`.
 _PRELOADED = (
     "*/messages.py",
     "*/journal.py",
@@ -30,7 +30,6 @@ _PRELOADED = (
     "replicated/state.py",
     "shards/config.py",
     "shards/parts.py",
-    "storage/storage.py",
     "twopc/config.py",
 )
 

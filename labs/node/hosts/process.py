@@ -10,6 +10,7 @@ from typing import Any
 
 import msgspec
 
+from labs.node import declared_errors
 from labs.node.disk import Disk, DiskAnswer, DiskOperation
 from labs.node.errors import RPCError
 from labs.node.hosts import control, limits, load
@@ -173,6 +174,7 @@ class Process:
 
 def build(process: Process, start: Start) -> Node:
     """Load the student's class and create the node."""
+    declared_errors.enter_node()
     load.prepare([start.root], start.given, start.own)
     if process.recorder is not None:
         process.recorder.begin_step()

@@ -32,7 +32,7 @@ def over_the_wire(error: RPCError, with_code: bool) -> RPCError:
 
 
 def test_errors_round_trip_with_metadata() -> None:
-    every = [*(cls("text") for cls in RPCError.by_code.values()), RPCError("text", 1002)]
+    every = [*(cls("text") for cls in RPCError.by_code.values()), RPCError("text", 4321)]
     for error in every:
         arrived = over_the_wire(error, with_code=True)
         assert (type(arrived), arrived.code, arrived.text) == (type(error), error.code, "text")
