@@ -134,7 +134,9 @@ def load_ipython_extension(shell: Any) -> None:
     """
     from autograder.grading.notebook.file_cells import install_magics, take_stock
     from autograder.grading.notebook.imports import install_imports
+    from autograder.grading.notebook.ungraded_cells import skip_when_validating
 
     install_magics(shell)
     install_imports(shell, pathlib.Path.cwd())
     take_stock(pathlib.Path.cwd())
+    skip_when_validating(shell, pathlib.Path.cwd())

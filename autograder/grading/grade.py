@@ -15,6 +15,7 @@ from autograder.catalog import REPOSITORY, Lab
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.sandbox import BEST
 from autograder.grading import instructor_tests
+from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.provenance import provenance
 from autograder.grading.tests import lab_verdict, pytest_targets, skip_reason
 from autograder.grading.validation import find_problems
@@ -102,6 +103,7 @@ class VerdictCollector:
         self.errors: dict[str, str] = {}
         self.unavailable: set[str] = set()  # tests that this system cannot run
         self.after_loop: set[str] = set()  # tests that were skipped after an infinite loop
+        self.stuck = ""  # a test that failed with an infinite loop or a blocking call
         self.sandbox_levels: set[str] = set()
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
@@ -111,6 +113,8 @@ class VerdictCollector:
         if data is not None and report.when == "call":
             verdict = msgspec.convert(data, TestVerdict)
             self.verdicts[lab, name] = verdict
+            if report.failed and STUCK_PROPERTY in properties:
+                self.stuck = name
             if SANDBOX in properties:
                 self.sandbox_levels.add(str(properties[SANDBOX]))
             self._progress(verdict)

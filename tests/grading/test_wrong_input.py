@@ -9,8 +9,6 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.grading.grade import GradingRequest
-from autograder.grading.notebook.events import Checks
-from autograder.grading.notebook.runner import pytest_arguments
 from tests.cluster.shrinking.test_command_line import run
 
 NODE = """
@@ -85,13 +83,6 @@ def test_a_stuck_node_runs_once(tmp_path, body, options, summary):
 
 def test_grading_runs_every_test(tmp_path):
     assert "--maxfail=0" in GradingRequest(tmp_path, []).arguments()
-
-
-def test_validate_runs_every_test(monkeypatch):
-    checks = Checks("labs", "kv", "", "", "labs", 1)
-    assert "--maxfail=0" not in pytest_arguments(checks)
-    monkeypatch.setenv("NBGRADER_VALIDATING", "1")
-    assert "--maxfail=0" in pytest_arguments(checks)
 
 
 def test_minimizing_keeps_the_kind_of_a_failure(tmp_path):

@@ -24,7 +24,7 @@ from autograder.sanitize import block
 _STDERR_TAIL_BYTES = 4_000  # shown if the runner crashes
 _TIME_LIMIT_ADVICE = """
 They reached nbgrader's time limit, which does not apply to your grade.
-For more time, add --Execute.timeout=1800 to `nbgrader validate`."""
+Use Run All Cells, or add --Execute.timeout=1800 to `nbgrader validate`."""
 
 
 class CannotCheck(NoTraceback, Exception):
@@ -114,6 +114,8 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             board.outputs |= {verdict.name: output} if output else {}
             board.help[verdict.name] = event.help
             screen.update(board, verdict if is_new else None)
+        case Ended(stuck):
+            board.stuck = stuck
 
 
 class RunnerCrashed(Exception):

@@ -44,6 +44,7 @@ class ResultsTable:
     safety_cap: float = NO_CAP
     is_whole: bool = False  # whether `tests` has every test that counts
     help: dict[str, Help | None] = field(default_factory=dict)
+    stuck: str = ""  # see `Ended`
 
     def continue_from(self, table: ResultsTable) -> None:
         """Keep an earlier run's rows in view. They count for nothing, as the code may have changed."""

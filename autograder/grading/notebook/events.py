@@ -68,5 +68,7 @@ class Decided(msgspec.Struct, frozen=True, tag=True):
 class Ended(msgspec.Struct, frozen=True, tag=True):
     """The test runner's last message, sent when all tests have finished."""
 
+    stuck: str = ""  # the test whose infinite loop or blocking call stopped the run
+
 
 Event = Planned | Refused | Decided | Ended

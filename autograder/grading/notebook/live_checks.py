@@ -24,7 +24,7 @@ from autograder.report.summary import group_failures
 from autograder.report.wrapping import LABEL_WIDTH, wrap, wrap_fields
 from autograder.sanitize import block
 from autograder.shell import WINDOWS, relative_path
-from autograder.verdict import TestVerdict, Verdict
+from autograder.verdict import AFTER_LOOP, TestVerdict, Verdict
 
 _MAX_FAILURES = 2  # different failures that are shown in full
 _MAX_ERROR_LENGTH = 1_500  # characters of the first failure in the exception's message
@@ -32,6 +32,7 @@ _ERROR_WIDTH = 80  # `nbgrader validate` truncates longer lines
 _INDENT = " " * LABEL_WIDTH  # aligns continuation lines with the text after a failure's labels
 
 _validate_warnings: set[str] = set()  # those that Validate has already shown
+_stuck_test = ""  # the test at which Validate has stopped
 
 
 class ChecksFailed(NoTraceback, Exception):
@@ -48,6 +49,8 @@ def show_checks(
     output: bool = False,
 ) -> None:
     """Run and display the selected tests. See `autograder.notebook.check`."""
+    if _stuck_test:
+        raise ChecksFailed(f"{AFTER_LOOP}.\nValidate stopped at {_stuck_test}.")
     if name not in LABS:
         raise CannotCheck(f"there is no lab {name!r}: the labs are {', '.join(LABS)}.")
     lab, directory = LABS[name], Path.cwd()
@@ -67,17 +70,22 @@ def show_checks(
     for test in table.failed if pictures else ():
         if (page := Path(pictures, f"{name}.{test.name}.html")).exists():
             print(f"diagram   {page}")
+    _raise_if_failed(run)
+
+
+def _raise_if_failed(run: CheckRun) -> None:
+    global _stuck_test
+    table = run.table
+    _stuck_test = table.stuck if kernel.is_validating() else ""
     # Validate shows only the errors of graded cells. If none fails, only its terminal remains.
     warnings = table.warnings if kernel.is_validating() else ()
     if warnings:
         atexit.register(lambda: print(_once(warnings), end="", file=sys.__stderr__, flush=True))
-    if failed := [test for test in table.failed if test.counts]:
-        is_graded = any(path.stem == f"test_{part}" for path in lab.suite)
-        notes = _once(warnings) if is_graded else ""
-        first = (group_failures(failed) or [failed])[0][0]
+    if failed := [test for test in table.failed if test.counts or test.name == table.stuck]:
+        first = table.verdicts.get(table.stuck) or (group_failures(failed) or [failed])[0][0]
         text = wrap_failure(first, run.messages[first.name])
         summary = wrap(f"{table.summary()}.", _ERROR_WIDTH - len("ChecksFailed: "))
-        raise ChecksFailed(f"{summary}\n{notes}{first.name}\n{text}")
+        raise ChecksFailed(f"{summary}\n{_once(warnings)}{first.name}\n{text}")
 
 
 def _validate_seeds(seed: object, seeds: object) -> None:

@@ -32,7 +32,6 @@ from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
 from autograder.grading.node_states import node_states
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
-from autograder.grading.notebook.kernel import is_validating
 from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
@@ -182,7 +181,7 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     for test in tests:
         if test.name not in reported:
             send_verdict(undecided(test, collector.why(test.name)))
-    send(Ended())
+    send(Ended(collector.stuck))
 
 
 def pytest_arguments(checks: Checks) -> list[str]:
@@ -196,8 +195,7 @@ def pytest_arguments(checks: Checks) -> list[str]:
         figures=Path(checks.figures),
         display_name=checks.shown,
         minimize=1,
-        # The book's pages stop by themselves, and Validate predicts a grade.
-        stops_at_loop=sys.platform != "emscripten" and not is_validating(),
+        stops_at_loop=sys.platform != "emscripten",  # the book's pages stop by themselves
     )
     options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []
     options += [f"--pictures={checks.pictures}"] if checks.pictures else []

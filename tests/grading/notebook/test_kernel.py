@@ -208,9 +208,6 @@ def test_validate_tests_the_copy_that_counts_and_changes_no_file(tmp_path: Path)
     }
     for name, (cell, file) in students.items():
         notebook = released("test_pace", *["test_holders"] * (name == "unfinished-file"))
-        if name != "unfinished-file":  # where an ungraded check fails first
-            notebook.cells = [each for each in notebook.cells if 'part="' not in each.source]
-        notebook.cells.pop()  # `explore`
         cell_of(notebook, "file-lock").source = f"%%labfile lock.py\n{cell}"
         notebook.cells.append(new_code_cell("%%writefile notes.txt\nolder"))
         write_root(tmp_path / name, {"lock/notes.txt": "newer"})
