@@ -1,10 +1,13 @@
-"""Paths that depend on how the course was installed: as a clone, a handout or a package."""
+"""Paths and commands that depend on how the course was installed: as a clone, a handout or a package."""
 
 from __future__ import annotations
 
+import sys
+from importlib.util import find_spec
 from pathlib import Path
 
 from autograder.catalog import GIVEN, REPOSITORY
+from autograder.shell import quote, quote_path
 
 METADATA_FILES = ("LICENSE", "pyproject.toml", "requirements.txt")
 ENTRY_MODULE = "pytest_distributed_systems_course.py"  # beside the packages in every installation
@@ -23,6 +26,14 @@ def metadata_path(name: str) -> Path:
 def is_package() -> bool:
     """Return whether the code runs from an installed package rather than a clone or handout."""
     return not (REPOSITORY / METADATA_FILES[1]).is_file()
+
+
+def install_command(*packages: str) -> str:
+    """Return the command that adds packages to this environment, which need not be activated."""
+    python = quote_path(sys.executable)
+    pip = f"{python} -m pip install" if find_spec("pip") else f"uv pip install --python {python}"
+    pins = [] if is_package() else ["-c", quote_path(metadata_path("requirements.txt"))]
+    return " ".join([pip, *map(quote, packages), *pins])
 
 
 def default_solution_dir() -> Path | None:

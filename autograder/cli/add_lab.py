@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from importlib.util import find_spec
 from pathlib import Path
 
 import click
 
 from autograder.catalog import LABS
-from autograder.cli.runtime import InputError, input_errors
+from autograder.cli.runtime import input_errors
 from autograder.cli.update import LABELS
 from autograder.course.distribution.update import Action, Update
 from autograder.course.errors import CourseError
@@ -37,11 +36,6 @@ def add_lab_command(names: tuple[str, ...], course_dir: Path) -> None:
     Run the command again after an upgrade. It never changes a file that you edited: if the lab's
     file changed too, the new version is saved next to yours as NAME.new.
     """
-    if find_spec("nbgrader") is None:
-        raise InputError(
-            "nbgrader is not installed here. Install distributed-systems-course in the Python "
-            "environment that has nbgrader."
-        )
     with input_errors(CourseError, SettingsError, writing=course_dir.absolute()):
         require_supported_version()
         from autograder.course.nbgrader.add_labs import enable_in_config, open_course, plan_labs

@@ -21,11 +21,13 @@ from rich.text import Text
 
 from autograder.checkers.labels import counted
 from autograder.course.grades.ledger import Ledger
-from autograder.course.grades.tables import CSV_FILE, ClassSummary
+from autograder.course.grades.tables import CSV_FILE, WORKBOOK, ClassSummary
 from autograder.course.runner.batch import Progress
 from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
+from autograder.course.spreadsheets.xlsx_writer import can_write
 from autograder.course.submissions.students import Student
+from autograder.project import install_command
 from autograder.report.summary import confinement
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
@@ -102,6 +104,8 @@ def print_summary(
     style = "bold yellow" if config.sandbox == UNCONFINED else "dim"
     console.print(Text(confinement(config.sandbox), style))
     console.print(Text(f"results written to {store.folder / CSV_FILE} and its directory"))
+    if not can_write():
+        console.print(Text(f"To get {WORKBOOK} too, first run: {install_command('openpyxl')}"))
 
 
 def print_warnings(adjusted: int, problems: list[str], console: Console) -> None:

@@ -22,6 +22,7 @@ from autograder.course.distribution.type_checkers import TYPE_CHECKER_SETTINGS
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
+from autograder.course.stubs.generate import missing_for_notebooks
 from autograder.course.stubs.outlines import without_outlines
 from autograder.course.submissions.students import lab_dependencies
 from autograder.grading.handout_rules import HINTS_FILE
@@ -30,6 +31,7 @@ from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metad
 from autograder.version import STAMP_FILE, version_stamp
 
 _EXPORTED_DIRS = ("autograder", "labs")
+_BOOK = REPOSITORY / "book"
 _LABS_INIT = Path("labs", "__init__.py")
 _HANDOUT_README, _START_README = (
     Path(__file__).with_name(f"{name}.md") for name in ("handout", "start")
@@ -87,7 +89,7 @@ def _check_stubs() -> None:
     if not solutions.is_dir():  # this is itself an exported copy
         return
     try:
-        differences = check(solutions, GIVEN)
+        differences = check(solutions, GIVEN, notebooks=not missing_for_notebooks(_BOOK))
     except StubsError as error:
         differences = [str(error)]
     if differences:
@@ -138,6 +140,8 @@ def with_course_points(
 
 
 def _handout_files(labs: Sequence[Lab]) -> list[Path]:
+    if message := missing_for_notebooks(_BOOK):  # a class must not get an unchecked notebook
+        raise CourseError(message)
     files = [path for path in exported_files() if _is_for_students(path, labs)]
     return without_other_suites(files, labs)
 

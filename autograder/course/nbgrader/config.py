@@ -6,6 +6,7 @@ They import the rest of the package only after `protect`, so that a failed impor
 from __future__ import annotations
 
 import re
+from importlib.util import find_spec
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -56,14 +57,16 @@ def install() -> None:
 
 def require_supported_version() -> None:
     """Raise `CourseError` unless the patches were written for the installed version of nbgrader."""
+    from autograder.project import install_command
+
+    oldest, too_new = (".".join(map(str, each)) for each in (_OLDEST, _TOO_NEW))
+    remedy = f"Run `{install_command(f'nbgrader>={oldest},<{too_new}')}`"
+    if find_spec("nbgrader") is None:
+        raise CourseError(f"nbgrader is missing. {remedy}, or install the labs where nbgrader is.")
     from nbgrader import __version__
 
     if not _OLDEST <= tuple(map(int, re.findall(r"\d+", __version__)[:3])) < _TOO_NEW:
-        oldest, too_new = (".".join(map(str, each)) for each in (_OLDEST, _TOO_NEW))
-        raise CourseError(
-            f"The labs do not work with nbgrader {__version__}. "
-            f"Run `pip install 'nbgrader>={oldest},<{too_new}'`."
-        )
+        raise CourseError(f"The labs do not work with nbgrader {__version__}. {remedy}.")
 
 
 def _state_defaults(config: Config) -> None:

@@ -31,6 +31,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.instructor_tests import read_sources
 from autograder.grading.provenance import suite_version
+from autograder.project import install_command
 
 if TYPE_CHECKING:
     from distributed import Client, Future
@@ -223,7 +224,7 @@ def _connect(address: str) -> Iterator[Client]:
     try:
         from distributed import Client
     except ImportError:
-        raise CourseError("--on requires Dask: `pip install distributed`.") from None
+        raise CourseError(f"--on requires Dask: {install_command('distributed')}") from None
     try:
         client = Client(address, timeout=_CONNECT_TIMEOUT, set_as_default=False)
     except TypeError:  # Dask raises this if it has no certificate

@@ -13,6 +13,8 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from typing import NamedTuple
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
+from autograder.project import install_command
+
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)
 _YEARS = range(2000, 2200)
 _TIME = re.compile(
@@ -30,7 +32,9 @@ def parse_zone(name: str) -> tzinfo:
             return ZoneInfo(name)
     except (ZoneInfoNotFoundError, ValueError, OSError):
         if not available_timezones():
-            raise ValueError("no time zone database was found; run `pip install tzdata`") from None
+            raise ValueError(
+                f"no time zones were found; run `{install_command('tzdata')}`"
+            ) from None
     raise ValueError(f'expected a time zone such as "America/New_York", not {name!r:.60}')
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from importlib.util import find_spec
 from pathlib import Path
 
 from autograder.catalog import LABS
@@ -12,6 +13,8 @@ from autograder.course.stubs.markers import MarkerError, StubsError
 from autograder.course.stubs.outlines import edition_has_outlines, without_outlines
 from autograder.course.stubs.source import stub_source
 from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints
+from autograder.grading.handout_rules import HINTS_FILE
+from autograder.project import install_command
 
 _DESIGN_NOTES = "DESIGN.md"  # explains a solution, so students must not get it
 _NOT_GENERATED = frozenset({"node"})  # directories in labs/
@@ -66,8 +69,10 @@ def build(solutions: Path, labs: Path) -> list[Change]:
     return changes
 
 
-def check(solutions: Path, labs: Path) -> list[str]:
+def check(solutions: Path, labs: Path, notebooks: bool = True) -> list[str]:
     """Return a message for each change that `build` would make and each directory without a solution.
+
+    Without `notebooks`, the notebooks and hints files are not checked.
 
     Raises:
         StubsError: If a source is invalid.
@@ -75,19 +80,29 @@ def check(solutions: Path, labs: Path) -> list[str]:
     known = _NOT_GENERATED | {lab.name for lab in _labs(solutions)}
     unknown = [lab for lab in _subdirectories(labs) if lab.name not in known]
     return [
-        *map(str, _changes(solutions, labs)),
+        *map(str, _changes(solutions, labs, notebooks)),
         *(f"{lab} has no counterpart in {solutions}; remove it manually." for lab in unknown),
     ]
 
 
-def _changes(solutions: Path, labs: Path) -> list[Change]:
+def missing_for_notebooks(book: Path) -> str:
+    """Return a message if generating the notebooks from `book` needs another package, or else ""."""
+    if not book.is_dir() or find_spec("yaml"):
+        return ""
+    return f"Comparing the notebooks with the book needs PyYAML: {install_command('pyyaml')}"
+
+
+def _changes(solutions: Path, labs: Path, notebooks: bool = True) -> list[Change]:
     derived: dict[Path, bytes] = {}
     found: dict[Path, bytes] = {}
     for lab in _labs(solutions):
         public = [file for file in _files(lab) if file.name != _DESIGN_NOTES]
         derived |= {labs / file.relative_to(solutions): _stub(file) for file in public}
         found |= {file: file.read_bytes() for file in _files(labs / lab.name)}
-    derived |= _notebooks(solutions.parent / "book", labs, derived)
+    if notebooks:
+        derived |= _notebooks(solutions.parent / "book", labs, derived)
+    else:
+        derived |= {f: found[f] for f in found if f.name in (HINTS_FILE, f"{f.parent.name}.ipynb")}
     if (table := labs / FINGERPRINTS_FILE).is_file():
         found[table] = table.read_bytes()
         derived[table] = _updated_fingerprints(table, derived)
@@ -114,6 +129,8 @@ def _notebooks(book: Path, labs: Path, derived: Mapping[Path, bytes]) -> dict[Pa
     """Build the notebooks and hints files of the labs that have a chapter in `book`."""
     if not book.is_dir():
         return {}
+    if message := missing_for_notebooks(book):
+        raise StubsError(message)
     from autograder.course.stubs.notebook import build_notebooks  # slow to import
 
     stubs = {file.relative_to(labs).as_posix(): content for file, content in derived.items()}

@@ -20,6 +20,7 @@ import pytest
 from autograder.catalog import LABS
 from autograder.grading.locations import labs_in
 from autograder.grading.notebook.file_sync import read_saved_notebook
+from autograder.project import install_command
 
 # Cells whose output differs between runs: the state of a file, and progress with timings.
 _VARYING_OUTPUT = re.compile(
@@ -33,7 +34,7 @@ def enable_nbval(config: pytest.Config, args: list[str]) -> None:
     The project's pytest settings disable nbval, because importing it slows down every run.
     """
     if importlib.util.find_spec("nbval") is None:
-        raise pytest.UsageError("--nbval needs the package nbval: pip install nbval ipykernel")
+        raise pytest.UsageError(f"--nbval needs the package nbval: {install_command('nbval')}")
     if not config.pluginmanager.has_plugin("nbval"):
         config.pluginmanager.import_plugin("nbval.plugin")
     config.pluginmanager.register(LabNotebooks())

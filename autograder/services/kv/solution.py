@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.catalog import GIVEN, SUITES
+from autograder.project import install_command
 from autograder.services.kv.messages import load_methods
 from labs.node import Disk, Node
 from labs.node.hosts import load
@@ -89,7 +90,7 @@ class Solution:
         """Return the backend class for a value of `--storage`."""
         program = find_backend(storage)
         if program == BACKENDS["lmdb"] and find_spec("lmdb") is None:
-            raise LoadError("the lmdb backend needs an extra package: pip install lmdb")
+            raise LoadError(f"the lmdb backend needs an extra package: {install_command('lmdb')}")
         cls: type[Any] = self._load(lambda: load.load(program))
         _check_backend(storage, cls)
         return cls
