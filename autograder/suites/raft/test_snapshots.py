@@ -119,6 +119,8 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     harness = await start(cluster, every=_EVERY)
     await harness.must_accept("n2", 1, *entries(1, 25), after=(0, 0), commit=25)
     await harness.must_apply(*range(1, 26))
+    await cluster.ask(harness.server, "compact", 22, json.dumps([*range(1, 23)]))
+    # This snapshot removes only the log's first entry.
     await cluster.ask(harness.server, "compact", 23, json.dumps([*range(1, 24)]))
     await harness.restart()
     await must_have_restored(harness, 23, "n1 compacted up to entry 23 and lost power")
