@@ -4,6 +4,7 @@
 """
 
 import os
+import shutil
 
 import nbformat
 import pytest
@@ -47,6 +48,21 @@ def account(site, tmp_path):
         return Clone(tmp_path / name, variables | dict.fromkeys(homes, str(tmp_path / "home")))
 
     return create
+
+
+def test_a_lab_is_added_and_autograded(account):
+    """The short cycle, without a browser, which `.ci/versions` repeats on other versions."""
+    account(".").run("-m", "nbgrader", "quickstart", "cs451")
+    course = account("cs451")
+    course.run("-m", "autograder", "add-lab", "lock")
+    write_root(course.folder, {"course.toml": "seeds = 1"})
+    course.steps(["generate_assignment", "lock"])
+    sent = shutil.copytree(course.folder / "release/lock", course.folder / "submitted/ada/lock")
+    solve_in_cells(sent / "lock.ipynb", "lock")
+    course.run("-m", "nbgrader", "autograde", "lock")
+    course.steps(["generate_feedback", "lock"], ["export"])
+    assert scores(course) == {("lock", "ada"): "100.0"}
+    assert "100 of 100 points" in course.feedback("ada")
 
 
 @pytest.mark.parametrize("name", os.environ.get("CYCLE_LABS", "lock").split())
