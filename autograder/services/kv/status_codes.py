@@ -73,7 +73,7 @@ def status_of(error: RPCError) -> StatusCode:
 def error_of(problem: AioRpcError) -> RPCError:
     """Convert a failed gRPC call to an `RPCError`, which is `CallTimeout` if no reply arrived."""
     text = problem.details() or ""
-    metadata: dict[Any, Any] = dict(cast(Any, problem.trailing_metadata()))
+    metadata: dict[Any, Any] = dict(iter(cast(Any, problem.trailing_metadata())))
     code = str(metadata.get(ERROR_CODE, ""))
     if code.isdecimal() and len(code) < 10:
         return RPCError.from_code(int(code), text)

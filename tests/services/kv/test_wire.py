@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -12,14 +14,22 @@ from grpc import StatusCode, aio
 from autograder.catalog import REPOSITORY
 from autograder.services.kv.client import NO_PROXY, open_channel
 from autograder.services.kv.wire import generated, kv_pb2
-from autograder.services.kv.wire.__main__ import DIRECTORY, generate
+from autograder.services.kv.wire.__main__ import DIRECTORY
 from tests.services.kv.services import loaded, run, served, serving
+
+
+def descriptor(root: Path) -> str:
+    """Return the line that encodes the definition, which does not depend on protoc's version."""
+    lines = (root / DIRECTORY / "kv_pb2.py").read_text().splitlines()
+    [line] = (line for line in lines if line.startswith("DESCRIPTOR = "))
+    return line
 
 
 def test_generated_code_is_up_to_date(tmp_path: Path) -> None:
     """If this fails, run `python -m autograder.services.kv.wire`."""
-    for file in generate(tmp_path):
-        assert (REPOSITORY / DIRECTORY / file.name).read_bytes() == file.read_bytes(), file.name
+    protoc = [sys.executable, "-m", "grpc_tools.protoc", "-I.", f"--python_out={tmp_path}"]
+    subprocess.run([*protoc, DIRECTORY / "kv.proto"], cwd=REPOSITORY, check=True)
+    assert descriptor(REPOSITORY) == descriptor(tmp_path)
 
 
 def test_plain_stub_can_rely_on_status_codes(tmp_path: Path) -> None:
