@@ -39,7 +39,7 @@ class VersionOrder:
             return
         import networkx as nx
 
-        known: nx.DiGraph[Version] = nx.DiGraph(list(self.older))
+        known: nx.DiGraph[Version] = nx.from_edgelist(self.older, nx.DiGraph)
         cyclic_keys = set()
         for cycle in short_cycles(known):
             steps = [self.older[edge] for edge in cycle]
