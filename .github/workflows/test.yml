@@ -19,7 +19,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [fast, suites, book, course, engine, pythons]
+        python: ["3.11"]
+        part: [fast, suites, book, course, engine, pythons, lowest]
+        include:
+          - { python: "3.15", part: fast }
+          - { python: "3.15", part: book }
+          - { python: "3.15", part: course }
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     env:
@@ -31,6 +36,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: |
+            3.15
             3.14
             3.13
             3.12
@@ -41,7 +47,7 @@ jobs:
       - name: Allow the user namespaces that two sandbox levels need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo apt-get update && sudo apt-get install -y etcd-server redis-server
-      - run: .ci/as-root .ci/run python3.11 ${{ matrix.part }}
+      - run: .ci/as-root .ci/run python${{ matrix.python }} ${{ matrix.part }}
 
   # The student's commands, from an installed package. On Windows, nodes run on the inline host.
   student:
@@ -49,7 +55,7 @@ jobs:
       fail-fast: false
       matrix:
         os: [windows-2025, macos-15]
-        python: ["3.11", "3.14"]
+        python: ["3.11", "3.15"]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     defaults:

@@ -109,12 +109,14 @@ def test_run_installs_node_and_stops_unless_the_scripts_pass(tmp_path, can_insta
 
 @pytest.fixture
 def dry_run(tmp_path):
-    """Run `.ci/run` with one Python, and with commands that only print their arguments."""
+    """Run `.ci/run` with the Pythons in the file `found`, and commands that print their arguments."""
     (tmp_path / ".ci").mkdir()
     shutil.copy(REPOSITORY / ".ci" / "run", tmp_path / ".ci")
-    for name in ("node", "npm", "chromium", "firefox", "make", ".ci/pyodide"):
+    for name in ("node", "npm", "chromium", "firefox", "make", ".ci/pyodide", ".ci/versions"):
         fake(tmp_path / name, f'echo "ran {name} $*"')
-    fake(tmp_path / "awk", 'case "$1" in NR*) ;; *) cat >/dev/null; echo 3.11 python;; esac')
+    (tmp_path / "found").write_text("3.11 python\n")
+    fake(tmp_path / "awk", "cat >/dev/null; cat found")
+    fake(tmp_path / "micromamba", "echo 3.15 new >>found")
     return lambda *parts: run(tmp_path, ".ci/run", *parts)
 
 
@@ -129,9 +131,27 @@ def test_the_workflows_parts_together_are_the_whole_run(dry_run):
 
     workflow = yaml.safe_load((REPOSITORY / ".github/workflows/test.yml").read_bytes())
     parts = workflow["jobs"]["test"]["strategy"]["matrix"]["part"]
-    everything = ["make scripts", "make test PYTHON=python", *PARTS, ".ci/pyodide"]
+    everything = ["make scripts", "make test PYTHON=python", *PARTS]
+    everything += [f".ci/versions {each}" for each in ("labs new", "jupyter new", "lowest python")]
+    everything += [".ci/pyodide"]
     assert list(checks()) == everything
-    assert [check for part in parts for check in checks(part)] == everything
+    assert sorted(check for part in parts for check in checks(part)) == sorted(everything)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("failing", ["labs", "jupyter", "lowest"])
+def test_a_failure_on_other_versions_fails_the_run(dry_run, tmp_path, failing):
+    fake(tmp_path / ".ci/versions", f'[ "$1" != {failing} ] || exit 7')
+    assert dry_run("pythons", "lowest").returncode == 7
+
+
+@pytest.mark.slow
+def test_run_names_the_versions_that_it_did_not_test(dry_run, tmp_path):
+    (tmp_path / "found").write_text("3.12 python\n")
+    fake(tmp_path / "micromamba", "true")
+    output = dry_run("pythons", "lowest").stdout
+    assert "The lowest versions were not tested" in output
+    assert output.endswith("not tested: 3.11 3.13 3.15.\n")
 
 
 def test_a_mistyped_part_runs_nothing(dry_run):
