@@ -2,8 +2,12 @@
 
 from pathlib import Path
 
-from autograder.suites.lease import test_leases
-from autograder.suites.lock import test_holders, test_pace
+import pytest
+
+from autograder.suites.lease import test_leases, test_lost_leases
+from autograder.suites.lock import test_holders, test_locks, test_maybe, test_pace
+from autograder.testing import lock as harness
+from tests.helpers import run_on, write_root
 from tests.suites.test_allowed_variations import assert_passes, replaced, solution
 
 QUEUED_CLERK = """
@@ -28,6 +32,49 @@ class Queued:
             started.put_nowait(call := asyncio.create_task(method(*arguments)))
             await asyncio.wait([call])
 """
+
+
+UNTIL_DEFINITE = "if current != version:", "if False:"
+
+
+@pytest.mark.parametrize(
+    ("file", "test"),
+    [
+        ("lock/lock.py", test_maybe.test_acquire_was_done),
+        ("lock/lock.py", test_maybe.test_release_was_done),
+        pytest.param("lock/lock.py", test_holders.test_release_twice, marks=pytest.mark.slow),
+        ("lease/lease.py", test_lost_leases.test_lost_and_acquired_again),
+    ],
+)
+def test_a_put_may_be_repeated_until_its_outcome_is_definite(file, test, tmp_path: Path) -> None:
+    assert_passes(test, tmp_path, {file: replaced(solution(file), UNTIL_DEFINITE)})
+
+
+@pytest.mark.parametrize("test", [test_locks.test_nested, test_locks.test_many_clients])
+def test_every_turn_may_take_four_seconds(test, tmp_path: Path) -> None:
+    lock = replaced(solution("lock/lock.py"), ("POLL = 0.02", "POLL = 4"))
+    assert_passes(test, tmp_path, {"lock/lock.py": lock})
+
+
+def test_an_explicit_deadline_is_not_extended(tmp_path: Path) -> None:
+    async def test(cluster):
+        sections = await harness.start(cluster, harness.FakeStore(cluster), clients=10)
+        await sections.all_visit("a", 0.05, end=6)
+
+    lock = replaced(solution("lock/lock.py"), ("POLL = 0.02", "POLL = 1"))
+    outcome = run_on(write_root(tmp_path, {"lock/lock.py": lock}), test, host="inline")
+    assert "still changing hands" in outcome.seen
+    assert outcome.failure.rule is None
+
+
+def test_the_public_store_reports_maybe_forever(tmp_path: Path) -> None:
+    async def test(cluster):
+        sections = await harness.start(cluster, harness.FakeStore(cluster, harness.always_maybe))
+        await sections.must_enter(sections.clients[0], "a")
+
+    lock = replaced(solution("lock/lock.py"), UNTIL_DEFINITE, ("POLL = 0.02", "POLL = 0.2"))
+    outcome = run_on(write_root(tmp_path, {"lock/lock.py": lock}), test, host="inline")
+    assert "timed out after 5 s" in outcome.seen
 
 
 def test_one_task_may_send_the_requests_of_several_locks(tmp_path: Path) -> None:

@@ -80,7 +80,7 @@ FACTS = {
         "lease/lease.py",
         "version != seen_version",
         "seen_version is None",
-        "overwrote the key only",
+        "had stored as version 4, 0.201 s earlier",
     ),
     "killed_clients": (
         CLERK,
@@ -167,7 +167,6 @@ GUESSES = (
         (READS_FIRST, "overtaken_put", Kind.DEVIATION, req.RETRIES, "sent no Put"),
         (READS_FIRST, "lost_reply", Kind.DEVIATION, req.RETRIES, "sent a Get"),
         (GUESSES, "lost_reply", Kind.SAFETY, req.OUTCOMES, "sent no Put"),
-        ((LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"), "nested", Kind.PROGRESS, None, "changing hands"),
         (
             (LOCK, PUT, f"{PUT}; {SLEEP}(0.5)"),
             "pace",
@@ -176,7 +175,7 @@ GUESSES = (
             "that acquire returned",
         ),
         (FIVE_TRIES, "silent_server_is_not_hammered", Kind.PROGRESS, req.RETRIES, "1 to 5 each"),
-        (REPEATS_PUT, "nested", Kind.PROGRESS, lock.PROGRESS, "PreconditionFailed (4"),
+        (REPEATS_PUT, "nested", Kind.PROGRESS, lock.PROGRESS, "PreconditionFailed (2"),
     ],
 )
 def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):

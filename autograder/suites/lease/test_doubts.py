@@ -37,7 +37,7 @@ _RACES = {
         SECONDS, STORE_LATENCY, late_reply=True
     ),
     "the lease lasts 0.7 s": _Race(0.7, 0.007),
-    "the lease lasts 200.5 s, and all puts raise Maybe": _Race(200.5, maybe=True),
+    "the lease lasts 200.5 s, and puts raise Maybe": _Race(200.5, maybe=True),
     "the lease lasts 2,000 s": _Race(2_000.0),
     "the lease lasts 400 s, and each reply takes 12 s": _Race(400.0, 12.0),
 }
@@ -46,7 +46,7 @@ _RACES = {
 @points(5)
 @enforces(1, 4)
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
-    """The lease has one holder at a time, over hundreds of holds, even if every put raises `Maybe`."""
+    """The lease has one holder at a time, over hundreds of holds, even if each call gets `Maybe`."""
     holders = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=4)
     await holders.all_visit("a", 0.5)
     for _ in cluster.rounds(MANY_HOLDS):

@@ -221,4 +221,5 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
         await asyncio.sleep(0.01)
         await holders.must_acquire(one, "c")
     await asyncio.wait([losing], timeout=PROGRESS_LIMIT + 1)
+    holders.set_latency(0)  # which also ends the Maybes
     await check_rate(1.25)

@@ -54,9 +54,8 @@ class LeaseWalk(ContenderWalk):
     async def outwait(self, waiter: Handle) -> None:
         """Check that a paused or canceled call blocks the lease no longer than its duration."""
         await self._wait_for_expiry(waiter)
-        await self.stepper.flow()
-        await self.must_progress([waiter], PROGRESS_LIMIT + self._seconds)
-        self.stepper.stepping = True
+        async with self.healed():
+            await self.must_progress([waiter], PROGRESS_LIMIT + self._seconds)
 
     async def _wait_for_expiry(self, waiter: Handle) -> None:
         await self.call(waiter, "acquire")

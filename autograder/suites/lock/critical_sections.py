@@ -36,8 +36,9 @@ from labs.node import RPCError
 APPS = Path(__file__).parent / "apps"
 LOCKS = f"{APPS / 'locks.py'}:Locks"
 CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
-FINISH_LIMIT = 30.0  # seconds for all clients to finish their last visit
+FINISH_LIMIT = 30.0  # seconds for the last visits, after which the lock must keep changing hands
 HOLD_TIME = 0.01  # seconds that a visit lasts, and the longest pause before the next one
+_TICK = 1e-6  # seconds; the resolution of the clock
 _GLANCE = 0.05  # seconds for which a final check tries a lock, and between checks for a livelock
 # Names that a program may confuse if it normalizes, escapes, truncates or hashes them.
 NAMES = (
@@ -104,6 +105,7 @@ class Contenders:
     def __init__(self, cluster: Cluster, clients: list[Client]) -> None:
         self.cluster = cluster
         self.clients = clients
+        self.timeout = PROGRESS_LIMIT
 
     async def visit(self, client: Client, name: str, seconds: float = HOLD_TIME) -> None:
         """Acquire the lock, hold it for `seconds` and release it."""
@@ -131,22 +133,37 @@ class Contenders:
             await asyncio.sleep(self.cluster.random.uniform(0, HOLD_TIME))
         return times
 
-    async def all_visit(self, name: str, seconds: float, end: float = FINISH_LIMIT) -> int:
+    async def all_visit(self, name: str, seconds: float, end: float | None = None) -> int:
         """Let all clients acquire and release the lock repeatedly for `seconds`, and count the rounds.
 
-        Each client may take up to `end` more seconds to finish its last round.
+        If `end` is given, all clients must finish their last round within that many more seconds.
         """
         visits = (self.visits(client, name, seconds) for client in self.clients)
-        return sum(await self.must_finish(name, visits, seconds + end))
+        limit = seconds + (FINISH_LIMIT if end is None else end)
+        return sum(await self.must_finish(name, visits, limit, extends=end is None))
 
     async def must_finish(
-        self, name: str, visits: Iterable[Awaitable[Any]], limit: float
+        self, name: str, visits: Iterable[Awaitable[Any]], limit: float = 0, extends: bool = True
     ) -> list[Any]:
-        """Run visits to one lock together, which must end within `limit` seconds."""
+        """Run visits to one lock together, which must end within `limit` seconds.
+
+        With `extends`, they may take longer, as long as a call begins or ends every `timeout` seconds.
+        """
+        finished, began = asyncio.gather(*visits), self.cluster.now
         watchdog = asyncio.create_task(self._detect_livelock(name))
         try:
-            return await within(limit, asyncio.gather(*visits), self.describe_waiters)
+            left = max(limit, self.timeout) if extends else limit
+            while left > _TICK and not finished.done():
+                await asyncio.wait([finished], timeout=left)
+                last = max((o.returned or o.invoked for o in self.cluster.history), default=0) / 1e6
+                left = last + self.timeout - self.cluster.now if extends else 0
+            return await asyncio.wait_for(finished, 0)
+        except TimeoutError:
+            raise AssertionError(
+                f"timed out after {self.cluster.now - began:g} s; expected: {self.describe_waiters()}"
+            ) from None
         finally:
+            finished.cancel()
             watchdog.cancel()
 
     async def _detect_livelock(self, name: str) -> None:
@@ -215,7 +232,6 @@ class CriticalSections(Contenders):
 
     def __init__(self, cluster: Cluster, clients: list[Client]) -> None:
         super().__init__(cluster, clients)
-        self.timeout = PROGRESS_LIMIT
         self.waits: list[Wait] = []
         self._inside: dict[str, Occupant] = {}
         self._waiting: dict[Client, str] = {}
@@ -224,6 +240,10 @@ class CriticalSections(Contenders):
     def holder(self, name: str) -> Client | None:
         """Return the client in the critical section."""
         return self._inside[name].client if name in self._inside else None
+
+    def allow_for(self, latency: float = 0.0, maybes: bool = False) -> None:
+        """Set `timeout` to rule 2's limit, for a store with this latency and perhaps with `Maybe`s."""
+        self.timeout = PROGRESS_LIMIT * (2 if maybes else 1) + REPLIES * latency
 
     # ---- client actions --------------------------------------------------------------------------
 

@@ -25,6 +25,7 @@ async def two_clients(cluster: Cluster) -> None:
         return ReplyMode(maybe=bool(asked.error) and (asked.client, asked.request) in earlier)
 
     store = FakeStore(cluster, maybe_if_repeated)
+    store.ends_maybes = True
     sections = await start_on_store(cluster, store.id, _CLERK, 2)
     visits = asyncio.gather(*(sections.visit(client, "a") for client in sections.clients))
     await within(_LIMIT, visits, sections.describe_waiters)

@@ -110,9 +110,10 @@ PACE = Requirement(
     "Ten clients that each hold the lock for 10 ms together acquire it at least five times per "
     "second.",
 )
-UNIQUE_ID = Requirement(
+STORES_ID = Requirement(
     HOLDER_ID,
-    Kind.SAFETY,
+    Kind.DEVIATION,
     "Each Lock object stores an ID that no other has, in its own process or in another.",
-    "mutual exclusion",
 )
+# The same requirement, as the cause of two observed holders.
+UNIQUE_ID = Requirement(HOLDER_ID, Kind.SAFETY, STORES_ID.expected, "mutual exclusion")

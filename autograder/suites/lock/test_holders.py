@@ -12,7 +12,7 @@ from autograder.suites.lock.walk import (
     sweep_canceled_releases,
 )
 from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
-from autograder.suites.support.lock_driver import REPLIES, skip_polling
+from autograder.suites.support.lock_driver import skip_polling
 from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses, sweep_timeouts
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.walks import run_walks
@@ -32,6 +32,7 @@ async def test_long_hold(cluster: Cluster) -> None:
     """A lock stays with its holder whichever client is paused, and is free for all once it is released."""
     store = ThrottlingStore(cluster, all_late(LATENCY))
     sections = await start(cluster, store, clients=3, processes=3)
+    sections.allow_for(LATENCY)
     one, two, three = sections.clients
     await sections.must_enter(one, "a")
     await cluster.pause(one.member)
@@ -50,12 +51,13 @@ async def test_long_hold(cluster: Cluster) -> None:
     visit = asyncio.create_task(sections.visit(three, "a", PROGRESS_LIMIT + 1))
     await asyncio.sleep(PROGRESS_LIMIT)
     await cluster.resume(two.member)
-    await within(3 * PROGRESS_LIMIT, entering, sections.describe_waiters)
+    await within(3 * sections.timeout, entering, sections.describe_waiters)
     await sections.leave(two, "a")
-    await within(3 * PROGRESS_LIMIT, visit, sections.describe_waiters)
+    await within(3 * sections.timeout, visit, sections.describe_waiters)
     await sections.must_enter(one, "a")
     if cluster.engine.virtual:
         store.policy = no_faults
+        sections.allow_for(latency=0)
         await _pass_hours(cluster, sections)
         await sweep_pauses(cluster, lock_walks(sections, store))
 
@@ -121,7 +123,7 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
     sections = await start(cluster, store, clients=3, processes=2)
     one, two, _ = sections.clients
     far = rules.delay(FAR_DELAY, FAR_DELAY)
-    sections.timeout = REPLIES * 2 * FAR_DELAY
+    sections.allow_for(2 * FAR_DELAY)
     with cluster.network.rule(far, among={one.member.id}):
         await sections.must_enter(one, "a")
     entering = await sections.must_wait(two, "a", 0.5)
@@ -181,6 +183,7 @@ async def test_release_twice(cluster: Cluster) -> None:
     one, two, three = sections.clients
     for policy in (store.policy, always_maybe):
         store.policy = policy
+        sections.allow_for(maybes=policy is always_maybe)
         await sections.must_enter(one, "a")
         await sections.leave(one, "a")
         await sections.must_enter(two, "a")

@@ -60,7 +60,7 @@ async def test_nested(cluster: Cluster) -> None:
     await sections.must_get(two, "a", entering)
     await sections.leave(two, "a")
     both = (visit_both(sections, client) for client in sections.clients)
-    await within(10, asyncio.gather(*both), sections.describe_waiters)
+    await sections.must_finish("b", both, 2 * sections.timeout)
 
 
 async def visit_both(sections: CriticalSections, client: Client) -> None:
@@ -82,7 +82,7 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
         await sections.must_enter(client, "a")
         other = stored.setdefault(store.contents(), client)
         if other is not client:
-            raise req.UNIQUE_ID.broken(
+            raise req.STORES_ID.broken(
                 f"the store held {short(dict(store.contents()))} both while {other.id} (in process "
                 f"{other.member.id}) held the lock 'a' and while {client.id} (in {client.member.id}) "
                 "did; expected the contents to identify the holder",

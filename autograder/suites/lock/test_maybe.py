@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 
-from autograder.suites.lock.critical_sections import FINISH_LIMIT, PROGRESS_LIMIT, start
+from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
 from autograder.suites.lock.walk import lock_walks
 from autograder.suites.support.fake_store import (
     ReplyMode,
@@ -15,9 +15,10 @@ from autograder.suites.support.fake_store import (
     unreliable,
 )
 from autograder.suites.support.lock_walks import lose_races
-from autograder.testing import Cluster, enforces, points, rules, within
+from autograder.testing import Cluster, enforces, points, rules
 
 MANY_HOLDS = 270  # each hold adds at least two versions to the lock's key
+LATENCY = 0.07  # seconds that a reply of the unreliable store can take, with the network's delays
 
 
 @points(3)
@@ -27,7 +28,8 @@ async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
     store = ThrottlingStore(cluster, unreliable(cluster.random))
     sections = await start(cluster, store, clients=2)
     client, other = sections.clients
-    sections.timeout = FINISH_LIMIT
+    sections.allow_for(LATENCY, maybes=True)
+    sections.timeout *= 3  # the other client may acquire and release the lock first
     await sections.must_enter(client, "a")
     visit = asyncio.create_task(sections.visit(other, "a"))
     await asyncio.sleep(0.5)
@@ -44,7 +46,7 @@ async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
     await cluster.resume(other.member)
     await asyncio.sleep(0.1)
     await sections.leave(client, "a")
-    await within(PROGRESS_LIMIT + 0.1, visit, sections.describe_waiters)
+    await sections.must_finish("a", [visit])
     await sections.must_enter(client, "a")
     for holder, waiter in ((client, other), (other, client)):
         entering = await sections.must_wait(waiter, "a", 0.5)
@@ -60,14 +62,16 @@ async def test_many_clients_and_an_unreliable_store(cluster: Cluster) -> None:
         cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=10
     )
     cluster.network.rule(rules.delay(0.0, 0.02))
+    sections.allow_for(LATENCY, maybes=True)
     await sections.all_visit("a", seconds=2.0)
 
 
 @points(5)
 @enforces(1, 3)
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
-    """At most one of five clients holds the lock at a time, even if every put raises `Maybe`."""
+    """At most one of five clients holds the lock at a time, even if every call gets `Maybe`."""
     sections = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=5)
+    sections.allow_for(maybes=True)
     await sections.all_visit("a", seconds=0.5)
 
 
@@ -80,10 +84,11 @@ async def test_acquire_was_done(cluster: Cluster) -> None:
     sections = await start(cluster, store, clients=2)
     one, two = sections.clients
     store.policy = late_maybe_for(one.member.id)
+    sections.allow_for(latency=1.0, maybes=True)
     first = asyncio.create_task(sections.visit(one, "a", seconds=1.0))
     await asyncio.sleep(0.5)
     # The second client may go first, if the lock needs more than one put to be acquired.
-    await sections.must_finish("a", [first, sections.visit(two, "a", seconds=1.0)], FINISH_LIMIT)
+    await sections.must_finish("a", [first, sections.visit(two, "a", seconds=1.0)])
 
 
 @points(6)
@@ -92,8 +97,8 @@ async def test_acquire_was_refused(cluster: Cluster) -> None:
     """When clients race for the lock and their puts raise `Maybe`, one wins and the others try again."""
     store = ThrottlingStore(cluster, lambda asked: ReplyMode(maybe=True, late=0.1))
     sections = await start(cluster, store, clients=4)
-    entering = {asyncio.create_task(sections.visit(c, "a", seconds=1.0)) for c in sections.clients}
-    await within(20, asyncio.gather(*entering), sections.describe_waiters)
+    sections.allow_for(latency=0.1, maybes=True)
+    await sections.must_finish("a", [sections.visit(c, "a", seconds=1.0) for c in sections.clients])
     if cluster.engine.virtual:
         await lose_races(cluster, lock_walks(sections, store))
 
@@ -105,6 +110,7 @@ async def test_release_was_done(cluster: Cluster) -> None:
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=2)
     one, two = sections.clients
+    sections.allow_for(maybes=True)
     for client in (one, one, two, one):
         await sections.must_enter(client, "a")
         store.policy = always_maybe
@@ -123,10 +129,11 @@ async def test_release_is_late(cluster: Cluster) -> None:
     await sections.must_enter(one, "a")
     entering = await sections.must_wait(two, "a", 0.5)
     store.policy = late_maybe_for(one.member.id)
+    sections.allow_for(latency=1.0, maybes=True)
     leaving = asyncio.create_task(sections.leave(one, "a"))
     await sections.must_get(two, "a", entering)
     await leaving
-    store.policy = no_faults
+    store.policy, sections.timeout = no_faults, PROGRESS_LIMIT
     entering = await sections.must_wait(three, "a", 1.0)
     await sections.leave(two, "a")
     await sections.must_get(three, "a", entering)

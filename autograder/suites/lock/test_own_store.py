@@ -12,7 +12,6 @@ from random import Random
 
 from autograder.suites.lock.critical_sections import (
     FINISH_LIMIT,
-    PROGRESS_LIMIT,
     CriticalSections,
     start,
     start_on_store,
@@ -40,6 +39,7 @@ async def on_lossy_fake_store(cluster: Cluster) -> None:
     """Run the scenario of `test_own_store_and_an_unreliable_network` on the fake store."""
     sections = await start(cluster, ThrottlingStore(cluster, with_losses(cluster.random)), CLIENTS)
     cluster.network.rule(rules.delay(0.0, rules.SHORT_DELAY))
+    sections.allow_for(0.1 + 2 * rules.SHORT_DELAY, maybes=True)
     await compete(sections, seconds=3.0)
     print(NOTE)
 
@@ -49,7 +49,7 @@ async def on_lossy_fake_store(cluster: Cluster) -> None:
 @fallback(on_fake_store)
 async def test_own_store(cluster: Cluster) -> None:
     """At most one client holds the lock at a time, on your own store or, if that fails, on the suite's."""
-    await compete(await start_on_own_store(cluster), seconds=0.5, end=PROGRESS_LIMIT + 0.5)
+    await compete(await start_on_own_store(cluster), seconds=0.5)
 
 
 @points(4)
@@ -60,7 +60,7 @@ async def test_own_store_and_an_unreliable_network(cluster: Cluster) -> None:
     sections = await start_on_own_store(cluster)
     sections.timeout = LOSSY_PERIOD + FINISH_LIMIT
     asyncio.get_running_loop().call_later(LOSSY_PERIOD, cluster.network.unreliable().remove)
-    await compete(sections, seconds=3.0, end=sections.timeout)
+    await compete(sections, seconds=3.0)
 
 
 @optional
@@ -84,17 +84,17 @@ async def start_on_own_store(cluster: Cluster) -> CriticalSections:
     return await start_on_store(cluster, server.id, CLERK, CLIENTS)
 
 
-async def compete(sections: CriticalSections, seconds: float, end: float = FINISH_LIMIT) -> None:
+async def compete(sections: CriticalSections, seconds: float) -> None:
     """Let all clients compete for one lock (see `Contenders.all_visit`)."""
     # Two clients take turns first, because a livelock of one client is cheaper to simulate.
     for client in sections.clients[:2]:
-        await sections.must_finish("b", [sections.visit(client, "b")], end)
+        await sections.must_finish("b", [sections.visit(client, "b")])
     for number in sections.cluster.rounds(RACES):
         name = f"race {number}"
         await sections.must_finish(
-            name, [sections.visit(c, name) for c in sections.clients[:3]], 3 * end
+            name, [sections.visit(c, name) for c in sections.clients[:3]], FINISH_LIMIT
         )
-    await sections.all_visit("a", seconds, end)
+    await sections.all_visit("a", seconds)
 
 
 def with_losses(random: Random) -> Policy:

@@ -133,7 +133,7 @@ async def sweep_canceled_releases(
                 await walk.challenge(two)
             for handle in walk.handles:
                 await walk.cancel(handle)
-            await walk.stepper.flow()
+            await walk.heal()
 
 
 async def sweep_acquires_after_cancel(cluster: Cluster, new_walk: NewWalk) -> None:

@@ -27,6 +27,7 @@ from labs.node.messages import DECODE_ERRORS, decode_envelope
 _NOTABLE_DELAY = 0.4  # seconds from which a report lists a late reply as a fault
 SPIN = 300  # requests of one operation in a second, which no handout allows
 _THROTTLE = 0.1  # seconds
+_MAYBE_STREAK, _MAYBE_PERIOD = 10, 0.5  # the puts in a row, or the seconds, that a fault lasts
 
 
 class Get(msgspec.Struct, tag_field="type", tag="get"):
@@ -122,6 +123,7 @@ class FakeStore:
         policy: The function that chooses the `ReplyMode` for each request.
         requests: All requests that were executed or rejected, in order.
         busy: The number of upcoming requests that get `Unavailable` and are not executed.
+        ends_maybes: Whether a call that keeps putting soon gets a definite reply, whatever the policy.
     """
 
     def __init__(self, cluster: Cluster, policy: Policy = no_faults, id: str = "store") -> None:
@@ -129,6 +131,8 @@ class FakeStore:
         self.policy = policy
         self.requests: list[HandledRequest] = []
         self.busy = 0
+        self.ends_maybes = False
+        self._maybes: dict[int | None, list[float]] = {}  # each call's streak, as times
         self._cluster = cluster
         self._entries: dict[str, Entry] = {}
         cluster.attach(id, self._receive)
@@ -191,6 +195,8 @@ class FakeStore:
         handled = HandledRequest(self._cluster.now, message.src, request, error)
         self.requests.append(handled)
         mode = self.policy(handled)
+        if self.ends_maybes and handled.allows_maybe:
+            mode = self._limit_streak(message.operation, mode)
         if mode.maybe and handled.allows_maybe:
             reply = error_body(MAYBE, "the put may have been applied")
             outcome = "an applied" if handled.applied else "a rejected"
@@ -198,6 +204,15 @@ class FakeStore:
         if mode.late >= _NOTABLE_DELAY:
             self._cluster.injected(f"the store delays a reply by {mode.late:g} s")
         send_reply(self._cluster, message, reply, max(mode.late, self._least_delay(message)))
+
+    def _limit_streak(self, operation: int | None, mode: ReplyMode) -> ReplyMode:
+        """Return a put's reply mode, without faults if its call has had enough `Maybe`s in a row."""
+        times = [*self._maybes.pop(operation, ()), self._cluster.now]
+        if len(times) > _MAYBE_STREAK or times[-1] - times[0] > _MAYBE_PERIOD:
+            return ReplyMode()
+        if mode.maybe:
+            self._maybes[operation] = times
+        return mode
 
     def _least_delay(self, message: Message) -> float:
         return 0.0
@@ -220,11 +235,13 @@ class FakeStore:
 class ThrottlingStore(FakeStore):
     """A store that replies slowly to an operation that spins, which makes it cheap to simulate.
 
-    Use it in tests that do not measure the request rate.
+    Use it in tests that do not measure the request rate. It sets `ends_maybes`, so a test may demand
+    progress under any policy.
     """
 
     def __init__(self, cluster: Cluster, policy: Policy = no_faults) -> None:
         super().__init__(cluster, policy)
+        self.ends_maybes = True
         self._arrivals: dict[int | None, list[float]] = defaultdict(list)
 
     def _least_delay(self, message: Message) -> float:

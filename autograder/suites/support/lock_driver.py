@@ -9,8 +9,8 @@ from __future__ import annotations
 
 import asyncio
 from abc import abstractmethod
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import asynccontextmanager, contextmanager
 from dataclasses import dataclass
 
 from autograder.suites.support.fake_store import FakeStore, HandledRequest, ReplyMode
@@ -92,6 +92,7 @@ class LockDriver(Walk):
         self._stepped: int | None = None
         self._last_writer: int | None = None
         store.policy, stepper.stepping = self._reply_mode, True
+        store.ends_maybes = False  # `heal` ends them
         cluster.allow(cluster.now + _DAY)
 
     @abstractmethod
@@ -233,6 +234,19 @@ class LockDriver(Walk):
         self.log(f"no message arrives for up to {seconds:g} s")
         await self.stepper.until(lambda: self.stepper.backlog > _MAX_BACKLOG, seconds)
 
+    async def heal(self) -> None:
+        """End the delays and the `Maybe`s, as every check of progress or of a rate requires."""
+        self.maybe = False
+        await self.stepper.flow()
+
+    @asynccontextmanager
+    async def healed(self) -> AsyncIterator[None]:
+        """Suspend all faults during a block."""
+        maybe = self.maybe
+        await self.heal()
+        yield
+        self.maybe, self.stepper.stepping = maybe, True
+
     def _describe(self, message: Message) -> str:
         label = self._callers[self.stepper.operation_of(message)].label
         if message.in_reply_to is None:
@@ -258,7 +272,7 @@ class LockDriver(Walk):
                 await self.challenge(handle)
         await self.before_healing()
         self.log("all messages arrive promptly from now on")
-        await self.stepper.flow()
+        await self.heal()
         for name in dict.fromkeys(handle.name for handle in self.handles):
             await self._drain(name)
 
@@ -289,11 +303,10 @@ class LockDriver(Walk):
                 await self._must_return(handle, self.release_returns, "release")
 
     async def must_acquire(self, handle: Handle) -> None:
-        """Acquire an unused lock without delays."""
-        await self.stepper.flow()
-        self.begin(handle, "acquire")
-        await self.must_progress([handle], PROGRESS_LIMIT)
-        self.stepper.stepping = True
+        """Acquire an unused lock without faults."""
+        async with self.healed():
+            self.begin(handle, "acquire")
+            await self.must_progress([handle], PROGRESS_LIMIT)
 
     async def must_progress(self, handles: list[Handle], limit: float | None) -> None:
         """Check that one of these clients acquires the lock, if any waits and the handout sets a limit."""

@@ -140,9 +140,8 @@ class ContenderWalk(LockDriver):
             for handle in self.handles:
                 await self.call(handle, "acquire")
             self.log("the clients poll a store that replies promptly")
-            await self.stepper.flow()
-            await self.check_rate(asyncio.sleep, _SAMPLE)
-            self.stepper.stepping = True
+            async with self.healed():
+                await self.check_rate(asyncio.sleep, _SAMPLE)
         await super().verify()
 
     async def check_rate(self, activity: Callable[[float], Awaitable[None]], sample: float) -> None:
