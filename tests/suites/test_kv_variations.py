@@ -8,7 +8,7 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster.runner.runs import Test
-from autograder.suites.kv import test_doubt, test_pace
+from autograder.suites.kv import test_doubt, test_losses, test_pace
 from autograder.suites.kv.harness import RETRIED, start_clerks
 from autograder.testing import Cluster, First
 from autograder.verdict import Verdict
@@ -34,6 +34,11 @@ async def call(node, server, request, timeout):
     sent.append(now())
     return await node.call(server, request, timeout)
 """
+FOUR_CALLS_IN_FLIGHT = """
+async def call(node, server, request, timeout):
+    async with vars(node).setdefault("slots", asyncio.Semaphore(4)):
+        return await node.call(server, request, timeout)
+"""
 
 
 async def lose_only_puts(cluster: Cluster) -> None:
@@ -50,6 +55,12 @@ async def lose_only_puts(cluster: Cluster) -> None:
         pytest.param(PROBES_AFTER_A_TIMEOUT, lose_only_puts, id="probes-outage"),
         pytest.param(PROBES_AFTER_A_TIMEOUT, test_doubt.test_busy_server, id="probes-busy"),
         pytest.param(SENDS_220_PER_SECOND, test_pace.test_pace, id="rate-limit"),
+        pytest.param(
+            FOUR_CALLS_IN_FLIGHT,
+            test_losses.test_two_hundred_losses,
+            id="pool",
+            marks=pytest.mark.slow,
+        ),
     ],
 )
 def test_clerk_passes(call: str, test: Test, tmp_path: Path) -> None:

@@ -27,7 +27,6 @@ _UNHURRIED = Fate("a reply after 9 ms", replies=(0.0085,))
 _DELAYS = 0.03, 0.08, 0.15, 0.3, 0.7, 1.2, 3.0  # seconds, on both sides of the usual timeouts
 _IN_FLIGHT = 0.002  # seconds for a round trip
 _CROWD = 12  # concurrent calls
-_BACKLOG = 260  # concurrent calls of one clerk
 _BACKED_OFF = 6  # losses after which a typical timeout has reached its limit
 _BURST = 10  # calls in a row
 _POLLS = 35  # gets after which a clerk might cache a key
@@ -268,14 +267,13 @@ class ClerkWalk(Walk):
 
 
 class ExtremeWalk(ClerkWalk):
-    """Walks that end with an outage, in the first few with many calls, long strings or a slow server."""
+    """Walks that end with an outage, in the first few with all clerks, long strings or a slow server."""
 
     async def verify(self) -> None:
         random, key, value = Random(self.number), self.keys[0], "a"
         match self.number:
             case 1:
-                size = _BACKLOG if self.contract.overlaps else len(self.clerks)
-                await self.run_crowd(random, size, _BACKED_OFF)
+                await self.run_crowd(random, len(self.clerks), _BACKED_OFF)
             case 2:
                 value = LARGE
             case 3:
