@@ -29,6 +29,15 @@ OTHER_ERROR = [Edit("kv/server.py", "raise PreconditionFailed(f", "raise KeyDoes
 GROUP_ERROR = [Edit("replicated/server.py", OTHER_ERROR[0].old, OTHER_ERROR[0].new)]
 SHARD_ERROR = [Edit("shards/server.py", "PreconditionFailed.code if key in self.entries else ", "")]
 RACE = [Edit("kv/server.py", WRITE, f"await __import__('asyncio').sleep(0.01); {WRITE}")]
+NO_HOLDER_ID = [
+    Edit("lock/lock.py", "uuid4().hex", "'locked'"),
+    Edit("lock/lock.py", "holder == self._holder_id", "vars(self).pop('won', False)"),
+    Edit("lock/lock.py", "name, holder, version)", "name, holder, version); self.won = holder"),
+]
+GET = "Get(key, self._client_id, self._"
+GET_SHARES_NUMBER = [Edit("exactly_once/clerk.py", f"{GET}next_number()", f"{GET}number + 1")]
+PROOF = "(seen := await self.get(key))[1] == version + 1 and seen[0] != value"
+PROVES_REJECTION = [Edit("kv/clerk.py", "if retried:", f"if retried and not ({PROOF}):")]
 
 
 def kind_of(edits, test, folder):
@@ -48,6 +57,9 @@ def kind_of(edits, test, folder):
         (GROUP_ERROR, "deposed_server_does_not_know", Kind.DEVIATION),
         (GROUP_ERROR, "all_are_killed", Kind.DEVIATION),
         (SHARD_ERROR, "any_text_travels", Kind.DEVIATION),
+        (NO_HOLDER_ID, "the_store_says_who_holds_a_lock", Kind.DEVIATION),
+        (PROVES_REJECTION, "lost_refusal", Kind.DEVIATION),
+        pytest.param(GET_SHARES_NUMBER, "given_up", Kind.DEVIATION, marks=pytest.mark.slow),
         (NO_STEPS, "each_task_runs_once", Kind.PROGRESS),
     ],
 )

@@ -111,7 +111,7 @@ def check_numbers(cluster: Cluster) -> None:
         elif new.client == old.client and new.number <= old.number and earlier is not operation:
             if new.type == old.type == "get" and new.number == old.number:
                 continue
-            broken = req.NUMBERS_GETS if new.type == "get" else req.NEW_NUMBER
+            broken = req.NUMBERS_GETS if "get" in (old.type, new.type) else req.NEW_NUMBER
             first, second = f"number {old.number}", f"number {new.number}"
         else:
             continue

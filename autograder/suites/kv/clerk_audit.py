@@ -157,11 +157,18 @@ class Attempts:
         if error in codes and error != MISMATCH:
             return None
         if MISMATCH in codes and (None in self._replies or None in codes):
+            if error and self.extra and not self._is_applied():  # a Get can prove the rejection
+                return req.NO_OTHER_ERROR
             return req.REPORTS_REPLY if None in self._prompt else req.MAYBE_AFTER_RETRY
         if error in codes:
             return None
         return (
             req.RIGHT_REJECTION if error and {MISSING, MISMATCH} & {*codes} else req.REPORTS_REPLY
+        )
+
+    def _is_applied(self) -> bool:
+        return any(
+            reply.type == "put_ok" and call in self.calls for call, reply in self._wire.replies
         )
 
     def _wrong_get(self) -> Requirement | None:

@@ -158,12 +158,16 @@ class ClerkCall:
         return [attempt.reply for attempt in self.attempts if attempt.reply is not None]
 
     @property
+    def is_applied(self) -> bool:
+        """Whether the store has applied one of its attempts."""
+        return any(attempt.executed == OK for attempt in self.attempts)
+
+    @property
     def is_in_doubt(self) -> bool:
         """Whether the clerk cannot exclude that this put has been or will be applied."""
         if not self.twins:
             return any(attempt.reply in (None, DEPOSED, OK) for attempt in self.attempts)
-        is_applied = any(attempt.executed == OK for attempt in self.attempts)
-        return is_applied and all(twin.outcome == MISMATCH for twin in self.twins)
+        return self.is_applied and all(twin.outcome == MISMATCH for twin in self.twins)
 
     def describe_attempts(self) -> str:
         """Return a sentence with the fates of the last attempts."""
@@ -217,7 +221,10 @@ def _check_write(contract: ClerkContract, call: ClerkCall) -> Breaches:
     if is_rejection and (call.twins or not call.attempts):  # the clerk may know the version
         results += [each for each in call.possible if each in _REJECTIONS]
     if not contract.deduplicates:
-        if is_rejection and MISSING not in results and results and call.is_in_doubt:
+        # A clerk that reads the key may find proof of the rejection, which harms no caller.
+        is_proven = ("get", call.command[1]) in call.sent and not call.is_applied
+        is_guess = is_rejection and call.is_in_doubt and not is_proven
+        if is_guess and results and MISSING not in results:
             yield Breach.MISSING_MAYBE, "Maybe, because another attempt may have been applied"
         if outcome == MISMATCH and MISSING in results and call.is_in_doubt:
             yield Breach.MISSING_MAYBE, "Maybe or KeyDoesNotExist"
