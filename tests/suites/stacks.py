@@ -53,6 +53,7 @@ SLOWEST = {
 def solutions_of(lab: str) -> list[str]:
     """Return the names of a lab's correct solutions, with the slowest last."""
     designs = sorted(path.name for path in DESIGNS.glob(f"{lab}_*"))
+    designs = [name for name in designs if name != f"{lab}_near_limits"]  # `SLOWEST` has that role
     return [lab, *designs, *(name for name in SLOWEST if name.startswith(f"{lab}_"))]
 
 

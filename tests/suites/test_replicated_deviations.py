@@ -36,6 +36,16 @@ def test_a_needless_maybe_fails_one_test(tmp_path):
 
 
 @pytest.mark.lab("replicated")
+@pytest.mark.parametrize(("seconds", "verdict"), [(0.5, Verdict.FAIL), (2, Verdict.PASS)])
+def test_a_server_may_give_up_only_after_a_second(seconds, verdict, tmp_path):
+    wait = "await asyncio.wait([future], timeout=_POLL_INTERVAL)"
+    give_up = f"if (await asyncio.wait([future], timeout={seconds}))[1]: raise Deposed('late')"
+    root = apply(edited("replicated/rsm.py", wait, give_up), SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("replicated")["test_put_waits_for_its_entry"], host="inline")
+    assert outcome.verdict is verdict, outcome.seen
+
+
+@pytest.mark.lab("replicated")
 def test_a_late_snapshot_passes_a_minimized_run(tmp_path, monkeypatch):
     late = edited("replicated/rsm.py", "0 < self._max_log <", "0 < 1.5 * self._max_log <")
     monkeypatch.setattr(Cluster, "loop", lambda _: Loop(()))

@@ -13,6 +13,7 @@ from random import Random
 from typing import Any
 
 from autograder.suites.replicated import requirements as req
+from autograder.suites.replicated.scenarios import MAX_COMMIT_DELAY
 from autograder.suites.replicated.services import ServiceGroup
 from autograder.suites.support.fake_raft import Server, Step, apply_after
 from autograder.suites.support.requests import (
@@ -32,7 +33,6 @@ Executed = tuple[Args, ...]  # the requests that have taken effect, in order
 Effect = tuple[Outcome | None, Executed]  # a reply, or None for any, and the state after it
 
 _MAX_WAITING = 4  # requests
-_MAX_WAIT = 2.0  # seconds; a server may give up on an entry that takes much longer
 _MAX_STATES = 16  # above which no more outcomes are left open
 _IN_ORDER = "that is its result if each request is executed once, in order of arrival"
 
@@ -48,6 +48,7 @@ class _Sent:
     may_fail: bool = False
     may_execute: bool = True
     has_crashed: bool = False
+    may_give_up: bool = False
 
 
 class LogWalk(Walk):
@@ -340,7 +341,7 @@ class LogWalk(Walk):
 
     async def _send(self, args: Args) -> None:
         waited = self.cluster.now - self._open[0].time if self._open else 0
-        if len(self._open) >= _MAX_WAITING or waited > _MAX_WAIT:
+        if len(self._open) >= _MAX_WAITING or waited > MAX_COMMIT_DELAY:
             await self._settle()
         await self._submit(args)
         if self.group.size == 1:
@@ -365,6 +366,8 @@ class LogWalk(Walk):
         return request
 
     async def _settle(self) -> None:
+        for sent in self._open:
+            sent.may_give_up = self.cluster.now - sent.time > MAX_COMMIT_DELAY
         if self._open[1:]:
             self.log("the waiting entries commit")
         await self.group.finish(*(sent.request for sent in self._open))
@@ -395,7 +398,8 @@ class LogWalk(Walk):
             if sent.may_execute or (after == state and self.may_skip_log(args))
         ]
         is_abandoned = self.is_abandoned(args, others)
-        if not is_result(outcome) and (sent.may_fail or is_abandoned):
+        gave_up = sent.may_give_up and outcome == DEPOSED
+        if not is_result(outcome) and (sent.may_fail or is_abandoned or gave_up):
             is_open = outcome != UNAVAILABLE or is_abandoned
             return self.states + [after for _, after in effects if is_open]
         if states := [after for reply, after in effects if reply in (outcome, None)]:

@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
 from typing import Any, TypeVar
 
+from autograder.suites.replicated.scenarios import MAX_COMMIT_DELAY
 from autograder.suites.replicated.services import KVGroup
 from autograder.suites.support.fake_raft import Server, Step
 from autograder.suites.support.races import closing_unstarted
@@ -71,7 +72,7 @@ async def _reelected_at_a_request(group: KVGroup, gap: int) -> None:
 
 async def _commit_at_a_timer(group: KVGroup, gap: int) -> None:
     put = await group.send("put", group.new_key(), "a", 0)
-    await race(group, group.leader, gap, _POLL, group.commit())
+    await race(group, group.leader, gap, MAX_COMMIT_DELAY, group.commit())
     await group.finish(put)
     await put.expect(OK, because="the server is the leader, and the key did not exist")
 

@@ -35,8 +35,8 @@ WAITS_FOR_ENTRY = Requirement(
 LEADER_SERVES = Requirement(
     LOG,
     Kind.PROGRESS,
-    "While a server is the leader, it submits each request, waits for the entry, and replies with its "
-    "result.",
+    "While a server is the leader, it submits each request, waits at least 1 s for the entry, and "
+    "replies with its result.",
 )
 READS_AT_ENTRY = Requirement(
     LOG,

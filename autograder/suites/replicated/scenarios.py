@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from autograder.suites.replicated.services import KVGroup
 from autograder.suites.support.requests import (
+    DEPOSED,
     MISMATCH,
     MISSING,
     OK,
@@ -21,8 +22,11 @@ from autograder.suites.support.requests import (
     call,
 )
 from autograder.suites.support.scripted_group import fail_over, pause
+from autograder.suites.support.traffic import HOP
 from autograder.testing import cases
 
+# Rule 1 lets a server reply with Deposed after 1 s, so only a shorter wait must end with a result.
+MAX_COMMIT_DELAY = 0.9 * REPLY_LIMIT
 _UNCOMMITTED = "its entry is not committed"
 _IN_ORDER = "that is its result if requests execute in order of arrival"
 _STREAM, _BACKLOG = 24, 300  # requests
@@ -66,16 +70,25 @@ async def create_key(group: KVGroup) -> str:
 async def wait_for_entries(group: KVGroup, plan: list[Planned], seconds: float) -> None:
     """Send the requests in `plan`, and require that none is answered until its own entry commits.
 
-    Older entries are applied while they wait for `seconds`. Each must then get its planned outcome.
+    Older entries are applied while they wait for `seconds`. Each must then get its planned outcome,
+    unless the server has queued them for so long that it may give up.
     """
-    requests = [await group.send(*item.args) for item in plan]
+    deadline = group.cluster.now + MAX_COMMIT_DELAY
+    requests = []
+    for planned in plan:
+        requests.append(await group.send(*planned.args))
+        await asyncio.sleep(HOP)  # a queued request's entry can end `send` before this one arrives
     await group.catch_up(group.leader)
-    await asyncio.wait([item.task for item in requests], timeout=seconds)
+    left = deadline - group.cluster.now
+    await asyncio.wait([item.task for item in requests], timeout=min(seconds, max(left, 0)))
+    excused = [DEPOSED] if left < 0 else []
     for request in requests:
-        await request.expect_pending(_UNCOMMITTED if request.index else "it is not in the log")
+        await request.expect_pending(
+            _UNCOMMITTED if request.index else "it is not in the log", *excused
+        )
     await group.finish(*requests)
     for request, planned in zip(requests, plan, strict=True):
-        await request.expect(*planned.allowed, because=_IN_ORDER)
+        await request.expect(*planned.allowed, *excused, because=_IN_ORDER)
 
 
 async def puts_wait(group: KVGroup) -> None:
@@ -137,6 +150,8 @@ async def leader_is_deposed(group: KVGroup, seconds: float = 0.0) -> None:
         key = await create_key(group)
         plan = every_kind(key, group.new_key())
         requests = [await group.send(*item.args) for item in plan]
+        # A server that queues requests may give up on one and submit the next at any time.
+        is_queued = any(request.index is None for request in requests)
         await asyncio.sleep(seconds)
         group.replicate()
         await group.step_down(within_term=within_term)
@@ -144,15 +159,17 @@ async def leader_is_deposed(group: KVGroup, seconds: float = 0.0) -> None:
             *(
                 request.expect_error(
                     because="the server stepped down before it knew whether the entry would commit",
-                    definite=planned.args[0] == "get" or request.index is None,
+                    definite=planned.args[0] == "get" or is_queued,
                 )
                 for request, planned in zip(requests, plan, strict=True)
             )
         )
         await group.catch_up(group.leader)
         await group.elect(group.leader)
-        value = ("b", 2) if requests[1].index else ("a", 1)
-        await group.expect(("get", key), value, because="all entries in the log were committed")
+        values = [("a", 1), ("b", 2)] if is_queued else [("b", 2)]
+        if await requests[1].outcome() == UNAVAILABLE:
+            values = [("a", 1)]
+        await group.expect(("get", key), *values, because="all entries in the log were committed")
 
 
 async def _send_stream(group: KVGroup) -> list[Request]:

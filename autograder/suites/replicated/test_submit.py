@@ -8,7 +8,7 @@ from __future__ import annotations
 from autograder.suites.replicated import scenarios
 from autograder.suites.replicated.contracts import check_store_contract
 from autograder.suites.replicated.races import LOG_RACES, run_races
-from autograder.suites.replicated.scenarios import Scenario
+from autograder.suites.replicated.scenarios import MAX_COMMIT_DELAY, Scenario
 from autograder.suites.replicated.services import KVGroup, start_kv
 from autograder.suites.replicated.store_walks import walk_servers
 from autograder.suites.support.requests import MISMATCH, MISSING, OK, UNAVAILABLE
@@ -31,7 +31,7 @@ async def test_put_waits_for_its_entry(cluster: Cluster) -> None:
     # This is the first test that students pass, so it needs only one successful put on a fresh
     # server.
     put = scenarios.Planned(("put", "x", "a", 0), OK)
-    await scenarios.wait_for_entries(await start_kv(cluster), [put], seconds=3.0)
+    await scenarios.wait_for_entries(await start_kv(cluster), [put], MAX_COMMIT_DELAY)
 
 
 @points(5)
@@ -39,7 +39,7 @@ async def test_put_waits_for_its_entry(cluster: Cluster) -> None:
 async def test_get_waits_for_its_entry(cluster: Cluster) -> None:
     """A get goes through the log too, and sees every put that precedes it in the log."""
     group = await start_kv(cluster)
-    await scenarios.gets_wait(group, seconds=3.0)
+    await scenarios.gets_wait(group, MAX_COMMIT_DELAY)
     await _in_every_state(group, scenarios.gets_wait)
 
 

@@ -141,9 +141,9 @@ class Request(PendingOperation):
             errors = (DEPOSED, UNAVAILABLE) if definite else (DEPOSED,)
             raise self._unexpected(outcome, expected, *others, *errors)
 
-    async def expect_pending(self, because: str) -> None:
-        """Require that the request is still waiting after one round trip."""
-        if await self.ends_within(_ROUND_TRIP):
+    async def expect_pending(self, because: str, *others: Outcome) -> None:
+        """Require that the request still waits after one round trip, or has one of the `others`."""
+        if await self.ends_within(_ROUND_TRIP) and await self.outcome() not in others:
             raise self._unexpected(await self.outcome(), _with_reason("it to wait", because))
 
     def _unexpected(self, outcome: Outcome, expected: str, *allowed: Outcome) -> Violation:

@@ -1,0 +1,125 @@
+"""Step 3: a replicated store that executes each operation exactly once, although clerks retry."""
+
+import json
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
+from labs.node import Node, handler
+from replicated.clerk import Group
+from replicated.rsm import Rsm
+
+
+
+class _LastRequest(NamedTuple):
+    """A deduplication table entry: the latest request number and, for an append, its result."""
+
+    number: int
+    old: str = ""
+
+
+class OnceStore:
+    """A `StateMachine` that holds the values and the deduplication table."""
+
+    def __init__(self) -> None:
+        self._values: dict[str, str] = {}
+        self._last_requests: dict[str, _LastRequest] = {}  # the deduplication table, by client
+
+    def do(self, command: Any) -> Any:
+        """Execute a command and return its result. For a duplicate, return the original result."""
+        match command:
+            case ["get", key, _, client, number]:
+                return self._get(key, client, number)
+            case ["put" | "append" as kind, key, value, client, number]:
+                return self._write(kind, key, value, client, number)
+            case _:
+                raise ValueError(f"unknown command: {command!r:.80}")
+
+    def _get(self, key: str, client: str, number: int) -> str:
+        """Return a key's value. A get changes no value, so a duplicate may simply read again."""
+        previous = self._last_requests.get(client)
+        # Only a later request shows that the client no longer needs its stored result.
+        if previous is not None and number > previous.number:
+            self._last_requests[client] = _LastRequest(number)
+        return self._values.get(key, "")
+
+    def _write(self, kind: str, key: str, value: str, client: str, number: int) -> str:
+        """Execute a put or an append unless it is a duplicate. An append returns the old value."""
+        last = self._last_requests.get(client)
+        # A client's numbers only grow, so this write was executed or its client has given it up.
+        if last is not None and number <= last.number:
+            # The stored result belongs to the latest request, and would be wrong for an older one.
+            if number < last.number:
+                raise OldRequest(f"request {number} of {client} is older than its latest one")
+            return last.old
+        # A put is an append to the empty string.
+        old = self._values.get(key, "") if kind == "append" else ""
+        self._values[key] = old + value
+        self._last_requests[client] = _LastRequest(number, old)
+        return old
+
+    def snapshot(self) -> str:
+        """Serialize the whole state to a string."""
+        return json.dumps([self._values, self._last_requests])
+
+    def restore(self, snapshot: str) -> None:
+        """Replace the whole state with the contents of a snapshot."""
+        self._values, table = json.loads(snapshot)
+        self._last_requests = {client: _LastRequest(*each) for client, each in table.items()}
+
+
+class OnceServer(Node):
+    """One server of the replica group. It handles the messages of lab `exactly_once`."""
+
+    def __init__(self, raft: Any, max_log: int = 0) -> None:
+        self._rsm = Rsm(self, OnceStore(), raft, max_log)
+
+    @handler
+    async def get(self, request: Get) -> GetOk:
+        """Return the value of a key, or the empty string if the key doesn't exist."""
+        command = ["get", request.key, "", request.client, request.number]
+        return GetOk(await self._rsm.submit(command))
+
+    @handler
+    async def put(self, request: Put) -> PutOk:
+        """Set a key, exactly once. Raise `OldRequest` for a duplicate of an older request."""
+        await self._rsm.submit(["put", request.key, request.value, request.client, request.number])
+        return PutOk()
+
+    @handler
+    async def append(self, request: Append) -> AppendOk:
+        """Append to a key, exactly once. Reply to every duplicate with the same previous value."""
+        command = ["append", request.key, request.value, request.client, request.number]
+        return AppendOk(await self._rsm.submit(command))
+
+
+class OnceClerk:
+    """A clerk that retries until the group replies. Each operation is executed exactly once."""
+
+    def __init__(self, node: Node, servers: Sequence[str]) -> None:
+        # The store recognizes duplicates, so this clerk can ignore the `doubts` of `Group.ask`.
+        self._group = Group(node, servers)
+        # The random part distinguishes the clerks of one node, even across restarts.
+        self._name = f"{node.id}-{node.random.getrandbits(64):016x}"
+        self._number = 0
+
+    async def get(self, key: str) -> str:
+        """Return the value of a key, or the empty string if the key doesn't exist."""
+        request = Get(key, self._name, self._next_number())
+        return (await self._group.ask(request, doubts=[])).value
+
+    async def put(self, key: str, value: str) -> None:
+        """Set a key to a value."""
+        request = Put(key, value, self._name, self._next_number())
+        await self._group.ask(request, doubts=[])
+
+    async def append(self, key: str, value: str) -> str:
+        """Append `value` to the value of a key, and return the previous value."""
+        request = Append(key, value, self._name, self._next_number())
+        return (await self._group.ask(request, doubts=[])).old
+
+    def _next_number(self) -> int:
+        """Allocate the request number that all attempts at the next operation share."""
+        self._number += 1
+        return self._number
+
