@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from importlib.util import find_spec
+from importlib.machinery import PathFinder
 from pathlib import Path
 
 from autograder.catalog import GIVEN, REPOSITORY
@@ -31,7 +31,9 @@ def is_package() -> bool:
 def install_command(*packages: str) -> str:
     """Return the command that adds packages to this environment, which need not be activated."""
     python = quote_path(sys.executable)
-    pip = f"{python} -m pip install" if find_spec("pip") else f"uv pip install --python {python}"
+    # After `importlib.util.find_spec("pip")`, importing setuptools fails on Python 3.11.
+    has_pip = PathFinder.find_spec("pip")
+    pip = f"{python} -m pip install" if has_pip else f"uv pip install --python {python}"
     pins = [] if is_package() else ["-c", quote_path(metadata_path("requirements.txt"))]
     return " ".join([pip, *map(quote, packages), *pins])
 

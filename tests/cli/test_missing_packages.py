@@ -37,11 +37,12 @@ def test_every_command_loads_and_a_missing_package_changes_nothing(tmp_path):
     assert names == {"submitted", "scheduler.json", "mine", "bundle.zip"}
 
 
-def test_the_install_command_fits_the_installation(monkeypatch):
+def test_the_install_command_fits_the_installation(monkeypatch, tmp_path):
     monkeypatch.setattr(sys, "executable", "/my env/python")
-    monkeypatch.setattr(project, "find_spec", lambda name: True)
+    (tmp_path / "pip.py").touch()
+    monkeypatch.syspath_prepend(tmp_path)
     assert str(REPOSITORY / "requirements.txt") in project.install_command("lmdb")
     monkeypatch.setattr(project, "is_package", lambda: True)
     assert project.install_command("a<2") == "'/my env/python' -m pip install 'a<2'"
-    monkeypatch.setattr(project, "find_spec", lambda name: None)
+    monkeypatch.setattr(sys, "path", [])
     assert project.install_command("a") == "uv pip install --python '/my env/python' a"
