@@ -21,6 +21,7 @@ os.unsetenv("COLUMNS")  # readline sets it without updating `os.environ`
 
 if find_spec("hypothesis"):  # absent when the golden test runs with only the grader's dependencies
     from hypothesis import HealthCheck, settings
+    from hypothesis.internal.conjecture import providers
 
     # Generate the same examples on every run, regardless of machine load.
     settings.register_profile(
@@ -31,6 +32,9 @@ if find_spec("hypothesis"):  # absent when the golden test runs with only the gr
         suppress_health_check=[HealthCheck.too_slow],
     )
     settings.load_profile("seeded")
+    # Hypothesis draws constants from the source of every imported module, and has no setting for this.
+    # Each worker would parse the whole project, and a test's examples would depend on the tests before it.
+    pytest.MonkeyPatch().setattr(providers, "is_local_module_file", lambda path: False)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import inspect
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import replace
 from pathlib import Path
@@ -127,7 +126,7 @@ def tests_of(lab: Lab, module: str) -> list[ListedTest]:
 def tests_in(module: ModuleType, optional: bool = False) -> Iterator[ListedTest]:  # noqa: PT028
     """Yield a module's tests in the order of their definitions, the optional ones only on request."""
     for name, function in functions_in(module, optional):
-        promise = " ".join((inspect.getdoc(function) or name).split())
+        promise = " ".join((function.__doc__ or name).split())
         yield ListedTest(name, points_of(function), promise, function)
 
 

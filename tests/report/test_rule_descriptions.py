@@ -31,7 +31,10 @@ OF_FIRST = {
 def installations() -> Iterator[tuple[str, ast.Call, dict[str, ast.expr]]]:
     """Yield the location, the call and the function's assignments for each `network.rule` in the suites."""
     for path in sorted(SUITES.rglob("*.py")):
-        for function in ast.walk(ast.parse(path.read_text())):
+        source = path.read_text()
+        if ".rule(" not in source:
+            continue
+        for function in ast.walk(ast.parse(source)):
             if isinstance(function, ast.FunctionDef | ast.AsyncFunctionDef):
                 yield from installed_by(path, function)
 
