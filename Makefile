@@ -55,8 +55,8 @@ test: $(if $(ALL),test-all,$(if $(LAB),test-lab,test-fast)) ## Run the fast tier
 test-all: test-fast test-slow ## Run both tiers
 
 test-fast: quick
-	@echo '== reference solutions, one seed'
-	@$(PYTEST) solutions -p tests.reference --seeds 1 --prefer-inline
+	@echo '== reference solutions, a sample of each suite'
+	@$(PYTEST) solutions -p tests.reference --seeds 1 --prefer-inline --short
 
 # Without its cached cell outputs, the book is built from scratch.
 test-slow: environment $(if $(filter suites,$(or $(PART),suites)),reference) ## Run the slow tier: mutants, attacks, book, browser, nbgrader
@@ -88,12 +88,13 @@ format: ## Format the code and apply the linter's fixes
 	@$(PY) -m ruff format .
 
 # Each solution directory is checked separately, because they contain modules of the same names.
+# The runs share a cache, so that the libraries and the autograder are analyzed once.
 types: environment ## Check types
 	@echo '== types'
-	@MYPYPATH= $(MYPY) --cache-dir .mypy_cache/project $(wildcard autograder labs/_compat.py labs/node book pytest_*.py .ci/*.py)
-	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs $(MYPY) --cache-dir .mypy_cache/programs $(PROGRAMS))
-	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) --cache-dir .mypy_cache/solutions $(LAB_SOLUTIONS))
-	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) --cache-dir .mypy_cache/labs $(LAB_STUBS))
+	@MYPYPATH= $(MYPY) $(wildcard autograder labs/_compat.py labs/node book pytest_*.py .ci/*.py)
+	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs $(MYPY) $(PROGRAMS))
+	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) $(LAB_SOLUTIONS))
+	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) $(LAB_STUBS))
 
 # No other target depends on this one, because they must work without Node.js.
 scripts: ## Lint the JavaScript and check its types; needs Node.js and npm

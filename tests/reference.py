@@ -3,7 +3,8 @@
 With `pytest solutions -p tests.reference`, a test's first seed runs on processes, as it does in a
 grade, and then inline, where it must give the same traces and histories. The other seeds run only
 inline, which is cheaper, unless only processes can judge the test. `--prefer-inline` treats the first
-seed like the others.
+seed like the others. `--short` is for the fast tier: it leaves out every long test that is not the first of
+its module, and every variant but a test's first.
 
 A long test has only one seed, so these runs also require that it ignores the network profile.
 """
@@ -18,6 +19,7 @@ import pytest
 
 from autograder.cluster.network import Network
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.cluster.runner.variants import variants_of
 from autograder.grading.suite_session import suite_session, worker_cpu
 from autograder.suites.seeds import LONG
 from autograder.suites.support.marks import needs_processes
@@ -63,6 +65,22 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption(
         "--prefer-inline", action="store_true", help="use processes only for tests that need them"
     )
+    parser.addoption("--short", action="store_true", help="run a sample of each suite's modules")
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Function]) -> None:
+    if not config.option.short:
+        return
+    first = {item.path: item for item in reversed(items)}
+    omitted = [item for item in items if _is_long(item) and item is not first[item.path]]
+    config.hook.pytest_deselected(items=omitted)
+    items[:] = [item for item in items if item not in omitted]
+    for item in items:
+        del variants_of(item.obj)[1:]
+
+
+def _is_long(item: pytest.Item) -> bool:
+    return item.name in LONG.get(item.path.parent.name, ())
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
@@ -74,7 +92,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
-    if item.name not in LONG.get(item.path.parent.name, ()):
+    if not _is_long(item):
         return (yield)
     refusal = AssertionError("a test in LONG must not depend on the network profile")
     with patch.object(Network, "_install_profile", side_effect=refusal):

@@ -76,6 +76,7 @@ def test_trace_matches_the_golden_hash() -> None:
     assert digest(1) == (GOLDEN / "digest.txt").read_text().strip()
 
 
+@pytest.mark.slow
 def test_another_seed_gives_another_trace() -> None:
     assert digest(2) != digest(1)
 

@@ -138,6 +138,7 @@ def test_allowed_import_is_accepted(file: str, line: str, tmp_path: Path) -> Non
     assert forbidden_imports(import_graph(tmp_path)) == []
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     "start",
     [

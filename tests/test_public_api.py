@@ -84,6 +84,7 @@ def test_internal_import_is_detected(line: str, internal: list[str]) -> None:
     assert _internal_imports(line) == internal
 
 
+@pytest.mark.slow
 def test_suites_import_the_testing_api_from_its_public_module() -> None:
     bypassed = [
         f"{path.relative_to(REPOSITORY)}: {statement.module}.{alias.name}"
@@ -118,6 +119,7 @@ def test_harness_loads_no_other_suite_and_no_heavy_library() -> None:
     assert not loaded & {"networkx", "grpc"}
 
 
+@pytest.mark.slow
 def test_handout_has_only_the_harness_of_its_lab(tmp_path: Path) -> None:
     sources = [*REPOSITORY.glob("autograder/**/*.py"), *REPOSITORY.glob("labs/**/*.py")]
     files = without_other_suites(

@@ -2,8 +2,8 @@
 
 `make test` runs `-m "not slow"` and `make test-slow` runs `-m slow`, so every test is in exactly
 one tier. A test is slow if it is marked `slow` or `browser`, uses the `browser` fixture, or is in
-one of `SLOW_PATHS`. `--lab NAME` selects the tests that run one lab's suite, and
-`--part NAME` those in one part of `.ci/run`.
+one of `SLOW_PATHS`. The marker `slow_variations` leaves only a test's first case in the fast tier.
+`--lab NAME` selects the tests that run one lab's suite, and `--part NAME` those in one part of `.ci/run`.
 """
 
 from __future__ import annotations
@@ -34,6 +34,7 @@ SLOW_PATHS = (
     "explorer/test_labs.py",
     "grading",
     "grading/notebook/test_kernel.py",
+    "grading/notebook/test_live_checks.py",
     "projects",
     "protocols",
     "services/kv",
@@ -49,6 +50,9 @@ SLOW_PATHS = (
     "suites/test_seeds.py",
     "upgrades/test_version_1.py",
 )
+# Exceptions in those directories, so that the fast tier tests every package.
+FAST_FILES = ("services/kv/test_status.py", "services/store/test_journal.py")
+_FAST = {Path(__file__).parent / path for path in FAST_FILES}
 _SLOW = {Path(__file__).parent / path for path in SLOW_PATHS}
 # The part of each directory of tests/. Any other test is in the default part, so none is left out.
 _PART_OF = {
@@ -75,14 +79,26 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         group.addoption(released, action="store_true", help="has no effect: selected tests all run")
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("markers", "slow_variations: every case but the first is `slow`")
+
+
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    is_slow_file = collection_path.is_file() and _is_slow(collection_path)
-    return True if config.option.markexpr == FAST and is_slow_file else None
+    if config.option.markexpr != FAST:
+        return None
+    # Entering a directory would import its conftest.py.
+    files = collection_path.rglob("test_*.py") if collection_path.is_dir() else [collection_path]
+    return all(map(_is_slow, files)) or None
 
 
 @pytest.hookimpl(tryfirst=True)  # pytest evaluates `-m` in this hook too
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    functions = set()
     for item in items:
+        function = item.nodeid.partition("[")[0]
+        if function in functions and item.get_closest_marker("slow_variations"):
+            item.add_marker(pytest.mark.slow)
+        functions.add(function)
         if "browser" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.browser)
         if "snapshot" in getattr(item, "fixturenames", ()):
@@ -109,7 +125,7 @@ def _part_of(path: Path) -> str:
 
 
 def _is_slow(path: Path) -> bool:
-    return path in _SLOW or path.parent in _SLOW
+    return (path in _SLOW or path.parent in _SLOW) and path not in _FAST
 
 
 def _lab_of(item: pytest.Item) -> str | None:

@@ -27,6 +27,7 @@ DECIDABLE = 3_000  # the minimum number of them to which a fast path must apply
 TINY = Shape(operations=5, clients=3)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", DECIDED)
 def test_fast_paths_agree_with_the_search(name: str) -> None:
     found = compare(name, HISTORIES, seed=1)
@@ -45,6 +46,7 @@ def test_mutant_of_a_fast_path_is_caught(mistake: Mutant, monkeypatch: pytest.Mo
     assert compare(mistake.kind, HISTORIES, seed=1, most=1).disagreements
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", REQUESTS)
 def test_the_search_agrees_with_the_definition(name: str) -> None:
     verdicts = set()
@@ -57,6 +59,7 @@ def test_the_search_agrees_with_the_definition(name: str) -> None:
     assert verdicts == {Verdict.PASS, Verdict.FAIL}
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", [name for name, (model, _) in REQUESTS.items() if model.leads])
 def test_lookahead_changes_no_verdict(name: str) -> None:
     verdicts, fewer_states = Counter[Verdict](), 0
@@ -71,6 +74,7 @@ def test_lookahead_changes_no_verdict(name: str) -> None:
     assert fewer_states > 0
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", REQUESTS)
 def test_skipping_nodes_changes_no_verdict_with_many_unknown_outcomes(
     name: str, monkeypatch: pytest.MonkeyPatch
@@ -84,6 +88,7 @@ def test_skipping_nodes_changes_no_verdict_with_many_unknown_outcomes(
     assert {*found} == {Verdict.PASS, Verdict.FAIL}
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", REQUESTS)
 def test_returned_linearization_is_valid(name: str) -> None:
     for at in range(400):

@@ -214,6 +214,7 @@ def test_a_hard_key_hides_no_other() -> None:
     assert {one.args[0] for one in found.evidence} == {"easy"}
 
 
+@pytest.mark.slow
 def test_lookahead_orders_appends_without_results() -> None:
     ops = large.silent(1_700, 50, keys=10)
     assert check(ops, SILENT).verdict is Verdict.PASS

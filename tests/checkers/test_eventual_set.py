@@ -240,6 +240,7 @@ def latencies(history: History) -> list[float]:
     return sorted(found)
 
 
+@pytest.mark.slow
 def test_random_histories_match_the_definition() -> None:
     right = 0
     for seed in range(3_000):

@@ -44,6 +44,7 @@ def is_evidence(ops: list[Operation], kept: list[Operation], model: Model) -> bo
     )
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", REQUESTS)
 def test_counterexample_is_minimal(name: str) -> None:
     wrong = 0

@@ -277,6 +277,7 @@ def test_evidence_is_a_violation_by_itself(name: str) -> None:
     assert judge_offsets(history(alone), QUIET).finding.verdict is Verdict.FAIL
 
 
+@pytest.mark.slow
 def test_random_histories_match_the_definition() -> None:
     verdicts = []
     for number in range(HISTORIES):
@@ -290,6 +291,7 @@ def test_random_histories_match_the_definition() -> None:
     assert min(map(verdicts.count, (Verdict.PASS, Verdict.FAIL))) > HISTORIES / 5
 
 
+@pytest.mark.slow
 def test_random_valid_histories_pass() -> None:
     for number in range(500):
         assert (
@@ -311,6 +313,7 @@ def test_complete_poll_has_no_lag() -> None:
     assert figures["send-count"] == figures["acknowledged-count"] == figures["polled-count"] == 3
 
 
+@pytest.mark.slow
 def test_twenty_thousand_operations_are_judged_in_seconds() -> None:
     ops = history(valid_history(Random(1), 4, 5_000))
     began = time.process_time()

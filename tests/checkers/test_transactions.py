@@ -28,6 +28,7 @@ def passes(history: list[Operation], model: str, appends: bool) -> bool:
     return judge_transactions(history, model, appends).finding.verdict is Verdict.PASS
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("appends", [True, False])
 def test_serial_history_is_strictly_serializable(appends: bool) -> None:
     for seed in range(60):
@@ -51,6 +52,7 @@ def test_list_verdicts_match_brute_force() -> None:
     assert min(seen.values()) > SMALL // 5
 
 
+@pytest.mark.slow
 def test_register_check_has_no_false_positives() -> None:
     """Registers reveal only part of the version order, but most violations are still found."""
     seen: Counter[tuple[bool, bool]] = Counter()

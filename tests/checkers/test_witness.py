@@ -84,6 +84,7 @@ def test_the_appends_of_one_transaction_keep_their_order() -> None:
     assert verdicts(history, "serializable", True) == (True, False)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize("appends", [True, False])
 def test_long_valid_histories_fit_the_budget(model: str, appends: bool) -> None:

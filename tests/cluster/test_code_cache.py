@@ -52,6 +52,7 @@ def printed(active: Runner, kind: str = "out") -> list[list[str]]:
     return lines
 
 
+@pytest.mark.slow
 def test_nodes_compile_nothing_and_execute_their_own_modules(tmp_path: Path) -> None:
     with runner(write_root(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER})) as active:
         first, second = printed(active)
@@ -113,6 +114,7 @@ class Program(Node):
 """
 
 
+@pytest.mark.slow
 def test_a_forged_cache_does_not_reach_the_next_submission(tmp_path: Path) -> None:
     with runner(write_root(tmp_path, {"it/node.py": FORGER % HELPER})) as active:
         printed(active)
@@ -121,18 +123,21 @@ def test_a_forged_cache_does_not_reach_the_next_submission(tmp_path: Path) -> No
         assert [lines[0] for lines in printed(active)] == ["Point(x=1)"] * 2
 
 
+@pytest.mark.slow
 def test_every_node_prints_compiler_warnings(tmp_path: Path) -> None:
     files = {"it/node.py": PROGRAM, "it/helper.py": f"{HELPER}\nSAME = Point is 1\n"}
     with runner(write_root(tmp_path, files)) as active:
         assert all("SyntaxWarning" in lines[0] for lines in printed(active, "err"))
 
 
+@pytest.mark.slow
 def test_a_program_that_cannot_be_precompiled_still_runs(tmp_path: Path) -> None:
     files = {"it/node.py": f"{PROGRAM}\ntime.sleep(1)\n", "it/helper.py": HELPER}
     with runner(write_root(tmp_path, files)) as active:
         assert [lines[0] for lines in printed(active)] == ["Point(x=1)"] * 2
 
 
+@pytest.mark.slow
 def test_the_grader_never_unmarshals_the_cache(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

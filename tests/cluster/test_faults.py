@@ -249,6 +249,7 @@ def test_message_to_an_unknown_node_is_lost(session: Runner) -> None:
     passes(session, run)
 
 
+@pytest.mark.slow
 def test_reply_to_an_earlier_incarnation_is_ignored(session: Runner) -> None:
     async def run(cluster: Cluster) -> None:
         counter = await cluster.start("it/node.py:Counter")

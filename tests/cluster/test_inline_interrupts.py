@@ -8,6 +8,8 @@ import warnings
 from contextlib import suppress
 from itertools import count
 
+import pytest
+
 from autograder.testing import REPOSITORY, run_test
 
 
@@ -49,6 +51,7 @@ def interrupt_at(position):
     return True
 
 
+@pytest.mark.slow
 def test_an_interrupt_during_the_switch_to_a_node_restores_the_interpreter():
     before = settings()
     for position in count():

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from autograder.cluster import Cluster
 from autograder.verdict import Verdict
 from tests.helpers import runner, write_root
@@ -72,10 +74,12 @@ def verdicts(folder: Path, text: str) -> list[Verdict]:
         return [active.run_once(tickets_differ, seed).verdict for seed in range(20)]
 
 
+@pytest.mark.slow
 def test_check_and_act_around_an_await_is_caught_with_every_seed(tmp_path: Path) -> None:
     assert verdicts(tmp_path, COUNTER) == [Verdict.FAIL] * 20
 
 
+@pytest.mark.slow
 def test_check_and_act_in_one_step_passes_with_every_seed(tmp_path: Path) -> None:
     act = "        self._next = ticket + 1\n"
     wait = "        await self.call(self._clock, Ping())\n"

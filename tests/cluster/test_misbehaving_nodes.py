@@ -197,6 +197,7 @@ def test_raw_output_is_kept_and_truncated(session: Runner) -> None:
     assert "raw" in outcome.seen
 
 
+@pytest.mark.slow
 @pytest.mark.usefixtures("short_cpu_limit")
 def test_runs_leak_no_descriptors_processes_or_bytecode(session: Runner) -> None:
     us = psutil.Process(os.getpid())

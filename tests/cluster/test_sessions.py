@@ -381,6 +381,7 @@ def test_clock_skew_offsets_monotonic_clocks_but_not_timers(root: Path, host: st
     assert (outcome.seen, outcome.verdict) == ("", Verdict.PASS)
 
 
+@pytest.mark.slow
 def test_memory_grows_with_the_number_of_sessions(nodes: Runner) -> None:
     async def body(cluster: Cluster) -> None:
         server = await cluster.start(COUNTER)

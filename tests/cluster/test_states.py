@@ -399,6 +399,7 @@ def test_values_are_described(record, value, expected):
     assert fields(record(source, poke).states)["value"] == expected
 
 
+@pytest.mark.slow
 @HOSTS
 def test_huge_and_deep_values_are_cut(record, host):
     source = """
@@ -419,6 +420,7 @@ def test_huge_and_deep_values_are_cut(record, host):
     assert len(outcome.states.steps[1].changed) < 6_000
 
 
+@pytest.mark.slow
 def test_a_replay_that_differs_gives_a_notice_and_keeps_the_verdict(record):
     source = """
     import sys

@@ -97,6 +97,7 @@ def torn_at(session: Runner, way: str, size: int) -> Outcome:
     return session.run_once(test, 1)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("way", WAYS)
 def test_node_crashes_at_the_chosen_byte(session: Runner, way: str) -> None:
     usual = torn_at(session, "through_a_buffer", 30)

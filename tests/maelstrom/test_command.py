@@ -64,11 +64,13 @@ def wrong_echo(tmp_path: Path) -> str:
     return f"{file}:WrongEcho"
 
 
+@pytest.mark.slow
 def test_the_verdict_is_the_first_and_the_last_line(tmp_path: Path) -> None:
     printed = run("-w", "echo", "--bin", wrong_echo(tmp_path), *SHORT).stdout.splitlines()
     assert (printed[0], printed[-1]) == ("verdict: INVALID", "echo: INVALID")
 
 
+@pytest.mark.slow
 def test_verdict_is_printed_before_files_are_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -115,6 +117,7 @@ def test_invalid_run_reports_reason_and_reproduce_command(tmp_path: Path) -> Non
     assert len((out / "messages.jsonl").read_bytes().splitlines()) > report["stats"]["count"]
 
 
+@pytest.mark.slow
 def test_printed_command_reproduces_the_run(tmp_path: Path) -> None:
     program, outs = wrong_echo(tmp_path), [tmp_path / "one", tmp_path / "two"]
     words = ["-w", "echo", "--bin", program, *SHORT, "--nemesis", "loss,partition"]
@@ -126,6 +129,7 @@ def test_printed_command_reproduces_the_run(tmp_path: Path) -> None:
     assert traces[0] == traces[1]
 
 
+@pytest.mark.slow
 def test_a_cycle_of_transactions_is_drawn(tmp_path: Path) -> None:
     stores = str(REPOSITORY / "solutions/gossip/transactions.py:TransactionStore")
     words = ["--consistency-models", "serializable", "--seed", "3", "--out", str(tmp_path)]
@@ -164,6 +168,7 @@ def test_a_node_may_write_anything_to_standard_error_but_not_to_output(
     assert ("answered init with" in result.output) is bool(code)
 
 
+@pytest.mark.slow
 def test_diagram_is_written_without_out(tmp_path: Path) -> None:
     result = run("-w", "echo", "--bin", wrong_echo(tmp_path), *SHORT)
     [line] = [line for line in result.output.splitlines() if line.startswith("diagram: ")]
@@ -172,6 +177,7 @@ def test_diagram_is_written_without_out(tmp_path: Path) -> None:
     shutil.rmtree(page.parent)
 
 
+@pytest.mark.slow
 def test_log_options_print_output_and_messages(tmp_path: Path) -> None:
     words = ["-w", "echo", "--bin", wrong_echo(tmp_path), *SHORT]
     result = run(*words, "--log-stderr", "--log-net-send", "--log-net-recv")
@@ -180,6 +186,7 @@ def test_log_options_print_output_and_messages(tmp_path: Path) -> None:
     assert 'deliver {"src":"c1","dest":"n0"' in result.output
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("words", "expected"),
     [
@@ -197,6 +204,7 @@ def test_run_without_operations_is_unknown(words: list[str], expected: str) -> N
     assert "echo: UNKNOWN" in result.output
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("seconds", "verdict"), [("0.5", "lin-kv: UNKNOWN"), ("3", "lin-kv: valid")]
 )
@@ -257,6 +265,7 @@ def test_fault_summary_uses_plurals(snapshot: SnapshotAssertion) -> None:
     assert summarize_faults(result) == snapshot
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("wanted", ["total", "0.999"])
 def test_availability_is_checked_on_request(wanted: str) -> None:
     """Each client uses one node, so its requests fail while that node is down."""
@@ -268,6 +277,7 @@ def test_availability_is_checked_on_request(wanted: str) -> None:
     )
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("words", "names"),
     [
@@ -318,6 +328,7 @@ def test_unknown_is_a_keyword_as_in_maelstrom() -> None:
     assert as_edn({"valid": "unknown"}) == "{:valid? :unknown}\n"
 
 
+@pytest.mark.slow
 def test_test_count_stops_at_the_first_invalid_run(tmp_path: Path) -> None:
     assert (
         run("-w", "echo", "--bin", ECHO, *SHORT, "--test-count", "3").output.count("echo: valid")

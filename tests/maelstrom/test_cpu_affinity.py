@@ -55,6 +55,7 @@ def test_run_is_pinned_to_one_cpu_and_restores_affinity(all_cpus: set[int]) -> N
     assert os.sched_getaffinity(0) == all_cpus
 
 
+@pytest.mark.slow
 def test_concurrent_runs_use_different_cpus(all_cpus: set[int]) -> None:
     if len(all_cpus) == 1:
         pytest.skip("there is one processor")

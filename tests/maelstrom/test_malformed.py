@@ -149,6 +149,7 @@ def test_a_line_that_is_nearly_a_message(line: bytes) -> None:
     assert len(outcome.seen) < 5 * EXCERPT_BYTES
 
 
+@pytest.mark.slow
 @settings(max_examples=50)
 @given(st.dictionaries(st.text(max_size=5), json_values, max_size=3), st.booleans(), st.randoms())
 def test_valid_reply_may_use_any_json_formatting(more: Json, spaced: bool, random: Any) -> None:

@@ -123,6 +123,7 @@ TRACE_EVENTS = {
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", FAULTS)
 @pytest.mark.parametrize("seed", [1, 2])
 def test_each_fault(root: Path, name: str, seed: int) -> None:
@@ -238,6 +239,7 @@ def test_client_messages_are_unaffected(root: Path) -> None:
     passes(root, test)
 
 
+@pytest.mark.slow
 def test_only_the_services_fault_affects_services(root: Path) -> None:
     async def test(cluster: Cluster) -> None:
         targets = await start_targets(cluster)

@@ -153,6 +153,7 @@ def dialogue(section: str) -> Iterator[tuple[Example, Example]]:
     yield from zip(lines[::2], lines[1::2], strict=True)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("reference", REFERENCES)
 def test_reference_replies_match_byte_for_byte(reference: str, tmp_path: Path) -> None:
     root = str(REPOSITORY / "solutions")
@@ -167,6 +168,7 @@ def test_reference_replies_match_byte_for_byte(reference: str, tmp_path: Path) -
             assert actual == expected
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("foreign", PROGRAMS, ids=lambda each: each.workload)
 def test_nodes_in_other_languages_match_the_examples(foreign: Foreign, tmp_path: Path) -> None:
     words = foreign.order(tmp_path).program.name.split()

@@ -323,6 +323,7 @@ def test_every_run_of_lin_kv_writes_early() -> None:
         assert "write" in [workload.next(client, random).name for _ in range(4)]
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_lock(root: Path, seed: int) -> None:
     """Locks on lin-kv are mutually exclusive under all faults, and the buggy ones are caught."""

@@ -142,6 +142,7 @@ class Server(Node):
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", VALID)
 def test_valid_programs_get_no_errors_or_warnings(session: Runner, name: str) -> None:
     write_root(session.settings.root, {FILE: IMPORTS + MESSAGES + VALID[name]})

@@ -191,6 +191,7 @@ def test_a_stuck_program_is_reported_with_its_location(
     assert rest[1].startswith(f'  File "{FILE}", line ')
 
 
+@pytest.mark.slow
 def test_a_blocked_loop_causes_a_warning_in_real_time(session: Runner) -> None:
     case = in_handler(
         "time.sleep(0.4)  # here",

@@ -336,6 +336,7 @@ def test_a_polling_program_is_paused_after_a_thousand_turns() -> None:
     assert loop.next_timer() == POLL
 
 
+@pytest.mark.slow
 def test_endless_polling_raises_at_the_loops_line() -> None:
     loop = new_loop()
     task = loop.create_task(poll())
@@ -344,6 +345,7 @@ def test_endless_polling_raises_at_the_loops_line() -> None:
     assert any(entry.name == "poll" for entry in caught.traceback)
 
 
+@pytest.mark.slow
 def test_occasional_polling_is_allowed() -> None:
     async def main() -> float:
         for _ in range(module.MAX_BUSY_STEPS * 3):

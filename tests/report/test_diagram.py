@@ -37,6 +37,7 @@ print(hashlib.sha256("".join((picture.svg(), picture.page(), picture._repr_html_
 """
 
 
+@pytest.mark.slow
 def test_the_same_run_gives_the_same_bytes() -> None:
     found = {
         subprocess.run(

@@ -17,6 +17,7 @@ def lost() -> Run:
     return lost_entry()
 
 
+@pytest.mark.slow
 def test_an_applied_entry_is_lost(lost: Run, snapshot: SnapshotAssertion) -> None:
     assert lost.outcome.verdict is Verdict.FAIL
     assert lost.outcome.seen == snapshot

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from syrupy.assertion import SnapshotAssertion
 
 from autograder.failure import Failure, Kind
@@ -14,6 +15,7 @@ from tests.report.helpers import texts
 from tests.report.scenes import started
 
 
+@pytest.mark.slow
 def test_repeated_events_are_folded_and_counted() -> None:
     drawing = draw(scenes.many(4_000)).drawing
     assert 4 <= len(drawing.open) <= MAX_OPEN
@@ -108,6 +110,7 @@ def test_a_crash_between_the_evidence_is_open() -> None:
     assert "crashes" in [drawing.rows[place].text for place in drawing.open]
 
 
+@pytest.mark.slow
 def test_limit_keeps_events_near_evidence() -> None:
     whole, part = draw(scenes.many(8_000)), draw(scenes.many(8_000), 1_000)
     assert len(part.drawing.rows) <= 1_000 < len(whole.drawing.rows)

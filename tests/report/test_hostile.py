@@ -117,6 +117,7 @@ def test_megabytes_stay_small_and_quick() -> None:
     assert time.process_time() - began < 2
 
 
+@pytest.mark.slow
 def test_ten_thousand_long_messages_stay_bounded() -> None:
     from tests.report.scenes import started
 

@@ -131,6 +131,7 @@ def draw_failure(directory: Path, mutant: str, test: str, host: str = "process")
     return draw(scene).drawing
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(("mutant", "test", "expected"), CASES, ids=[name for name, _, _ in CASES])
 def test_first_rows_explain_the_failure(
     tmp_path: Path, mutant: str, test: str, expected: list[str]

@@ -7,6 +7,7 @@ from typing import Any
 from unittest.mock import Mock
 
 import msgspec
+import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster, rules
@@ -22,6 +23,7 @@ MIB = 1 << 20
 SESSION: Any = Mock()
 
 
+@pytest.mark.slow
 def test_ten_mib_of_escaped_characters_are_delivered_and_freed() -> None:
     # JSON encodes each null character in six bytes.
     async def run(cluster: Cluster) -> None:

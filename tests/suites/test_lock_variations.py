@@ -96,6 +96,7 @@ def test_a_slow_reply_does_not_count_as_a_pause_between_polls(tmp_path: Path) ->
     assert_passes(test_holders.test_long_hold, tmp_path, {"lock/lock.py": lock})
 
 
+@pytest.mark.slow
 def test_a_waiter_may_send_a_seconds_requests_in_one_burst(tmp_path: Path) -> None:
     lease = replaced(
         solution("lease/lease.py"),
@@ -113,6 +114,7 @@ def test_a_lease_may_sleep_before_its_first_request(tmp_path: Path) -> None:
     assert_passes(test_leases.test_names_are_independent, tmp_path, {"lease/lease.py": lease})
 
 
+@pytest.mark.slow
 def test_repeated_releases_do_not_require_a_canceled_acquire_to_end(tmp_path: Path) -> None:
     lock = replaced(
         solution("lock/lock.py"),

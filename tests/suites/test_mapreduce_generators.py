@@ -133,6 +133,7 @@ def check_passes(edits: list[Edit], test: str, tmp_path: Path) -> None:
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edit", "test"),
     [

@@ -20,6 +20,7 @@ def root_with(tmp_path, edit):
     return write_root(tmp_path, {"kv/clerk.py": clerk, "kv/server.py": solution("kv/server.py")})
 
 
+@pytest.mark.slow
 def test_maybe_at_a_first_rejection_fails_one_test(tmp_path):
     root, modules = root_with(tmp_path, AT_A_REJECTION), ("doubt", "network", "pace")
     tests = [test for test in suite_of("kv").values() if test.__module__.endswith(modules)]

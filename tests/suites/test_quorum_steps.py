@@ -43,6 +43,7 @@ def run_step(directory: Path, module: str, *edits: tuple[str, str, str]) -> list
     return [run_test(test.function, directory, host="inline") for test in found]
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("module", "edits"),
     [

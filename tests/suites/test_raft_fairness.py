@@ -254,6 +254,7 @@ SAFE_VARIATIONS = {
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", SAFE_VARIATIONS)
 def test_a_safe_variation_passes(name: str, tmp_path: Path) -> None:
     test, changes = SAFE_VARIATIONS[name]

@@ -12,6 +12,7 @@ from tests.mutants.mutants import SOLUTIONS, all_mutants, apply
 from tests.mutants.runner import HybridRunner
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("name", "test", "fact"),
     [

@@ -23,6 +23,7 @@ NEEDLESS_MAYBE = """\
 """
 
 
+@pytest.mark.slow
 @pytest.mark.lab("replicated")
 def test_a_needless_maybe_fails_one_test(tmp_path):
     root = apply(edited("replicated/clerk.py", ASK, NEEDLESS_MAYBE), SOLUTIONS, tmp_path / "root")

@@ -53,6 +53,7 @@ DEVIATIONS = {
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("deviation", DEVIATIONS)
 def test_a_deviation_fails_only_its_own_test(deviation, tmp_path):
     mutant, own, others = DEVIATIONS[deviation]
@@ -62,6 +63,7 @@ def test_a_deviation_fails_only_its_own_test(deviation, tmp_path):
         assert not run_on(root, suite[f"test_{other}"], USUAL_SEED, host="inline").seen, other
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("file", "old", "new", "test", "seed"),
     [

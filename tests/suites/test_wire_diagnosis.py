@@ -161,6 +161,7 @@ GUESSES = (
 )
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("edit", "test", "kind", "rule", "fact"),
     [

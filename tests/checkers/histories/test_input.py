@@ -327,6 +327,7 @@ def fuzz_samples() -> list[tuple[str, str]]:
     return samples
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("seed", range(3))
 def test_damaged_files_get_a_verdict_or_a_message(seed: int) -> None:
     random, samples = Random(seed), fuzz_samples()

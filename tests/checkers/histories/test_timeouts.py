@@ -21,6 +21,7 @@ def test_a_verdict_takes_few_states() -> None:
     assert max(finding.states for finding in findings) < 1_000
 
 
+@pytest.mark.slow
 def test_a_violation_gets_a_minimal_counterexample_with_little_effort() -> None:
     for log in LOGS:
         judged = judge(log, "cas-register", effort=200_000)

@@ -72,6 +72,7 @@ EDN = [
 ]
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("model", MODELS)
 @pytest.mark.parametrize("edn", [False, True], ids=["json", "edn"])
 def test_equality_follows_the_format(tmp_path: Path, model: str, edn: bool) -> None:

@@ -24,6 +24,7 @@ from tests.course.evidence.steps import (
 from tests.course.lms.imports import answer
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("place", "old"),
     [("lock.py", "-"), ("lock.py", "alee"), ("alee/", "-"), ("alee/lock.py", "-")],

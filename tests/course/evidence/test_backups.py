@@ -37,6 +37,7 @@ def submit(route, name, copy, code=HANDOUT):
     collect(route(files, 10)) if route else write(Path("submitted"), files)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("route", [zipped, unpacked, None])
 @pytest.mark.parametrize("name", [CHECKPOINT, NOTEBOOK, ".lock.py~", "lock.py.backup-1"])
 def test_work_in_a_backup_holds_a_zero(route, name):
@@ -50,6 +51,7 @@ def test_a_checkpoint_may_be_the_only_file():
     assert f"{CHECKPOINT} has code" in marks().output
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("route", [zipped, None])
 @pytest.mark.parametrize(
     ("name", "copy", "code"),

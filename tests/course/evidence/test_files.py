@@ -40,6 +40,7 @@ def test_a_newer_download_with_an_older_upload_is_a_doubt():
     assert (collect(zipped({attempt(8): GOOD}, 12)), grade()) == (3, HELD)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(("code", "cell"), [(FLAWED, HELD), (GOOD, "100")])
 @pytest.mark.parametrize("name", ["lock_v2.py", "lock (conflicted copy).py", "new/lock.py", None])
 def test_an_ungraded_version_matters_if_points_were_lost(code, cell, name):

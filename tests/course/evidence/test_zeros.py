@@ -34,6 +34,7 @@ from tests.course.evidence.steps import (
 from tests.course.term import write
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("form", [zipped, unpacked])
 @pytest.mark.parametrize("own", [{}, {ALEE: STUB}], ids=["absent", "stub"])
 def test_a_zero_needs_a_download_after_the_extension(form, own):
@@ -169,6 +170,7 @@ def test_unpacking_an_early_canvas_download_proves_no_zero():
     assert grade() == HELD
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("is_old_release", [False, True])
 @pytest.mark.parametrize(("day", "lab", "code"), [(10, "", 0), (8, "", 3), (10, EXTENDED, 3)])
 def test_a_copy_of_the_results_keeps_its_zeros(day, lab, code, is_old_release, monkeypatch):

@@ -267,6 +267,7 @@ def random_download(rng: random.Random) -> list[tuple[str, str]]:
     return [*files, (f"{prefix}stray.txt", "nobody")]
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("seed", range(120))
 def test_every_file_is_imported_or_listed_with_a_reason(
     seed: int, monkeypatch: pytest.MonkeyPatch

@@ -44,6 +44,7 @@ def download(request: pytest.FixtureRequest, tmp_path: Path) -> Callable[[str], 
     return place
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", EXPECTED)
 def test_each_student_gets_their_latest_files(download: Callable[[str], Path], name: str) -> None:
     platform, expected = name.partition("/")[0], EXPECTED[name]

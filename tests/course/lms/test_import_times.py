@@ -68,6 +68,7 @@ def play(*steps: Step) -> str | None:
     return arrival()
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("together", [False, True])
 @pytest.mark.parametrize("platform", [blackboard, canvas])
 @pytest.mark.parametrize(
@@ -137,6 +138,7 @@ WORKSHEETS = {
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(("steps", "expected"), WORKSHEETS.values(), ids=WORKSHEETS)
 def test_moodle_worksheets(steps: list[Step], expected: str | None) -> None:
     configure()
@@ -240,6 +242,7 @@ def test_a_damaged_receipt_stops_the_import() -> None:
     assert (run_import(*canvas(B, 12)).exit_code, imported()) == (2, {"alee/lock.py": A})
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("step", range(8))
 @pytest.mark.parametrize(("platform", "late"), [(blackboard, "12 12:00"), (canvas, HELD)])
 def test_an_interruption_never_hides_lateness(

@@ -26,6 +26,7 @@ def test_there_are_solutions_with_regions() -> None:
     assert any("# BEGIN SOLUTION" in text(SOLUTIONS / source) for source in SOURCES)
 
 
+@pytest.mark.slow
 def test_labs_is_up_to_date() -> None:
     assert check(SOLUTIONS, LABS) == []
 
@@ -41,6 +42,7 @@ def test_a_stub_compiles(source: str) -> None:
     compile(text(LABS / source), source, "exec", dont_inherit=True)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("lab", LAB_FOLDERS)
 @pytest.mark.parametrize("command", ["check", "format --check"])
 def test_the_stubs_pass_ruff(command: str, lab: str) -> None:

@@ -147,6 +147,7 @@ TIDY = {
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("source", TIDY.values(), ids=TIDY)
 @pytest.mark.parametrize("made", [flush, stub], ids=["source", "stub"])
 @pytest.mark.parametrize("command", ["format --check", "check --select E,F,I,W"])

@@ -66,6 +66,7 @@ def test_each_module_has_a_locked_cell_worth_its_points(lab: Lab) -> None:
     assert {each["schema_version"] for each in found.values()} == {3}
 
 
+@pytest.mark.slow
 def test_generation_is_deterministic() -> None:
     stubs = STUBS | {"lock/README.md": (GIVEN / "lock" / "README.md").read_bytes()}
     built = build_notebooks(REPOSITORY / "book", stubs)["lock/lock.ipynb"]

@@ -48,6 +48,7 @@ def letters(element: Tag) -> str:
     return "".join(element.get_text().split())
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("lab", LABS)
 def test_notebook_and_hints_file_have_every_hint_of_the_book(lab: str) -> None:
     pages = "".join(page.read_text("utf-8") for page in pages_of(lab, BOOK))
@@ -64,6 +65,7 @@ def test_notebook_and_hints_file_have_every_hint_of_the_book(lab: str) -> None:
     assert not re.search(r"`|\*\*|:::", "".join(map(letters, folded)))
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("lab", LABS)
 def test_rules_have_the_same_labels_and_text_as_in_the_workspace(lab: str) -> None:
     rules = list(rules_in((GIVEN / lab / "README.md").read_text("utf-8")))
@@ -97,6 +99,7 @@ def test_link_to_a_missing_page_is_rejected() -> None:
         without_references("[](nowhere.md)", BOOK)
 
 
+@pytest.mark.slow
 def test_pages_have_the_same_cells_as_in_jupytext() -> None:
     unusual = (
         "````md\n+++\n```{code-cell}\n```\n````\n```{code-cell}\n---\ntags:\n- book\n---\n1\n```"

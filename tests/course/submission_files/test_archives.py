@@ -160,6 +160,7 @@ def most_memory(path: Path) -> int:
     return most
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("false_size", [False, True])
 def test_a_zip_bomb_is_not_expanded(tmp_path: Path, false_size: bool) -> None:
     size = 200 << 20
@@ -173,6 +174,7 @@ def test_a_zip_bomb_is_not_expanded(tmp_path: Path, false_size: bool) -> None:
     assert most_memory(tmp_path) < 10 << 20
 
 
+@pytest.mark.slow
 def test_a_gzip_bomb_is_not_expanded(tmp_path: Path) -> None:
     put(tmp_path, {"kv.tgz": gzip.compress(bytes(contents.MAX_ARCHIVE_BYTES + 1)), **SOLVED})
     result = collect_checked(tmp_path)
@@ -238,6 +240,7 @@ def test_an_invalid_archive_is_reported(tmp_path: Path, content: bytes, words: s
 WHOLE = {**SOLVED, "more.zip": zipped(FLAT), "kv.ipynb": b"{}"}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("whole", [zipped(WHOLE), tarred(WHOLE)])
 def test_damaged_archives_do_not_raise(tmp_path: Path, whole: bytes) -> None:
     rng = random.Random(20)

@@ -169,6 +169,7 @@ def test_a_notebook_with_another_extension_is_read(tmp_path: Path, name: str) ->
 # --- malicious ------------------------------------------------------------------------------------
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     "source",
     [

@@ -191,6 +191,7 @@ def test_warnings_are_bounded(tmp_path: Path) -> None:
     assert max(map(len, result.warnings)) < 2_000
 
 
+@pytest.mark.slow
 def test_a_hundred_thousand_cells_are_read(tmp_path: Path) -> None:
     notebook = filled()
     notebook["cells"] += [code(f"x = {n}") for n in range(100_000)]
@@ -200,6 +201,7 @@ def test_a_hundred_thousand_cells_are_read(tmp_path: Path) -> None:
     assert warned(result, "cells", f"the first {cells.MAX_CELLS:,} were read")
 
 
+@pytest.mark.slow
 def test_many_cells_are_read_in_bounded_memory(tmp_path: Path) -> None:
     notebook = filled()
     notebook["cells"] += [code(f"x = {n}") for n in range(10_000)]

@@ -35,6 +35,7 @@ def test_a_missing_handout_gives_no_help():
     assert find_help("kv", "", "", Rule("absent", "Rule", 1)) is None
 
 
+@pytest.mark.slow
 def test_a_failed_check_shows_its_rule():
     root, name = REPOSITORY / "book/programs/first", "test_clients_race_on_one_key"
     run = CheckRun(Checks(str(root), "kv", "", "", "labs", 1, (name,), 1))

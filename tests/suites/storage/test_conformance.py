@@ -26,6 +26,7 @@ def run(check: Check, cls: Any, folder: Path) -> None:
     asyncio.run(check(OnDirectory(cls, folder)))
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(("name", "check"), CASES, ids=lambda case: getattr(case, "__name__", case))
 def test_every_backend_conforms(name: str, check: Check, tmp_path: Path) -> None:
     run(check, backend(name), tmp_path)

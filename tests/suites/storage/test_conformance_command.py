@@ -76,6 +76,7 @@ def test_in_memory_backend_fails_the_durability_checks() -> None:
     assert "memory passed 7 of 12 checks." in result.output
 
 
+@pytest.mark.slow
 def test_in_place_writes_fail_the_crash_checks(wrong: str) -> None:
     result = run(f"{wrong}:InPlace", "--kills", "0")
     assert result.exit_code == 1

@@ -58,6 +58,7 @@ DAMAGES: dict[str, Callable[[bytes], bytes]] = {
 }
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("name", DAMAGES)
 def test_corrupted_file_is_reported_and_left_unchanged(name: str, tmp_path: Path) -> None:
     damaged = DAMAGES[name](filled(tmp_path))
@@ -82,6 +83,7 @@ def test_partly_created_file_is_recreated(tmp_path: Path) -> None:
     assert sorted(path.name for path in tmp_path.iterdir()) == [FILE, "store.mdb.lock"]
 
 
+@pytest.mark.slow
 def test_full_database_raises_unavailable_and_keeps_its_entries(tmp_path: Path) -> None:
     storage = open_on("lmdb", tmp_path)
     storage.put("small", "one", 0)
@@ -145,6 +147,7 @@ def use_in_a_node(cluster_clock: str) -> Outcome:
     return run_on(SOLUTIONS, test, clock=cluster_clock)
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize("clock", ["virtual", "wall"])
 def test_backend_runs_in_a_node_and_survives_kills(clock: str) -> None:
     outcome = use_in_a_node(clock)
