@@ -1,0 +1,114 @@
+"""Tests as an instructor could write them for 2e497e52, each with programs that it rejected there.
+
+The tests and the programs are model-written. This module must run unchanged in that release, so
+never adapt a test to a changed harness. Only the edits may follow the reference solutions.
+"""
+
+from __future__ import annotations
+
+from autograder.testing import Cluster, kv, mapreduce, raft, replicated, twopc
+from tests.mutants.mutants import Edit
+
+
+async def job_is_finished(cluster: Cluster) -> None:
+    """A job leaves one sorted file for each reduce task, and no stray files."""
+    job = mapreduce.Job(cluster, {"a.txt": "zebra yam plum pear lime fig"}, n_reduce=8)
+    await job.start(2)
+    await job.finish()
+    await job.wait_for_all_exits()
+
+
+async def job_is_done(cluster: Cluster) -> None:
+    """A job with another application writes every output file."""
+    app = {"$load": "mapreduce/apps/inverted_index.py:InvertedIndex"}
+    job = mapreduce.Job(cluster, {"a.txt": "whale"}, app=app)
+    await job.start(1)
+    await job.done()
+
+
+async def transactions_commit(cluster: Cluster) -> None:
+    """Transactions on one group and on two follow the protocol."""
+    store = await twopc.deploy(cluster)
+    for keys in ["alice"], ["alice", "bob"]:
+        assert await store.end(store.begin(store.clients[0], store.append(*keys)), "an append")
+    await store.check()
+
+
+async def servers_agree(cluster: Cluster) -> None:
+    """Three servers apply a command."""
+    group = await raft.start(cluster, 3)
+    await group.agree()
+
+
+async def store_rejects_a_put(cluster: Cluster) -> None:
+    """A put with a wrong version is rejected for certain if no message is lost."""
+    [clerk] = (await kv.start(cluster)).clerks
+    await clerk.must_put("x", "a", 1, kv.Result.MISSING)
+
+
+async def group_rejects_a_put(cluster: Cluster) -> None:
+    """A group with a stable leader rejects a put with a wrong version for certain."""
+    group = await replicated.start_own(cluster, 3)
+    [session] = await cluster.clients(1, "replicated/clerk.py:Clerk", servers=group.names)
+    clerk = group.clerk(session)
+    await clerk.must_miss("x")
+    await clerk.must_put("x", "a", 1, kv.Result.MISSING)
+
+
+_WORKER = "mapreduce/worker.py"
+_OUTPUT = 'self._commit(f"mr-out-'
+_NO_EMPTY_OUTPUT = Edit(_WORKER, _OUTPUT, f"groups and {_OUTPUT}")
+_OVER = "await self._job_is_over.wait()"
+_COORDINATOR = "twopc/coordinator.py"
+_DELIVERY = "acknowledged(group, request) for group in"
+
+# For each mistake: the test, the edit of the reference, and a part of the failure message.
+MISTAKES = {
+    "unsorted_output": (
+        job_is_finished,
+        Edit(_WORKER, "sorted(groups)", "groups"),
+        "sorted by key",
+    ),
+    "no_empty_output": (job_is_finished, _NO_EMPTY_OUTPUT, "mr-out-"),
+    "no_empty_index": (job_is_done, _NO_EMPTY_OUTPUT, "mr-out-"),
+    "stray_name": (
+        job_is_finished,
+        Edit(_WORKER, _OUTPUT, f'self._commit("mr-log", []); {_OUTPUT}'),
+        "unexpected file 'mr-log'",
+    ),
+    "late_exit": (
+        job_is_finished,
+        Edit("mapreduce/coordinator.py", _OVER, f"{_OVER}; await asyncio.sleep(35)"),
+        "still running 30 s after",
+    ),
+    "needless_writes": (
+        transactions_commit,
+        Edit(_COORDINATOR, "self._config.share(group, request.writes)", "request.writes"),
+        "expected that group's share",
+    ),
+    "needless_decision": (
+        transactions_commit,
+        Edit(_COORDINATOR, f"{_DELIVERY} groups", f"{_DELIVERY} self._config.groups"),
+        "expected messages only to the groups",
+    ),
+    "number_zero": (
+        transactions_commit,
+        Edit("twopc/clerk.py", "self._number = 0", "self._number = -1"),
+        "with the number 0",
+    ),
+    "needless_maybe": (
+        store_rejects_a_put,
+        Edit("kv/clerk.py", "if retried:", "if True:"),
+        "raised Maybe",
+    ),
+    "old_term": (
+        servers_agree,
+        Edit("raft/raft.py", "Appended(self.term, True)", "Appended(self.term - 1, True)"),
+        "adopts a later term",
+    ),
+    "needless_maybe_in_a_group": (
+        group_rejects_a_put,
+        Edit("replicated/clerk.py", "if doubts:", "if True:"),
+        "raised Maybe",
+    ),
+}
