@@ -32,6 +32,7 @@ def test_the_tiers_partition_the_tests() -> None:
         "tests/upgrades/test_dedae34.py",
         "tests/upgrades/test_ca305d57.py",
         "tests/upgrades/test_2e497e52.py",
+        "tests/upgrades/test_ba1f809d.py",
     }
 
 

@@ -72,7 +72,7 @@ def test_versions_increase_across_releases_in_every_copy(
 ) -> None:
     monkeypatch.setattr("autograder.version.SERIES", "0.3")
     versions = ["0.1.0", "0.2.20261226205649+gca305d57", "0.3.20261230023606+g2e497e52"]
-    versions.append(version_of_all_copies(clone))
+    versions += ["0.3.20270101091220+gba1f809d", version_of_all_copies(clone)]
     for release in ("1.0.0", "1.0.1"):
         monkeypatch.setattr("autograder.version.SERIES", release)
         git(clone, "commit", "--allow-empty", "-m", "Release")

@@ -5,13 +5,14 @@ from __future__ import annotations
 import json
 import re
 from pathlib import Path
+from zipfile import ZipFile
 
 import pytest
 
 from tests.book.figures import opened
 from tests.book.session import WIDE, open_session
 from tests.book.test_puzzles import PROMPT, figure, follow
-from tests.book.workspace import KV_FILES, SERVER, open_workspace
+from tests.book.workspace import KV_FILES, PROGRESS_FILE, SERVER, open_workspace
 from tests.upgrades.archives import extract
 
 
@@ -105,6 +106,29 @@ def test_an_exported_zip_is_imported(browser, address, workspace_data, tmp_path)
         tab.click("Import selected files")
         files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
         assert tab.export(tmp_path / "work.zip") == files
+
+
+@pytest.mark.parametrize("source", ["local_storage.json", "my-labs.zip"])
+def test_passes_are_restored_with_their_code(browser, address, source, tmp_path):
+    def work(archive):
+        with ZipFile(archive) as zipped:
+            passes = json.loads(zipped.read(PROGRESS_FILE))["passes"]["kv"]
+            return zipped.read(f"labs/{SERVER}"), passes
+
+    released = extract("ba1f809d.tar.xz", tmp_path / "release") / "browser"
+    data = (released / source).read_bytes()
+    with open_workspace(browser, address, python=False) as tab:
+        tab.enter("kv.html")
+        if source == "my-labs.zip":
+            tab.upload({source: data})
+            tab.click("Import selected files")
+        else:
+            tab.page.evaluate(
+                "(items) => { Object.assign(localStorage, items); }", json.loads(data)
+            )
+            tab.enter("kv.html")
+        tab.export(tmp_path / "work.zip")
+    assert work(tmp_path / "work.zip") == work(released / "my-labs.zip")
 
 
 def test_challenges_and_solutions_open_on_their_pages(browser, address, workspace_data):

@@ -1,0 +1,115 @@
+"""Data that release ba1f809d wrote still opens whole.
+
+`ba1f809d.tar.xz` holds:
+
+- `class/`: a model-written download from Blackboard, with its import log, arrivals, results and
+  `grades.csv`. Ben is late, Dev's file is missing, and Eve may own an unassigned file. Only one test
+  counts, and Cleo's lock fails most others.
+- `nbgrader/`: a course from `add-lab` with an edited handout, after grading and an export. Its due date
+  is in the gradebook, and Ben's late penalty is from `course.toml`.
+- `notebook/`: the released assignment, after a cell has saved two versions of `lock.py`.
+- `browser/`: the contents of `localStorage` and an export with progress, which
+  `tests/book/test_released_work.py` opens.
+"""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from autograder.course.distribution.manifest import read_manifest
+from autograder.course.distribution.update import LAB_MANIFEST
+from autograder.course.grades.last_seen import read_last_seen
+from autograder.course.grades.ledger import read_ledger
+from autograder.course.grades.penalty_source import penalties_are_ours
+from autograder.course.runner.result_store import decode_record
+from autograder.course.submissions.import_log import read_log
+from autograder.course.submissions.receipts import read_receipt
+from autograder.grading.notebook.cell_record import latest_in_history, read_record
+from autograder.grading.notebook.file_cells import WriteAction, choose_action
+from autograder.grading.notebook.file_sync import saved_notebooks
+from tests.course.classes import autograder
+from tests.course.clone import Clone
+from tests.course.nbgrader.courses import ACTIVATED, scores
+from tests.upgrades.archives import extract
+from tests.upgrades.test_2e497e52 import LOCK, lost_from, rows
+
+GRADED = "ada", "ben", "cleo"
+VERDICTS = "nbgrader/autograded/.verdicts/lock"
+
+
+@pytest.fixture
+def data(tmp_path: Path) -> Path:
+    return extract("ba1f809d.tar.xz", tmp_path)
+
+
+def test_the_import_log_and_its_receipts_are_read_whole(data: Path) -> None:
+    batch = data / "class/submitted"
+    assert lost_from(data / "class/.submitted.imports/lock.json", read_log(batch, LOCK)) == []
+    for student in GRADED:
+        receipt = read_receipt(batch / student / "lock", LOCK)
+        assert lost_from(batch / student / ".lock.receipt.json", receipt) == []
+
+
+def test_arrivals_are_read_whole(data: Path) -> None:
+    for course in data / "class", data / "nbgrader":
+        seen = read_last_seen(course / "results", "lock")
+        assert lost_from(course / ".results.arrivals.json", {"lock": seen}) == []
+
+
+def test_ledgers_and_verdicts_with_failures_are_read_whole(data: Path) -> None:
+    for results in data / "class/results/lock", data / VERDICTS:
+        assert b'"kind":"safety"' in (results / "students/cleo.json").read_bytes()
+        assert lost_from(results / "policy.json", read_ledger(results)) == []
+        for student in GRADED:
+            file = results / "students" / f"{student}.json"
+            assert lost_from(file, decode_record(file.read_bytes())) == []
+
+
+def test_the_source_of_penalties_is_known_without_the_ledger(data: Path) -> None:
+    (data / VERDICTS / "policy.json").unlink()
+    assert penalties_are_ours(data / VERDICTS)
+
+
+def test_the_manifest_of_an_added_lab_is_read_whole(data: Path) -> None:
+    source = data / "nbgrader/source/lock"
+    assert lost_from(source / LAB_MANIFEST, read_manifest(source, LAB_MANIFEST)) == []
+
+
+def test_a_cell_record_still_lets_the_cell_replace_its_file(data: Path) -> None:
+    file = data / "notebook/lock/lock.py"
+    record = file.parent / ".ipynb_checkpoints/lock.py.cell.json"
+    assert lost_from(record, read_record(file)) == []
+    assert latest_in_history(file) == record.with_name("lock.py.backup-2").read_bytes()
+    [saved] = saved_notebooks(file.parent, LOCK)
+    assert choose_action(file, "lock/lock.py", "WORK = 3\n", saved) is WriteAction.WRITE
+    record.unlink()
+    assert choose_action(file, "lock/lock.py", "WORK = 3\n", saved) is WriteAction.CONFLICT
+
+
+@pytest.mark.slow
+def test_stored_grades_and_holds_reach_a_gradebook_without_regrading(data: Path) -> None:
+    expected, gradebook = rows(data / "class/grades.csv"), data / "class/new.csv"
+    names = "".join(f"{row['Username']},\n" for row in expected)
+    gradebook.write_text(f"Username,lock\n{names}", "utf-8")
+    done = autograder("marks", "--lab", "lock", "--into", gradebook, cwd=gradebook.parent)
+    assert done.returncode == 3, done.stdout + done.stderr
+    assert rows(gradebook) == expected
+    for doubt in "Lock_dev_attempt_2024-10-29-10-00-00", "Eve L lock.py":
+        assert doubt in done.stdout + done.stderr
+
+
+@pytest.mark.slow
+def test_an_added_lab_keeps_its_edits_grades_and_penalty(data: Path) -> None:
+    course = Clone(data / "nbgrader", ACTIVATED)
+    edited = [course.folder / name for name in ("source/lock/README.md", "nbgrader_config.py")]
+    before = [file.read_bytes() for file in edited]
+    course.run("-m", "autograder", "add-lab", "lock")
+    assert [file.read_bytes() for file in edited] == before
+    course.steps(
+        ["export", "--to=stored.csv"],
+        ["autograde", "lock", "--student=ben", "--force"],
+        ["export", "--to=regraded.csv"],
+    )
+    assert scores(course, "stored.csv") == scores(course, "regraded.csv") == scores(course)
