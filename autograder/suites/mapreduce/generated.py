@@ -12,11 +12,11 @@ from autograder.cluster import seeds
 from autograder.suites.mapreduce.apps.pairs import Traced
 from autograder.suites.mapreduce.inputs import WORDS, Pair, group_pairs, tricky_pairs
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import APPS, make_app
+from autograder.suites.mapreduce.workers import APPS, HANDOVER, make_app
 from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, cases
 
-PER_TASK = 10.0  # seconds allowed for each task: the handout sets no minimum speed
+PER_TASK = 2 * HANDOVER  # seconds for each task: a worker may rest before and after it
 _MAX_LOGGED = 100_000  # characters of input; a node's output is limited
 
 Inputs = list[tuple[str, list[Pair]]]  # the entries of `files`, each with the pairs in its file

@@ -32,7 +32,7 @@ from autograder.suites.mapreduce.output import (
     join_names,
     missing_outputs,
 )
-from autograder.suites.mapreduce.workers import Workers
+from autograder.suites.mapreduce.workers import HANDOVER, Workers
 from autograder.suites.support.final_checks import verify_at_end
 from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules
 
@@ -126,7 +126,7 @@ class Job(Workers):
         if self.cluster.engine.virtual:
             await self.wait_until(self.is_settled, _SETTLING_TIME)
         try:
-            if self.done_at < math.inf and (self.app is None or self.expected is not None):
+            if self.done_at < math.inf:
                 self._check_contents()
             # Students make their files atomic in the step that introduces crashes.
             if any(event.kind in ("crash", "pause") for event in self.evidence().events):
@@ -363,7 +363,8 @@ class Job(Workers):
 
     async def wait_for_worker_exits(self, since: float) -> None:
         """Wait for all workers to exit, given that they cannot reach the coordinator from `since` on."""
-        left = max(0.0, since + GIVE_UP_LIMIT - self.cluster.now)
+        # An idle worker notices the silence only at its next request.
+        left = max(0.0, since + HANDOVER + GIVE_UP_LIMIT - self.cluster.now)
         if not await self.wait_until(lambda: not self.running(), left + _POLL_INTERVAL):
             names = [member.id for member in self.running()]
             ended = (self.coordinator.ended_at or 0) / 1e6

@@ -10,6 +10,7 @@ from typing import Any
 from autograder.checkers.labels import counted
 from autograder.suites.mapreduce.diagnosis.protocol import describe, fields_of
 from autograder.suites.mapreduce.job import END_LIMIT, GIVE_UP_LIMIT, Job
+from autograder.suites.mapreduce.workers import REASSIGN_LIMIT
 from autograder.suites.support.final_checks import heal
 from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, Member, Message
@@ -17,8 +18,7 @@ from autograder.testing import Cluster, Member, Message
 ANIMALS = ("ant", "bee", "cat", "cod", "dog", "eel", "elk", "fox", "hen", "owl", "ram", "yak")
 # Times in seconds.
 OVERDUE = 10.5  # a replacement that joined earlier would only poll
-HANDOVER = 5.0  # for an idle worker to receive an overdue task
-PER_TASK = 15.0  # for a task to reach a worker
+PER_TASK = REASSIGN_LIMIT  # for a task to reach a worker
 WAIT_LIMIT = 60.0  # for a node to reach a point
 _JOB_TIME = 3600.0  # more than all of a job's waits together
 _EXIT_GRACE = 4 * END_LIMIT  # an exit that is merely late costs points only in `test_end.py`

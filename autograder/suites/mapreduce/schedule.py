@@ -14,11 +14,11 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.call_log import Call
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import read_output
+from autograder.suites.mapreduce.workers import HANDOVER
 from autograder.testing import Member
 
 # Times in seconds.
 _TIMEOUT = 10.0
-_HANDOVER = 5.0  # for an idle worker to receive an available task
 _MARGIN = 1.0  # between an assignment and its first call
 
 
@@ -43,7 +43,7 @@ def check_schedule(job: Job) -> None:
             for worker, begin, end in idle:
                 first, last = max(since, begin), min(until, end)
                 (req.PARALLEL if is_new else req.REASSIGNS).check(
-                    last - first < _HANDOVER + _MARGIN,
+                    last - first < HANDOVER + _MARGIN,
                     f"{worker} was idle from {first:.1f} s to {last:.1f} s, although {task} "
                     + ("had not begun" if is_new else f"had been overdue since {since:.1f} s"),
                     involved=(job.coordinator.id, worker),
@@ -57,7 +57,7 @@ def check_is_offered_work(job: Job, idle: Member) -> None:
     A message of a student's own protocol may be just a heartbeat.
     """
     call, now = job.runs()[-1], job.cluster.now
-    if now < call.begin + _TIMEOUT + _HANDOVER + _MARGIN / 2 or job.calls_on(idle):
+    if now < call.begin + _TIMEOUT + HANDOVER + _MARGIN / 2 or job.calls_on(idle):
         return
     received = [s.now for s in job.evidence().steps if s.worker == idle.id and s.delivers("wait")]
     is_unfinished = all(each.end == math.inf for each in job.runs())
@@ -100,6 +100,6 @@ def _idle_periods(job: Job) -> Iterator[tuple[str, float, float]]:
         work += [(call.begin, call.end) for call in run.calls if call.node == worker.id]
         free = min(work)[0]
         for begin, end in sorted(work):
-            if begin > free + _HANDOVER:
+            if begin > free + HANDOVER:
                 yield worker.id, free, begin
             free = max(free, end)

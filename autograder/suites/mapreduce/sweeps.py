@@ -19,7 +19,6 @@ from autograder.suites.mapreduce.inputs import many_words
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.recovery import (
     ANIMALS,
-    HANDOVER,
     OVERDUE,
     PER_TASK,
     WAIT_LIMIT,
@@ -34,7 +33,7 @@ from autograder.suites.mapreduce.recovery import (
     start_small_job,
 )
 from autograder.suites.mapreduce.schedule import check_schedule
-from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
+from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, HANDOVER
 from autograder.suites.support.pauses import PausePoint, pause_points
 from autograder.suites.support.scripts import log_step
 from autograder.testing import DIE, GO, Cluster, CrashDecision, First, Member, tear
@@ -54,7 +53,7 @@ async def pause_worker_until_the_end(cluster: Cluster) -> None:
             job.done_at = cluster.now + HANDOVER  # the paused worker may hold the last report
             await job.wait_for_coordinator_exit()
             cluster.on_file(tear_outputs(job.workers[0], 1))
-        await job.wait_for_worker_exits(since=cluster.now + HANDOVER)
+        await job.wait_for_worker_exits(since=cluster.now)
         await job.close()
 
 

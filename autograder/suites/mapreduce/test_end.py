@@ -157,6 +157,6 @@ async def test_worker_gives_up_without_coordinator(cluster: Cluster) -> None:
     await asyncio.sleep(2)
     await cluster.crash(job.coordinator)
     await job.add_worker()
-    await job.wait_for_worker_exits(since=cluster.now + 3)
+    await job.wait_for_worker_exits(since=cluster.now)
     job.invariants.check_nobody_left()
     await sweeps.isolate_during_tasks(cluster)

@@ -172,7 +172,7 @@ async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     expected = expected_records_output(text)
     job.pairs = [list(expected.items())]
     await job.start(1)
-    await job.finish(expected)
+    await job.finish(expected, within=(1 + job.n_reduce) * PER_TASK)
     needed = job.memory(job.workers[0])
     req.BOUNDED_MEMORY.check(
         needed <= MEMORY_LIMIT,

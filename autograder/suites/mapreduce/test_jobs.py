@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.inputs import WORDS, count_words, texts, word_pairs
+from autograder.suites.mapreduce.inputs import WORDS, texts, word_pairs
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.support.marks import needs_crash_points
@@ -18,7 +18,7 @@ async def test_word_count(cluster: Cluster) -> None:
     job.use_logged_app("mapreduce/apps/word_count.py:WordCount")
     job.pairs = word_pairs(job.files)
     await job.start(3)
-    await job.finish(count_words(job.files))
+    await job.finish()
     check_sorted(job.folder, job.n_reduce)
 
 

@@ -9,13 +9,14 @@ from random import Random
 from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.workers import HANDOVER, REASSIGN_LIMIT
 from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import Cluster, First, Message, enforces, is_request, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
 MANY_INPUTS = 250  # about one message is lost per input
-PER_TASK = 14.0  # seconds allowed for each input, because a lost message may cost ten
-JOB_LIMIT = 240.0  # seconds, because each lost message may cost ten
+PER_TASK = HANDOVER + REASSIGN_LIMIT  # seconds for each input, whose first attempt may be lost
+JOB_LIMIT = 16 * REASSIGN_LIMIT  # seconds, if each task of the largest job is lost once
 
 
 class SpacedLosses:
@@ -50,6 +51,7 @@ async def test_many_losses(cluster: Cluster) -> None:
     """A single worker completes the job although messages are lost frequently."""
     cluster.network.rule(SpacedLosses(), what="some messages are lost, but never the next three")
     job = Job(cluster, dict.fromkeys(map(str, range(MANY_INPUTS)), "sea"), n_reduce=1, lenient=True)
+    cluster.allow(2 * MANY_INPUTS * PER_TASK)
     await job.start(1)
     await job.finish(within=MANY_INPUTS * PER_TASK)
 

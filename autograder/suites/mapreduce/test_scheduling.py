@@ -7,7 +7,11 @@ from autograder.suites.mapreduce.call_log import check_no_repeats, first_end, ma
 from autograder.suites.mapreduce.diagnosis.data import wrong_name
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.workers import HANDOVER
 from autograder.testing import Cluster, enforces, points
+
+_LONG_TASK = HANDOVER + 1  # seconds, so that every idle worker receives a task in the meantime
+_LONG_FIRST_TASKS = {"map #1": _LONG_TASK, "reduce #1": _LONG_TASK}
 
 
 @points(4)
@@ -15,7 +19,7 @@ from autograder.testing import Cluster, enforces, points
 async def test_maps_run_in_parallel(cluster: Cluster) -> None:
     """Nine workers run nine map tasks in parallel."""
     job = Job(cluster, texts(cluster, 9), n_reduce=2, lenient=True)
-    await job.start(9, map=4)
+    await job.start(9, map=_LONG_TASK)
     await job.finish()
     at_once = max_concurrency(job.runs("map"))
     req.PARALLEL.check(
@@ -29,7 +33,7 @@ async def test_maps_run_in_parallel(cluster: Cluster) -> None:
 async def test_reduces_run_in_parallel(cluster: Cluster) -> None:
     """Three workers run three reduce tasks in parallel."""
     job = Job(cluster, many_words(cluster, 120), n_reduce=3, lenient=True)
-    await job.start(3, reduce=0.1)
+    await job.start(3, **{"reduce #1": _LONG_TASK})
     await job.finish()
     at_once = max_concurrency(job.runs("reduce"))
     req.PARALLEL.check(
@@ -82,10 +86,10 @@ async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
 async def test_late_worker_gets_work(cluster: Cluster) -> None:
     """A worker that joins during a phase receives one of that phase's remaining tasks."""
     job = Job(cluster, many_words(cluster, 60, files=4), n_reduce=4, lenient=True)
-    await job.start(1, map=2, reduce=0.1)
+    await job.start(1, **_LONG_FIRST_TASKS)
     for kind in ("map", "reduce"):
         await job.begun(kind)
-        worker = await job.add_worker(map=2, reduce=0.1)
+        worker = await job.add_worker(**_LONG_FIRST_TASKS)
         run = await job.begun_on(worker)
         req.PARALLEL.check(
             run.kind == kind,

@@ -13,13 +13,12 @@ from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
 from autograder.suites.mapreduce.output import join_names
 from autograder.suites.mapreduce.schedule import check_is_offered_work
-from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT
+from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, REASSIGN_LIMIT
 from autograder.suites.support.marks import needs_crash_points
 from autograder.testing import GO, Cluster, First, enforces, points
 
 SLOW_MAP = 127.0  # seconds
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen
-REASSIGN_LIMIT = 15.0  # seconds: the timeout, plus time for an idle worker to request a task
 
 
 @points(1)

@@ -19,6 +19,8 @@ from autograder.testing import DIE, GO, Cluster, CrashDecision, First, Member
 APPS = Path(__file__).parent / "apps"
 WORKER = "mapreduce/worker.py:Worker"
 BEFORE_TIMEOUT = 9.0  # seconds; just under the ten-second task timeout
+HANDOVER = 5.0  # seconds for an idle worker to receive an available task (rule 5)
+REASSIGN_LIMIT = 10.0 + HANDOVER  # seconds for a lost task to reach an idle worker
 
 
 def make_app(name: str, **settings: Any) -> dict[str, Any]:
