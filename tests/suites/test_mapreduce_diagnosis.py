@@ -122,6 +122,28 @@ def test_a_deviation_passes_other_tests(edit: Edit, test: str, tmp_path: Path) -
     assert run(tmp_path, edit, test).verdict is Verdict.PASS
 
 
+@pytest.mark.slow
+def test_a_worker_may_rest_before_it_tries_for_a_minute(tmp_path: Path) -> None:
+    edit = Edit(COORDINATOR, "LINGER = 29.0", "LINGER = 0.01")
+    outcome = run(tmp_path, edit, "everybody_ends", "mapreduce_near_limits")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("old", "new", "test"),
+    [
+        ("ReduceDone(self._name, task.number)", "MapDone(self._name, 5)", "one_input"),
+        ('f".{name}.{self._name}"', 'f".{name}"', "output_is_never_torn"),
+    ],
+)
+def test_a_crash_with_intact_files_has_no_safety_label(
+    old: str, new: str, test: str, tmp_path: Path
+) -> None:
+    outcome = run(tmp_path, Edit(WORKER, old, new), test)
+    assert (outcome.verdict, outcome.is_unsafe) == (Verdict.FAIL, False), outcome.seen
+
+
 PARTS = "[bytearray() for _ in range(task.n_reduce)]"
 MAP, FULL_PATH = "map(task.file, contents)", "map(str(self._folder / task.file), contents)"
 READ = '(self._folder / f"mr-{x}-{task.number}").read_bytes()'

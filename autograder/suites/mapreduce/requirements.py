@@ -1,4 +1,8 @@
-"""The rules of the `mapreduce` handout, and the requirements that the suite's checks cite."""
+"""The rules of the `mapreduce` handout, and the requirements that the suite's checks cite.
+
+A safety requirement is one whose violation a run shows directly. Any other mistake gets a safety label
+only when it explains such a violation; see `diagnosis/causes.py`.
+"""
 
 from autograder.failure import INVARIANTS
 from autograder.testing import Kind, Requirement, Rule
@@ -19,7 +23,7 @@ COORDINATOR_FILES = ("mapreduce/coordinator.py",)
 WORKER_FILES = ("mapreduce/worker.py",)
 EARLIEST_GIVE_UP = 15.0  # seconds without a reply, after which a worker may exit
 _CORRECTNESS = "the correctness of the output"
-_COMPLETENESS = "the completeness of the output"
+_DURABILITY = "the durability of completed tasks"
 
 PROGRESSES = Requirement(
     None, Kind.PROGRESS, "The workers keep running tasks until every output file exists."
@@ -44,10 +48,7 @@ RIGHT_VALUES = Requirement(
     _CORRECTNESS,
 )
 ORDERED_VALUES = Requirement(
-    TASKS,
-    Kind.SAFETY,
-    "`reduce` receives the values of a key in the order of the inputs.",
-    _CORRECTNESS,
+    TASKS, Kind.DEVIATION, "`reduce` receives the values of a key in the order of the inputs."
 )
 
 OUTPUT_FORMAT = Requirement(
@@ -82,7 +83,7 @@ FILES_REMAIN = Requirement(
     FILES,
     Kind.SAFETY,
     "Files remain in `folder`, because another task, or a second run of one, may need them.",
-    "the durability of completed tasks",
+    _DURABILITY,
 )
 KEEPS_INTERMEDIATES = Requirement(
     COMPLETION, Kind.DEVIATION, "The files of a completed map task exist until the job is complete."
@@ -96,9 +97,8 @@ ATOMIC_FILES = Requirement(
 )
 OWN_TEMPORARY = Requirement(
     ATOMIC_OUTPUT,
-    Kind.SAFETY,
+    Kind.PROGRESS,
     "A worker's unfinished file is safe from other workers, even if they run the same task.",
-    "atomic output",
 )
 TEMPORARY_NAMES = Requirement(
     ATOMIC_OUTPUT,
@@ -157,7 +157,7 @@ COMPLETE_AT_EXIT = Requirement(
     SHUTDOWN,
     Kind.SAFETY,
     "The coordinator ends the job only after each of the `n_reduce` reduce tasks has completed.",
-    _COMPLETENESS,
+    "the completeness of the output",
 )
 COORDINATOR_EXITS = Requirement(
     SHUTDOWN,
@@ -189,7 +189,7 @@ FILES_BEFORE_REPORT = Requirement(
     COMPLETION,
     Kind.SAFETY,
     "A worker reports a task only after all of the task's files exist.",
-    _COMPLETENESS,
+    _DURABILITY,
 )
 WRITES_FILES = Requirement(
     COMPLETION,
@@ -203,7 +203,6 @@ EMPTY_BEFORE_REPORT = Requirement(
 )
 REPORTS_OWN_TASK = Requirement(
     REPORTS,
-    Kind.SAFETY,
+    Kind.PROGRESS,
     "A report has the kind and the number of the task that the worker completed.",
-    _COMPLETENESS,
 )
