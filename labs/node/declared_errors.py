@@ -48,7 +48,9 @@ def enter_node() -> None:
 
 def class_for(code: int) -> ErrorClass | None:
     """Return the class as which the running program receives an error, if it has declared one."""
-    classes = [c for c, origin in _declarations() if c.code == code and _is_visible(c, origin)]
+    classes: list[type] = [
+        cls for cls, origin in _declarations() if cls.code == code and _is_visible(cls, origin)
+    ]
     return _combine(*reversed(classes)) if classes else None
 
 

@@ -76,8 +76,8 @@ class RPCError(NodeError):
         """Create the built-in or declared error with this code, or else a plain `RPCError`."""
         if built_in := RPCError.by_code.get(code):
             return built_in(text)
-        cls = declared_errors.class_for(code) or RPCError
-        error: RPCError = cls.__new__(cls)
+        cls: type[RPCError] = declared_errors.class_for(code) or RPCError
+        error = cls.__new__(cls)
         Exception.__init__(error, text)  # its own `__init__` may take other arguments
         vars(error).update(text=text, code=code, definite=cls.definite and code < 1000)
         return error
