@@ -13,7 +13,7 @@ from labs.node.hosts.tcp import Address
 _DEFAULT_PEERS = "n1=127.0.0.1:7101,n2=127.0.0.1:7102,n3=127.0.0.1:7103"
 
 
-class Peers(click.ParamType[dict[str, Address]]):
+class Peers(click.ParamType):  # type: ignore[type-arg]  # generic only since click 8.4
     """A comma-separated list of servers, each written as `NAME=HOST:PORT`."""
 
     name = "n1=HOST:PORT,n2=..."
