@@ -44,6 +44,7 @@ def file_scenarios(path: Path) -> dict[str, Scenario]:
     filename = str(path.absolute())
     module = sys.modules[_USER_MODULE] = ModuleType(_USER_MODULE)
     module.__file__ = filename
+    del module.__spec__  # on Python 3.15, tracebacks warn about a spec that is None
     try:
         source = path.read_bytes()
     except OSError as error:

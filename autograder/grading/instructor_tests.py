@@ -16,6 +16,7 @@ from types import ModuleType
 import pytest
 
 from autograder.catalog import LABS, Lab
+from labs.node.hosts.load import empty_package
 
 PART = "instructor"  # the name of these tests in `check` and in nbgrader
 STUDENT_DIR = "instructor_tests"  # in a student's lab directory; it holds the visible tests
@@ -53,7 +54,7 @@ def load(path: Path) -> ModuleType:
     name = f"instructor_tests_{hashlib.sha256(identity).hexdigest()[:16]}"
     with _IMPORT_LOCK:
         if name not in sys.modules:
-            sys.modules[name] = ModuleType(name)
+            sys.modules[name] = empty_package(name)
             sys.modules[name].__path__ = [str(path.parent)]
             importlib.invalidate_caches()
         before, sys.dont_write_bytecode = sys.dont_write_bytecode, True

@@ -142,7 +142,10 @@ def _error_location(problem: BaseException, roots: Roots) -> str | None:
 
 def program_traceback(problem: BaseException, roots: Roots) -> str:
     """Format the traceback from the program's first frame on, or return "" if it has none."""
-    summary = traceback.TracebackException.from_exception(problem)
+    try:
+        summary = traceback.TracebackException.from_exception(problem)
+    except OSError:  # Python 3.15 lists `sys.path` after a failed import, which Landlock forbids
+        return ""
     _trim(summary, roots)
     if isinstance(problem, UsageError):  # the summary already has the message
         lines = ["Traceback (most recent call last):\n", *summary.stack.format()]

@@ -18,6 +18,7 @@ from labs.node.node import Node
 
 _scandir = os.scandir  # nodes get a slower one; see `determinism`
 _FILE_MODULE_PREFIX = "file_"  # for the names of modules that are loaded by path
+_ORIGIN = "lab"  # in the spec of a lab's package
 _LOAD = "$load"  # marks an option that names a program to call
 _CLASS = "$class"  # marks an option that names a class for the node to instantiate
 
@@ -128,12 +129,17 @@ def register(root: str, finder: type[FileFinder]) -> None:
             del sys.path_importer_cache[path]
 
 
+def empty_package(name: str) -> ModuleType:
+    """Create a package with a spec, which Python 3.15 needs to report a missing module in it."""
+    module = ModuleType(name)
+    module.__path__, module.__spec__ = [], ModuleSpec(name, None, origin=_ORIGIN, is_package=True)
+    return module
+
+
 def package(name: str) -> ModuleType:
     """Return a lab's package, creating it if necessary. A student's `__init__.py` is ignored."""
     if name not in sys.modules:
-        module = ModuleType(name)
-        module.__path__ = []
-        sys.modules[name] = module
+        sys.modules[name] = empty_package(name)
         _created.add(name)
     return sys.modules[name]
 
@@ -206,8 +212,8 @@ def restore_lab_modules(modules: Mapping[str, ModuleType]) -> None:
 
 
 def is_lab_package(module: ModuleType) -> bool:
-    """Return whether `package` created this module. An imported package would have a spec."""
-    return hasattr(module, "__path__") and getattr(module, "__spec__", None) is None
+    """Return whether `empty_package` created this module."""
+    return getattr(getattr(module, "__spec__", None), "origin", None) == _ORIGIN
 
 
 def split_program(program: str) -> tuple[str, str]:

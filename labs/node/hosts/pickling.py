@@ -40,7 +40,7 @@ class Pickled(NamedTuple):
 def pack(content: object) -> Pickled:
     """Pickle classes, instances and plain data. dill may raise an exception for anything else."""
     modules = list(sys.modules.items())
-    packages = {name: list(m.__path__) for name, m in modules if _is_lab_package(m)}
+    packages = {name: list(m.__path__) for name, m in modules if load.is_lab_package(m)}
     _prepare_for_pickling(sys.modules["__main__"])
     files = _unimportable_modules(content)
     return Pickled(os.getcwd(), sys.path[:], packages, files, dill.dumps(content, recurse=True))
@@ -55,11 +55,6 @@ def unpack(parcel: Pickled) -> Any:
     for name, file in parcel.files.items():
         _load_module(name, file)
     return dill.loads(parcel.content)
-
-
-def _is_lab_package(module: ModuleType) -> bool:
-    """Return whether `load.package` created this module."""
-    return getattr(module, "__spec__", module) is None and hasattr(module, "__path__")
 
 
 def _unimportable_modules(content: object) -> dict[str, str]:
