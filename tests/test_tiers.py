@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from autograder.catalog import REPOSITORY
-from tests.tiers import FAST, PARTS, SLOW_PATHS
+from tests.tiers import FAST, FAST_FILES, PARTS, SLOW_PATHS
 
 
 def collect(*arguments: str) -> set[str]:
@@ -17,8 +17,9 @@ def collect(*arguments: str) -> set[str]:
     return {line for line in done.stdout.splitlines() if "::" in line}
 
 
-def test_every_slow_path_exists() -> None:
-    assert [path for path in SLOW_PATHS if not (REPOSITORY / "tests" / path).exists()] == []
+def test_every_listed_path_exists() -> None:
+    listed = (*SLOW_PATHS, *FAST_FILES)
+    assert [path for path in listed if not (REPOSITORY / "tests" / path).exists()] == []
 
 
 @pytest.mark.slow
@@ -34,6 +35,16 @@ def test_the_tiers_partition_the_tests() -> None:
         "tests/upgrades/test_2e497e52.py",
         "tests/upgrades/test_ba1f809d.py",
     }
+
+
+@pytest.mark.slow
+def test_the_fast_tier_keeps_first_variations_and_fast_files() -> None:
+    paths = ("tests/checkers/test_agreement.py", "tests/services")
+    fast, slow = collect("-m", FAST, *paths), collect("-m", "slow", *paths)
+    assert sorted([*fast, *slow]) == sorted(collect(*paths))
+    assert sum("::test_fast_paths_agree_with_the_search[" in test for test in fast) == 1
+    files = {test.partition("::")[0].removeprefix("tests/") for test in fast}
+    assert files == {"checkers/test_agreement.py", *FAST_FILES}
 
 
 @pytest.mark.slow
