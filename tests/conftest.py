@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from tests.helpers import SHARED_RUNNERS, runner
+from tests.helpers import SHARED_RUNNERS, STARTUP, runner
 
 pytest_plugins = ["tests.prerequisites", "tests.tiers", "tests.watchdog"]
 
@@ -62,6 +62,15 @@ def no_dns(monkeypatch: pytest.MonkeyPatch) -> None:
         return resolve(host, *args, **options)
 
     monkeypatch.setattr(socket, "getaddrinfo", resolve_locally)
+
+
+@pytest.fixture(scope="module")
+def short_lock_suite() -> Iterator[None]:
+    """Make a module's subprocesses load the plugin `startup/short_lock_suite.py`."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("PYTHONPATH", str(STARTUP), prepend=os.pathsep)
+        patch.setenv("SHORT_LOCK_SUITE", "1")
+        yield
 
 
 @pytest.fixture(scope="session", autouse=True)

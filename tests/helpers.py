@@ -14,6 +14,8 @@ from autograder.catalog import GIVEN
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 
+STARTUP = Path(__file__).with_name("startup")
+
 
 def write_root(folder: Path, files: Mapping[str, str]) -> Path:
     """Write dedented files into a solution directory, and return the directory."""

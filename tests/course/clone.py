@@ -17,9 +17,8 @@ from typing import Any
 
 from autograder.catalog import REPOSITORY
 from tests.course.sample_class import submit
-from tests.helpers import write_root
+from tests.helpers import STARTUP, write_root
 
-# These tests take half of the suite's time and are irrelevant to the grading workflow.
 LEFT_OUT = [
     "test_waiting_costs_little", "test_killed_holder", "test_every_put_is_a_maybe",
     "test_many_clients_and_an_unreliable_store", "test_one_client_and_an_unreliable_store",
@@ -50,7 +49,6 @@ COPIED = (
     "pytest_distributed_systems_course.py",
 )  # fmt: skip
 INSTRUCTOR = Path(__file__).parent / "nbgrader" / "instructor.py"
-STARTUP = Path(__file__).parents[1] / "startup"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+/")
 
 

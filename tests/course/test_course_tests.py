@@ -24,6 +24,8 @@ from autograder.grading.tests import hidden_test_names, list_tests
 from tests.course.classes import CONFIG, LOCK, SOLVED, SUBMISSION, environment
 from tests.course.term import COURSE, HIDDEN, VISIBLE, make_course, write
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 
 def test_examples_in_the_guide(tmp_path: Path) -> None:
     def block(page: str, language: str) -> str:

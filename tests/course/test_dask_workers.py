@@ -31,6 +31,8 @@ from tests.course.classes import CONFIG, SOLVED, autograder, environment, submit
 from tests.course.clone import LEFT_OUT
 from tests.course.term import make_course
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 PAGE = (REPOSITORY / "book/instructors_cluster.md").read_text(encoding="utf-8")
 ON_SLURM, ON_KUBERNETES = re.findall(r"^```console\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
 (CERTIFICATES,) = re.findall(r"^```yaml\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)

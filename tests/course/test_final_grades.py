@@ -15,7 +15,7 @@ from tests.course.classes import SOLVED
 from tests.course.clone import COPIED, INSTRUCTOR, Clone
 from tests.helpers import write_root
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
 
 GRADEBOOK = "Username,Lock\nPoints Possible,10\nann[1],{}\nben,{}\ndee,\n"
 

@@ -19,6 +19,8 @@ from autograder.cluster.runner.secret import FILE_VARIABLE, VARIABLE
 from autograder.course.runner.result_store import ResultStore
 from tests.course.classes import SOLVED, autograder, environment, submit
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 SEEDS = "seeds = 1\n"
 NO_SECRET = "There is no secret"
 

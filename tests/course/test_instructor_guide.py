@@ -24,6 +24,8 @@ from autograder.course.settings.grading_config import TIME_LIMIT
 from autograder.suites.seeds import SEEDS
 from tests.course.classes import LOCK, SOLVED, environment
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 
 def read_page(name: str) -> str:
     return (REPOSITORY / "book" / f"{name}.md").read_text(encoding="utf-8")

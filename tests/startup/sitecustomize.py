@@ -1,11 +1,14 @@
-"""Makes Python collect garbage less often, when this directory is on PYTHONPATH.
+"""Makes a test's subprocesses cheaper, when this directory is on PYTHONPATH.
 
-Collections are about a third of the cost of starting and exiting Jupyter's programs. This does not
+Garbage collections are about a third of the cost of starting and exiting Jupyter's programs. This does not
 import `autograder.garbage`, because a test may run another copy of that package.
 """
 
 import atexit
 import gc
+import os
 
 gc.set_threshold(50_000)
 atexit.register(gc.freeze)
+if os.environ.get("SHORT_LOCK_SUITE"):  # a grader does not inherit pytest's own variables
+    os.environ["PYTEST_PLUGINS"] = "short_lock_suite"

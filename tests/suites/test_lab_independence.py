@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY, SUITES
+from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.runs import Test
 from autograder.grading.grade import GradingRequest, grade
+from autograder.grading.tests import list_tests
 from autograder.suites.lock import test_own_store as own_store
 from autograder.verdict import Verdict
 from labs.node.hosts.load import module_name
@@ -46,10 +49,15 @@ def refers_to_other_labs(lab: str) -> bool:
 
 
 @pytest.mark.parametrize("lab", [*filter(refers_to_other_labs, LABS)])
-def test_the_files_of_one_lab_get_all_its_points(lab: str, tmp_path: Path) -> None:
-    (found,) = grade(GradingRequest(copy_lab(lab, tmp_path), [LABS[lab]], seeds=1)).labs
+def test_the_files_of_one_lab_get_their_points(lab: str, tmp_path: Path) -> None:
+    """An alternative solution already runs every test alone, so grade only those that start other labs."""
+    assert any([path.name for path in root.iterdir()] == [lab] for root in DESIGNS.iterdir())
+    first, *others = list_tests(LABS[lab])
+    tests = [first, *(test for test in others if fallback_of(test.function))]
+    part = replace(LABS[lab], selected=tuple(test.name for test in tests))
+    (found,) = grade(GradingRequest(copy_lab(lab, tmp_path), [part], seeds=1)).labs
     assert [test for test in found.tests if test.verdict is not Verdict.PASS] == []
-    assert found.points == 100
+    assert found.points == sum(test.points for test in tests)
 
 
 @over_own_store

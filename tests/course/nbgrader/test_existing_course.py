@@ -4,6 +4,7 @@ import re
 import shutil
 
 import nbformat
+import pytest
 
 from tests.course.classes import SOLVED
 from tests.course.clone import EXCHANGE, Clone, added
@@ -19,6 +20,8 @@ from tests.course.nbgrader.courses import (
     submit,
 )
 from tests.helpers import write_root
+
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
 
 PLUGINS = """
 from nbgrader.exchange.default import ExchangeCollect

@@ -17,6 +17,8 @@ from tests.course.sample_class import cell, solution
 from tests.course.test_installed import site
 from tests.helpers import write_root
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 __all__ = ["site"]  # a fixture
 
 # A busy machine, on which no check fits into nbgrader's usual limit.
@@ -54,6 +56,7 @@ def test_a_lab_is_added_and_autograded(account):
     """The short cycle, without a browser, which `.ci/versions` repeats on other versions."""
     account(".").run("-m", "nbgrader", "quickstart", "cs451")
     course = account("cs451")
+    course.variables["SHORT_LOCK_SUITE"] = ""  # grade with the real suite
     course.run("-m", "autograder", "add-lab", "lock")
     write_root(course.folder, {"course.toml": "seeds = 1"})
     course.steps(["generate_assignment", "lock"])

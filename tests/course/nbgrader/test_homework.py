@@ -13,6 +13,8 @@ from tests.course.clone import Clone
 from tests.course.nbgrader.test_generate_assignment import cell, own, region
 from tests.helpers import write_root
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 TEST = cell("test", "assert x == 1\n" + region("HIDDEN TESTS", "assert type(x) is int"))
 
 

@@ -41,6 +41,8 @@ from tests.report.conftest import Reader, browser, reader
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Route
 
+pytestmark = pytest.mark.usefixtures("short_lock_suite")
+
 __all__ = ["browser", "reader"]  # fixtures
 
 
