@@ -129,7 +129,7 @@ def test_nonempty_directory_is_left_unchanged(tmp_path: Path) -> None:
 def test_modified_stubs_are_not_exported(
     lines: list[str] | None, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
-    def check(*_: object) -> list[str]:
+    def check(*_: object, **options: object) -> list[str]:
         if lines is None:
             raise StubsError("solutions/kv/server.py:3: this region is empty.")
         return lines
@@ -182,7 +182,7 @@ def run_in(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.slow
 @pytest.mark.parametrize("lab", LABS)
 def test_suite_of_each_lab_runs_without_the_others(lab, tmp_path, monkeypatch):
-    monkeypatch.setattr(export, "check", lambda *_: [])  # `make stubs` has checked them
+    monkeypatch.setattr(export, "check", lambda *_, **options: [])  # `make stubs` has checked them
     write_handout(tmp_path, [LABS[lab]])
     for file in LABS[lab].files:
         shutil.copyfile(REPOSITORY / "solutions" / file, tmp_path / "labs" / file)

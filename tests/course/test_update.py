@@ -37,7 +37,7 @@ FIX, WORK = b"# A fix.\n", b"# My work.\n"
 @pytest.fixture(autouse=True, scope="module")
 def _skip_the_slow_check_of_stubs() -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(export, "check", lambda *_: [])
+        patch.setattr(export, "check", lambda *_, **options: [])
         files = export.exported_files()
         patch.setattr(export, "exported_files", lambda: files)
         yield

@@ -15,7 +15,6 @@ COSTLY = {
     "test_every_put_is_a_maybe",
     "test_acquire_was_refused",
     "test_long_hold",
-    "test_killed_holder",
     "test_wait_given_up",
     "test_release_twice",
     "test_pace",
