@@ -86,7 +86,7 @@ NAMES: dict[str, str] = {
         LEAST_CANCELLED=MIN_CANCELED_TO_PURGE REFUSED=FORBIDDEN_METHODS
         RESTLESS_STEPS=MAX_BUSY_STEPS finish=run_into_future refusal=forbidden""",
     "hosts.parcel": """
-        CACHE=_MSGSPEC_CACHE Parcel=Pickled _classes_in _file_of is_made=_is_lab_package
+        CACHE=_MSGSPEC_CACHE Parcel=Pickled _classes_in _file_of is_made=labs.node.hosts.load:is_lab_package
         _load_module loose_files=_unimportable_modules settle=_prepare_for_pickling
         settle_annotations=_resolve_annotations""",
     "hosts.problems": """

@@ -29,6 +29,7 @@ def run(folder: Path, edit: Edit, test: str, design: str = "") -> Outcome:
     return run_on(root, suite_of("mapreduce")[f"test_{test}"], host="inline")
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(
     ("edit", "test", "cause"),
     [
@@ -106,6 +107,7 @@ def test_other_messages_are_not_interpreted(
     assert failure.files[:1] == ((edit.file,) if is_blamed else ())
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edit", "test"),
     [
@@ -165,6 +167,7 @@ DATA_BUGS = [
 ]
 
 
+@pytest.mark.slow_variations
 @pytest.mark.parametrize(("old", "new", "stage"), DATA_BUGS)
 def test_wrong_output_names_its_stage(old: str, new: str, stage: str, tmp_path: Path) -> None:
     outcome = run(tmp_path, Edit(WORKER, old, new), "word_count")
