@@ -20,8 +20,6 @@ from tests.course.classes import SOLVED, environment
 from tests.course.gradescope_mock import describe, user
 from tests.course.term import COURSE, make_course, write
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
-
 NAME = "lock-first"
 NO_EXCLUSION = """
 class Lock:
