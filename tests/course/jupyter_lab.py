@@ -30,6 +30,8 @@ OPTIONS = (
 )
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},
+    # An automatic save that overlaps with the test's own can open the dialog "File Changed".
+    "docmanager-extension/plugin": {"autosave": False},
     "notebook-extension/tracker": {"windowingMode": "none"},  # keeps every cell in the page
 }
 
