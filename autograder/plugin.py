@@ -31,6 +31,7 @@ from autograder.grading.cluster_fixture import cluster as cluster
 from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
 from autograder.grading.failure_reports import FailureReports
+from autograder.grading.findings import ChargedFindings
 from autograder.grading.infinite_loops import InfiniteLoops
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
 from autograder.grading.minimizing import DeferredSearches, Hooks
@@ -159,6 +160,7 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(PlanNotices())
     config.pluginmanager.register(InfiniteLoops())
     config.pluginmanager.register(DeferredSearches())
+    config.pluginmanager.register(ChargedFindings())
     config.pluginmanager.register(Sweeps(config), Sweeps.NAME)
 
 

@@ -35,6 +35,15 @@ class Verdict(enum.Enum):
     UNKNOWN = "UNKNOWN"
 
 
+class AuditFinding(msgspec.Struct, frozen=True):
+    """A broken rule that an audit found in a test of other rules. The fields are as in `TestVerdict`."""
+
+    failure: Failure
+    evidence: str
+    seed: int = 0
+    command: str = ""
+
+
 class TestVerdict(msgspec.Struct, frozen=True):
     """The result of one test over all of its seeds.
 
@@ -55,6 +64,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         events: The length of the reported run, if it did not pass.
         enforces: The keys of the lab's rules that the test enforces.
         code: Some lines that the student's program ran before the failure, if they were recorded.
+        findings: The broken requirements of rules that the test does not enforce, even if it passed.
     """
 
     __test__ = False
@@ -78,6 +88,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     events: int = 0
     enforces: tuple[str, ...] = ()
     code: str = ""
+    findings: tuple[AuditFinding, ...] = ()
 
     @property
     def expected(self) -> str:
@@ -141,7 +152,9 @@ class LabVerdict(msgspec.Struct, frozen=True):
     @property
     def broken_guarantees(self) -> list[str]:
         """The safety guarantees that were broken in tests with points, such as "mutual exclusion"."""
-        failures = (test.failure for test in self.tests if test.failure and test.max_points)
+        tests = [test for test in self.tests if test.max_points]
+        failures = [test.failure for test in tests if test.failure]
+        failures += [finding.failure for test in tests for finding in test.findings]
         return list(dict.fromkeys(f.guarantee for f in failures if f.kind is Kind.SAFETY))
 
 

@@ -83,6 +83,7 @@ class Trace:
             to report instead: the earlier mistake that caused it. They cannot change a verdict.
         script: The steps of the current generated scenario, in words.
         final_checks: Functions that run after a test of a lab's suite has returned.
+        excuse: A function that receives the error of an audit, and returns whether the test continues.
     """
 
     def __init__(self) -> None:
@@ -98,6 +99,7 @@ class Trace:
         self.diagnoses: list[Callable[[Exception], Exception | None]] = []
         self.script: list[str] = []
         self.final_checks: list[Callable[[], Awaitable[None]]] = []
+        self.excuse: Callable[[AssertionError], bool] | None = None
 
     def add(
         self,

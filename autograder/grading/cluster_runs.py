@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 from collections.abc import Coroutine
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -30,11 +31,12 @@ from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.failure import Failure, Kind
+from autograder.grading.findings import BINDING_PROPERTY
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.minimizing import CHOSEN, DEFERRED_PROPERTY, can_defer
 from autograder.grading.node_states import node_states, quote_code, summarize_state
-from autograder.grading.optional_tests import fail, note_fallback
+from autograder.grading.optional_tests import fail, is_binding, note_fallback
 from autograder.grading.options import lab_options
 from autograder.grading.own_tests import with_error_locations
 from autograder.grading.plans import ran_whole_seed, run_plan
@@ -52,6 +54,7 @@ from autograder.verdict import (
     NOT_ATTEMPTED,
     PROPERTY,
     SANDBOX,
+    AuditFinding,
     TestVerdict,
     Verdict,
 )
@@ -77,14 +80,19 @@ def run_cluster_test(item: pytest.Function) -> None:
     except Unsupported as reason:
         pytest.skip(str(reason) if CAN_FORK else NEEDS_PROCESSES)
     reported = shortest_failure(outcomes)
+    # `charge_findings` would fail a test that runs alone, but without a diagram or the nodes' state.
+    if reported.is_excused and not (reported.is_unsafe and len(item.session.items) == 1):
+        reported = replace(reported, verdict=Verdict.PASS, seen="", failure=None)
     plan = None if ran_whole_seed(item) else session.plan
-    verdict = _build_verdict(session, item, outcomes, plan)
+    verdict = _build_verdict(session, item, outcomes, reported, plan)
     if not verdict.is_attempted:
         item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
         fail(item, verdict, verdict.evidence)
     attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
     if any(outcome.trace.events for outcome in outcomes):
         item.user_properties.append((SANDBOX, session.runner.sandbox()))
+    if verdict.optional and is_binding(item):
+        item.user_properties.append((BINDING_PROPERTY, True))
     if reported.is_stuck:
         item.user_properties.append((STUCK_PROPERTY, True))
     if plan is None and reported.verdict is Verdict.FAIL:
@@ -214,10 +222,14 @@ def _parameter_names(item: pytest.Function) -> list[str]:
 
 
 def _build_verdict(
-    session: SuiteSession, item: pytest.Function, outcomes: list[Outcome], plan: Plan | None
+    session: SuiteSession,
+    item: pytest.Function,
+    outcomes: list[Outcome],
+    reported: Outcome,
+    plan: Plan | None,
 ) -> TestVerdict:
     """Combine the outcomes of a test's runs into its verdict."""
-    reported, max_points = shortest_failure(outcomes), points_of(item.obj)
+    max_points = points_of(item.obj)
     passed = reported.verdict is Verdict.PASS
     evidence = "" if passed else reported.seen
     if is_optional(item.obj) and reported.failure and reported.failure.stub:
@@ -242,7 +254,21 @@ def _build_verdict(
         failure=reported.failure,
         events=0 if passed else reported.length,
         enforces=enforced_rules(item.obj, lab_name(item.path)),
+        findings=_distinct_findings(session, item, outcomes),
     )
+
+
+def _distinct_findings(
+    session: SuiteSession, item: pytest.Function, outcomes: list[Outcome]
+) -> tuple[AuditFinding, ...]:
+    """Return the first finding for each requirement, with the command that repeats its run."""
+    distinct: dict[object, AuditFinding] = {}
+    for outcome in outcomes:
+        for finding in outcome.findings:
+            command = session.command(item, outcome.seed, None)
+            repeatable = msgspec.structs.replace(finding, seed=outcome.seed, command=command)
+            distinct.setdefault(_requirement(finding.failure), repeatable)
+    return tuple(distinct.values())
 
 
 def _with_minimized_run(

@@ -11,11 +11,11 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-import msgspec
 import pytest
 
 from autograder.catalog import LABS, Lab
 from autograder.grading.course_points import PointsError, for_practice, is_working_in, with_cap
+from autograder.grading.findings import verdict_of
 from autograder.grading.options import lab_options
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
 from autograder.report.rule_status import rule_lines
@@ -27,7 +27,7 @@ from autograder.report.summary import (
 )
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
 from autograder.sanitize import MAX_EVIDENCE, line
-from autograder.verdict import PROPERTY, TestVerdict
+from autograder.verdict import TestVerdict
 
 
 @dataclass(frozen=True)
@@ -75,11 +75,7 @@ class FailureReports:
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Replace a report's text. With pytest-xdist, this also runs in the process that prints."""
-        if report.when != "call":
-            return
-        try:
-            verdict = msgspec.convert(dict(report.user_properties).get(PROPERTY), TestVerdict)
-        except msgspec.ValidationError:  # it is not a cluster test
+        if report.when != "call" or (verdict := verdict_of(report)) is None:
             return
         failure = None
         if report.failed and isinstance(report.longrepr, str):
@@ -89,7 +85,7 @@ class FailureReports:
         path = Path(report.nodeid.partition("::")[0])
         results = self._results.setdefault(path.parent.name, {})
         key = path.name, verdict.name
-        if key not in results or results[key].report is report:
+        if key not in results or results[key].report is report or verdict.findings:
             results[key] = _Result(report, verdict, failure)
 
     def pytest_minimized_report(self, report: pytest.TestReport) -> None:

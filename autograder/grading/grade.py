@@ -93,7 +93,7 @@ class GradingRequest:
 class VerdictCollector:
     """A pytest plugin that collects verdicts, and the errors of tests that produced none.
 
-    It calls `progress` once per verdict, and `revised` if a verdict's run is minimized later.
+    It calls `progress` once per verdict, and `revised` if it is minimized or charged later.
     """
 
     def __init__(self, progress: Progress, revised: Progress = lambda verdict: None) -> None:
@@ -112,12 +112,13 @@ class VerdictCollector:
         lab, name = _lab_and_test(report)
         if data is not None and report.when == "call":
             verdict = msgspec.convert(data, TestVerdict)
+            notify = self._revised if (lab, name) in self.verdicts else self._progress
             self.verdicts[lab, name] = verdict
             if report.failed and STUCK_PROPERTY in properties:
                 self.stuck = name
             if SANDBOX in properties:
                 self.sandbox_levels.add(str(properties[SANDBOX]))
-            self._progress(verdict)
+            notify(verdict)
         elif skip_reason(report) == NEEDS_PROCESSES:
             self.unavailable.add(name)
         elif skip_reason(report) == AFTER_LOOP:

@@ -34,16 +34,17 @@ _RESULT, _NOTICE = "optional_result", "fallback_notice"  # user properties
 def fail(item: pytest.Item, verdict: TestVerdict, report: str) -> NoReturn:
     """End a test that did not pass. `report` is the text that explains its failure."""
     __tracebackhide__ = True  # `--pdb` stops in the caller, which has the failed run
-    if (
-        not verdict.optional
-        or (_fails_session(item) and verdict.is_attempted)
-        or item.name in lab_options(item.config).counted
-    ):
+    if not verdict.optional or is_binding(item, verdict.is_attempted):
         pytest.fail(report, pytrace=False)
     item.user_properties.append(
         (_RESULT, (_FAILED if verdict.is_attempted else _NOT_ATTEMPTED, report))
     )
     pytest.skip(verdict.evidence.partition("\n")[0])
+
+
+def is_binding(item: pytest.Item, is_attempted: bool = True) -> bool:
+    """Return whether the failure of an optional test fails the session."""
+    return (_fails_session(item) and is_attempted) or item.name in lab_options(item.config).counted
 
 
 def note_fallback(

@@ -15,12 +15,14 @@ from autograder.catalog import LABS, Lab
 from autograder.cluster.runner.decorators import (
     ON_OWN_LAYERS,
     citations_of,
+    declares,
     is_optional,
     original_name,
     points_of,
 )
 from autograder.cluster.runner.discovery import Test, functions_in, module_of
 from autograder.grading import instructor_tests
+from autograder.grading.findings import charge_findings
 from autograder.verdict import NOT_RUN, LabVerdict, TestVerdict, Verdict
 
 OWN_LAYERS = "own_layers"  # the part for `check` that runs the tests on the student's own layers
@@ -131,10 +133,9 @@ def tests_in(module: ModuleType, optional: bool = False) -> Iterator[ListedTest]
 
 
 def enforced_rules(test: Test, lab: str) -> tuple[str, ...]:
-    """Return the keys of the rules that a test enforces. A section stands for its unnumbered rules."""
-    cited = {(each.section, number) for each in citations_of(test) for number in each.rules or [0]}
-    rules = LABS[lab].rules if cited and lab in LABS and LABS[lab].has_suite else []
-    return tuple(rule.key for rule in rules if (rule.section, rule.number) in cited)
+    """Return the keys of the rules that a test enforces."""
+    rules = LABS[lab].rules if citations_of(test) and lab in LABS and LABS[lab].has_suite else []
+    return tuple(rule.key for rule in rules if declares(test, rule))
 
 
 def lab_verdict(
@@ -146,7 +147,7 @@ def lab_verdict(
     If it does not count, it is omitted.
     """
     tests = [decided.get(test.name) or undecided(test, why(test.name)) for test in list_tests(lab)]
-    tests = [weighted(lab, test) for test in tests]
+    tests = charge_findings([weighted(lab, test) for test in tests])
     others = (test.name for test in all_tests(lab) if not test.counts and test.name in decided)
     return sum_up(lab.name, tests, [with_weight(decided[name], 0) for name in others])
 

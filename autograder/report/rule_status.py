@@ -19,6 +19,7 @@ class Status(enum.Enum):
 
     BROKEN = "Broken"
     BROKEN_IF_OPTIONAL = "Broken only in optional tests"
+    BROKEN_IN_AUDITS = "Broken in tests of other rules"
     NOT_BROKEN = "Not broken in these runs"
     PARTLY_REACHED = "Partly reached (some tests stopped early)"
     NOT_REACHED = "Not reached"
@@ -41,6 +42,7 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
             statuses |= dict.fromkeys(test.enforces, Status.NOT_BROKEN)
         elif test.counts or test.is_attempted:
             statuses |= dict.fromkeys(statuses.keys() & test.enforces, Status.PARTLY_REACHED)
+    statuses |= dict.fromkeys(_describe_findings(tests), Status.BROKEN_IN_AUDITS)
     for test in sorted(tests, key=lambda test: test.counts):
         cited = cited_rule(test)
         if test.failure is None or (cited and cited.lab != lab):
@@ -59,7 +61,10 @@ def describe_rules(lab: str, tests: Sequence[TestVerdict]) -> dict[Status, str]:
     lists = {}
     for status in Status:
         rules = [rule for rule in statuses if statuses[rule] is status]
-        if len(rules) == len(statuses) > 1:
+        if rules and status is Status.BROKEN_IN_AUDITS:
+            found = _describe_findings(tests)
+            lists[status] = "; ".join(found[rule.key] for rule in rules)
+        elif len(rules) == len(statuses) > 1:
             lists[status] = f"all {len(rules)} tested rules"
         elif len(rules) > 1 and has_passed and status is Status.NOT_REACHED:
             lists[status] = f"the other {len(rules)} rules"
@@ -83,6 +88,19 @@ def cited_rule(test: TestVerdict) -> Rule | None:
 def rule_label(rule: Rule) -> str:
     """Return a name such as "3 (Retries)", "Broadcast 2 (Reads)" or "Log Matching"."""
     return line(f"{rule.key} ({rule.title})" if rule.number else rule.title, _MAX_LABEL)
+
+
+def _describe_findings(tests: Sequence[TestVerdict]) -> dict[str, str]:
+    """Return one line about each rule that an audit found broken, by the rule's key."""
+    lines: dict[str, str] = {}
+    for test in tests:
+        for finding in test.findings:
+            if rule := finding.failure.rule:
+                guarantee, observed = finding.failure.guarantee, finding.evidence.partition("\n")[0]
+                label = rule_label(rule) + (guarantee and f", which breaks {guarantee},")
+                text = f"{label} in {test.name}: {observed}"
+                lines.setdefault(rule.key, line(text, MAX_SENTENCE))
+    return lines
 
 
 def _short_labels(rules: list[Rule]) -> Iterator[str]:

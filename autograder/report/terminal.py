@@ -49,7 +49,7 @@ def show(grade: Grade, console: Console, real: bool = True, verbose: bool = Fals
             if verbose:
                 console.print()
                 _show_lab(lab, grade.root, console, real)
-            elif any(test.verdict is not Verdict.PASS for test in lab.reported):
+            elif any(test.verdict is not Verdict.PASS or test.findings for test in lab.reported):
                 console.print()
                 _show_findings(lab, console)
         if not verbose:

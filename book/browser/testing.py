@@ -162,7 +162,8 @@ class _Reporter:
                 self._remaining = len(tests)
                 self._send("planned", str(len(tests)))
             case Decided(verdict, _, output) if not self._has_stopped:
-                self._verdicts.append(verdict)
+                others = (test for test in self._verdicts if test.name != verdict.name)
+                self._verdicts = [*others, verdict]  # a finding may fail a test that has passed
                 self._send("result", msgspec.json.encode(self._describe(verdict, output)).decode())
                 self._remaining -= 1
                 self._has_stopped = bool(verdict.infinite_loop)
@@ -220,9 +221,9 @@ class _Reporter:
         }
 
     def _describe_run(self) -> dict[str, object] | None:
-        """Return the total and the rules so far, or None if no test that counts has failed."""
+        """Return the total and the rules so far, or None without a finding or a failure that counts."""
         graded = [test for test in self._verdicts if test.counts]
-        if not any(map(has_failure, graded)):
+        if not any(map(has_failure, graded)) and not any(t.findings for t in self._verdicts):
             return None
         counts = Counter(rule_statuses(self._lab, self._verdicts).values())
         names = {each: each.value.lower().partition(" (")[0] for each in Status if counts[each]}

@@ -16,6 +16,8 @@ def misdiagnosis(mutant: Mutant, outcome: Outcome) -> str:
         return "has a diagnosis that raised an exception"
     if wrong := false_accusation(mutant, outcome):
         return wrong
+    if outcome.is_excused:
+        return f"only an audit of an undeclared rule failed ({failure.rule and failure.rule.key})"
     is_crash = failure.exception or (failure.kind is Kind.ERROR and failure.rule is None)
     if is_crash and (name := failure.exception or "other") not in recipe.crashes:
         return f"crashed with an undeclared error ({name}), so the edit may be broken"

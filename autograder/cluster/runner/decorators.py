@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.failure import RULES as RULES
+from autograder.failure import Rule
 
 TestT = TypeVar("TestT", bound=Callable[..., Any])
 # An optional test that repeats another test has that test's name and seeds, with one of these suffixes.
@@ -96,6 +97,12 @@ def enforces(*rules: int, section: str = RULES) -> Callable[[TestT], TestT]:
 def citations_of(test: Callable[..., Any]) -> tuple[Citation, ...]:
     """Return the parts of the handout that a test enforces."""
     return getattr(test, "citations", ())
+
+
+def declares(test: Callable[..., Any], rule: Rule) -> bool:
+    """Return whether a test enforces a rule of its lab. A section stands for its unnumbered rules."""
+    cited = (each.rules or (0,) for each in citations_of(test) if each.section == rule.section)
+    return any(rule.number in numbers for numbers in cited)
 
 
 def cite_rules(test: Callable[..., Any], lab: str) -> str:

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import re
 import traceback
-from collections.abc import Callable, Coroutine
 from functools import partial
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
@@ -19,14 +18,16 @@ from autograder.cluster.errors import (
     Unfinished,
     Unsupported,
 )
+from autograder.cluster.runner.audits import Subject
 from autograder.cluster.runner.diagnosis import diagnose
-from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
+from autograder.cluster.runner.excerpt import OUTPUT_HEADING, PYTEST_HINT, excerpt
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
-from autograder.cluster.runner.violation import Violation, first_exception
+from autograder.cluster.runner.variants import Test
+from autograder.cluster.runner.violation import Violation, first_exception, record_of, timed_out
 from autograder.cluster.sessions import RAISED_BY
-from autograder.failure import Failure, case_prefix
-from autograder.sanitize import MAX_EVIDENCE
-from autograder.verdict import Verdict
+from autograder.failure import Failure, Kind, case_prefix
+from autograder.sanitize import MAX_EVIDENCE, block
+from autograder.verdict import AuditFinding, Verdict
 from labs.node.errors import NodeError
 
 DIAGNOSIS_FAILED = "the search for the cause had an internal error, please report it"
@@ -47,10 +48,53 @@ class Judgment(NamedTuple):
     check_failed: bool = False
     failure: Failure | None = None
     is_stuck: bool = False
+    findings: tuple[AuditFinding, ...] = ()
+    is_excused: bool = False
 
 
-def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]) -> Judgment:
-    """Run a test to completion and turn its result or exception into a verdict."""
+def judge(cluster: Cluster, test: Test, subject: Subject | None = None) -> Judgment:
+    """Run a test to completion and turn its result or exception into a verdict.
+
+    If only audits outside `subject` fail, the verdict is an excused failure, preferably an unsafe one.
+    """
+    excused: dict[str, Judgment] = {}
+    cluster.trace.excuse = partial(_excuse, cluster, subject or Subject(), excused)
+    judgment = _judge_scenario(cluster, test)
+    cluster.trace.excuse = None  # the trace outlives the cluster
+    if excused and judgment.verdict is Verdict.PASS:
+        gravest = max(excused.values(), key=_is_unsafe)
+        judgment = gravest._replace(is_excused=True, warning=judgment.warning)
+    findings = (_finding(each.failure, each.seen) for each in excused.values() if each.failure)
+    return judgment._replace(findings=tuple(findings))
+
+
+def _excuse(
+    cluster: Cluster, subject: Subject, excused: dict[str, Judgment], error: AssertionError
+) -> bool:
+    """Return whether an audit's error is outside the subject, and record each requirement's first."""
+    record = record_of(error)
+    is_late = timed_out(error) or (isinstance(error, Violation) and error.is_overdue)
+    if record is None or is_late or not subject.excludes(record):
+        return False
+    if record.expected not in excused:
+        diagnoses = [*cluster.trace.diagnoses]  # a diagnosis may add another for the same error
+        judgment = _judge_failure(cluster, error, has_ended=False)
+        cluster.trace.diagnoses[:] = diagnoses
+        if not subject.excludes(judgment.failure):
+            return False
+        excused[record.expected] = judgment
+    return True
+
+
+def _is_unsafe(judgment: Judgment) -> bool:
+    return judgment.failure is not None and judgment.failure.kind is Kind.SAFETY
+
+
+def _finding(failure: Failure, seen: str) -> AuditFinding:
+    return AuditFinding(failure, block(seen.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE))
+
+
+def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
     if not __debug__:
         return Judgment(Verdict.UNKNOWN, ASSERTIONS_DISABLED)
     try:
@@ -69,9 +113,7 @@ def judge(cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
     return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
 
 
-async def _with_final_checks(
-    cluster: Cluster, test: Callable[[Cluster], Coroutine[Any, Any, None]]
-) -> None:
+async def _with_final_checks(cluster: Cluster, test: Test) -> None:
     """Run a test, and then its harness's final checks if the test belongs to a suite.
 
     A chapter, a user's test or the explorer may use a harness in ways that those checks do not expect.
@@ -84,8 +126,8 @@ async def _with_final_checks(
             await check()
 
 
-def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:
-    """Explain the error that ended a run, or the earlier mistake that the suite finds behind it."""
+def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -> Judgment:
+    """Explain an error of a run, or the earlier mistake that the suite finds behind it."""
     cause, trouble = error, ""
     for find_cause in cluster.trace.diagnoses:
         try:
@@ -93,9 +135,10 @@ def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:
         except Exception as bug:  # the check has still failed, and its own message is true
             trouble = f"\n({DIAGNOSIS_FAILED}: {type(bug).__name__} at {_failure_location(bug)})"
     failure = diagnose(cluster, cause)
+    tasks = describe_tasks(cluster.members.values(), error) if has_ended else []
     return Judgment(
         Verdict.FAIL,
-        _explain(cluster, cause, error, failure) + trouble,
+        _explain(cluster, cause, error, failure, tasks) + trouble,
         cause.evidence if isinstance(cause, Violation) else (),
         cause.cycle if isinstance(cause, Violation) else (),
         _failure_location(error),
@@ -106,7 +149,9 @@ def _judge_failure(cluster: Cluster, error: Exception) -> Judgment:
     )
 
 
-def _explain(cluster: Cluster, cause: Exception, error: Exception, failure: Failure) -> str:
+def _explain(
+    cluster: Cluster, cause: Exception, error: Exception, failure: Failure, tasks: list[str]
+) -> str:
     """Add the nodes' tasks and output to the message of the cause of an error."""
     if isinstance(cause, NodeFault):
         message = f"{cause}\n{cause.traceback}".rstrip()
@@ -114,7 +159,6 @@ def _explain(cluster: Cluster, cause: Exception, error: Exception, failure: Fail
         message = cluster.trace.first_mistake or failure_message(cause)
     if cluster.trace.attribute is not None:
         message = cluster.trace.attribute(cause, message)
-    tasks = describe_tasks(cluster.members.values(), error)
     notes = [*_glossary(cluster, message), *_early_exit(cluster, error, failure)]
     return with_output(cluster, "\n".join([message, *notes, *tasks]))
 

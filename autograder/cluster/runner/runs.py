@@ -27,6 +27,7 @@ from autograder.cluster.hosts.zygote import Zygotes
 from autograder.cluster.network_profile import seed_for_run
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
+from autograder.cluster.runner.audits import Subject, subject_of
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.judgment import judge
 from autograder.cluster.runner.secret import PUBLIC
@@ -37,7 +38,7 @@ from autograder.cluster.states import States
 from autograder.cluster.trace import Trace
 from autograder.cluster.transcript import Transcript
 from autograder.failure import Failure, Kind
-from autograder.verdict import Verdict
+from autograder.verdict import AuditFinding, Verdict
 from labs.node.hosts.preload import ProvidedFiles
 
 Test = Callable[[Cluster], Coroutine[Any, Any, None]]
@@ -126,6 +127,8 @@ class Outcome:
         states: The nodes' state after each step, if the run was replayed to record it.
         failure: The rule that a failed run broke, and the node at fault.
         is_stuck: Whether a node looped or blocked without end, which takes seconds to detect.
+        findings: The broken requirements of rules that a suite's test does not declare.
+        is_excused: Whether the failure is only one of `findings`, so that the test keeps its points.
     """
 
     seed: int
@@ -149,6 +152,8 @@ class Outcome:
     states: States | None = field(default=None, repr=False, compare=False)
     failure: Failure | None = field(default=None, repr=False, compare=False)
     is_stuck: bool = field(default=False, repr=False, compare=False)
+    findings: tuple[AuditFinding, ...] = field(default=(), repr=False, compare=False)
+    is_excused: bool = field(default=False, repr=False, compare=False)
 
     @property
     def digest(self) -> str:
@@ -222,10 +227,11 @@ class Runner:
 
         `root` selects another solution directory inside `Settings.around`.
         """
-        outcome = self._run_once(test, seed, root)
+        outcome = self._run_once(test, subject_of(test), seed, root)
         other = fallback_of(test)
         if other is not None and outcome.verdict is Verdict.FAIL:
-            first, outcome = outcome.transcripts, self._run_once(other, seed, root)
+            first = outcome.transcripts
+            outcome = self._run_once(other, subject_of(test), seed, root)
             for transcript in outcome.transcripts:
                 transcript.title = (
                     f"second attempt, with the suite's fake {transcript.title}".strip()
@@ -242,7 +248,7 @@ class Runner:
 
         If the test has a fallback, the fallback is what failed, so it is run instead.
         """
-        outcome = self._run_once(fallback_of(test) or test, seed, root, chance)
+        outcome = self._run_once(fallback_of(test) or test, subject_of(test), seed, root, chance)
         return replace(outcome, used_fallback=fallback_of(test) is not None)
 
     def replay(self, test: Test, outcome: Outcome, plan: Plan | None, log: StateLog) -> Outcome:
@@ -254,38 +260,50 @@ class Runner:
         self, test: Test, outcome: Outcome, chance: FaultReplay | None, log: StateLog | None = None
     ) -> Outcome:
         """Repeat the last cluster of a run, without the variants that passed before it."""
-        test = (outcome.used_fallback and fallback_of(test)) or test
+        variants = variants_of((outcome.used_fallback and fallback_of(test)) or test)
         seed = _variant_seed(outcome.seed, outcome.variant)
         if chance is not None:
             chance.reset(seed)
-        return self._run_variant(variants_of(test)[outcome.variant], seed, None, chance, log)
+        return self._run_variant(
+            variants[outcome.variant], subject_of(test), seed, None, chance, log
+        )
 
     def _run_once(
-        self, test: Test, seed: int, root: Path | None, chance: FaultReplay | None = None
+        self,
+        test: Test,
+        subject: Subject,
+        seed: int,
+        root: Path | None,
+        chance: FaultReplay | None = None,
     ) -> Outcome:
-        """Run the test's variants until one fails. The outcome has the last trace and the total cost."""
-        events, virtual, real, last = 0, 0.0, 0.0, None
+        """Run the test's variants until one fails. The outcome has one trace and the total cost."""
+        events, virtual, real, reported = 0, 0.0, 0.0, None
         transcripts: tuple[Transcript, ...] = ()
+        findings: tuple[AuditFinding, ...] = ()
         warning = ""
         for number, variant in enumerate(variants_of(test)):
             own_seed = _variant_seed(seed, number)
             if chance is not None:
                 chance.reset(own_seed)
-            last = replace(self._run_variant(variant, own_seed, root, chance), variant=number)
+            last = self._run_variant(variant, subject, own_seed, root, chance)
+            if reported is None or _gravity(last) >= _gravity(reported):
+                reported = replace(last, variant=number)
+            findings += last.findings
             transcripts += last.transcripts
             warning = warning or last.warning
             events += last.events
             virtual += last.virtual_seconds
             real += last.real_seconds
-            if last.verdict is not Verdict.PASS:
+            if last.verdict is not Verdict.PASS and not last.is_excused:
                 break
-        assert last is not None, "a test has at least one variant"
-        last = replace(last, transcripts=transcripts, warning=warning)
+        assert reported is not None, "a test has at least one variant"
+        last = replace(reported, transcripts=transcripts, warning=warning, findings=findings)
         return replace(last, seed=seed, events=events, virtual_seconds=virtual, real_seconds=real)
 
     def _run_variant(
         self,
         variant: Variant,
+        subject: Subject,
         seed: int,
         root: Path | None,
         chance: FaultReplay | None,
@@ -305,7 +323,7 @@ class Runner:
                 cluster.states = states
                 cluster.trace.watchers.append(states.watch)
             try:
-                judgment = judge(cluster, variant.test)
+                judgment = judge(cluster, variant.test, subject)
             finally:
                 cluster.states = None  # the end of the test is not a crash
                 cluster.close()
@@ -330,6 +348,8 @@ class Runner:
             check_failed=judgment.check_failed,
             failure=judgment.failure,
             is_stuck=judgment.is_stuck,
+            findings=judgment.findings,
+            is_excused=judgment.is_excused,
         )
 
     def cluster(
@@ -423,6 +443,8 @@ def _skips_other_seeds(outcome: Outcome) -> bool:
     Another seed could still reveal a safety failure, which may cap the score. So real time decides
     only if the run has no verdict.
     """
+    if outcome.is_excused:
+        return False
     if (failure := outcome.failure) is None:
         return outcome.verdict is not Verdict.PASS and outcome.real_seconds > _SLOW_FAILURE
     is_at_limit = failure.kind is Kind.ERROR and not (failure.exception or outcome.check_failed)
@@ -446,10 +468,12 @@ def _fingerprint(root: Path) -> object:
 def shortest_failure(outcomes: list[Outcome]) -> Outcome:
     """Return the run to report: the failure with the fewest events, or the first run if all passed.
 
-    A safety failure takes precedence over any other.
+    A safety failure takes precedence over any other, and an excused failure only over a pass.
     """
-    for verdict in (Verdict.FAIL, Verdict.UNKNOWN):
-        matching = [outcome for outcome in outcomes if outcome.verdict is verdict]
-        if matching:
-            return min(matching, key=lambda outcome: (not outcome.is_unsafe, outcome.events))
-    return outcomes[0]
+    failed = (outcome for outcome in outcomes if outcome.verdict is not Verdict.PASS)
+    return max(failed, key=lambda each: (_gravity(each), -each.events), default=outcomes[0])
+
+
+def _gravity(outcome: Outcome) -> tuple[bool, bool, bool]:
+    decides = outcome.verdict is not Verdict.PASS and not outcome.is_excused
+    return decides, outcome.verdict is Verdict.FAIL, outcome.is_unsafe

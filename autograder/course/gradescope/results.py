@@ -139,14 +139,14 @@ def build_results(
 def _build_overview(
     lab: LabVerdict, problems: Sequence[str], hidden: Collection[str], visibility: Visibility
 ) -> list[TestEntry]:
-    """Return an entry with the total, the rules and the problems, unless no visible test failed.
+    """Return an entry with the total, the rules and the problems, if a visible test has any.
 
     It is an entry because the submission's own output is visible before the tests are.
     """
     if hidden:
         parts = ([t for t in tests if t.name not in hidden] for tests in (lab.tests, lab.optional))
         lab = sum_up(lab.lab, next(parts), next(parts))
-    if problems or not any(test.failure for test in lab.tests):
+    if problems or not any(test.failure or test.findings for test in lab.tests):
         return []
     lines = rule_lines(lab.lab, lab.reported)
     for heading, group in list_problems(lab.lab, lab.reported):
@@ -161,7 +161,7 @@ def _build_overview(
         visibility=visibility,
         output_format="text",
         name_format="text",
-        status="failed",
+        status="failed" if any(test.failure for test in lab.tests) else "passed",
     )
     return [entry]
 

@@ -47,6 +47,7 @@ from autograder.course.settings.suites import (
     milestone_tests,
 )
 from autograder.course.settings.suites import check_name as _check_name
+from autograder.grading.findings import charge_findings
 from autograder.grading.tests import all_tests, list_tests, sum_up
 from autograder.grading.tests import with_weight as with_weight
 from autograder.shell import display_path
@@ -377,7 +378,7 @@ def _apply_lab_weights(settings: LabSettings, lab: LabVerdict) -> LabVerdict:
     ]
     left_out = {*settings.left_out}
     optional = [t for t in lab.optional if left_out.isdisjoint((t.name, original_name(t.name)))]
-    return sum_up(lab.lab, tests, optional)
+    return sum_up(lab.lab, charge_findings(tests), optional)
 
 
 class LoadedSettings(NamedTuple):

@@ -107,7 +107,8 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             board.state = "running"
             screen.update(board)
         case Decided(verdict, message, output):
-            is_new = verdict.name not in board.verdicts
+            earlier = board.verdicts.get(verdict.name)
+            is_new = earlier is None or earlier.verdict is not verdict.verdict
             board.verdicts[verdict.name] = verdict
             board.outputs.pop(verdict.name, None)
             words[verdict.name] = message

@@ -52,7 +52,7 @@ class Tally:
     def _count(self, outcome: Outcome) -> None:
         self.counted.append(outcome)
         self._drop_a_trace()
-        if outcome.verdict is Verdict.PASS or self.is_done:
+        if outcome.verdict is Verdict.PASS or outcome.is_excused or self.is_done:
             return
         self._failed += 1
         if self._failed == self.max_failures:
@@ -74,8 +74,9 @@ class Tally:
         return self.counted + [self._ahead[position] for position in sorted(self._ahead)]
 
     def failures(self) -> list[Outcome]:
-        """Return the outcomes of the runs that did not pass."""
-        return [outcome for outcome in self.outcomes() if outcome.verdict is not Verdict.PASS]
+        """Return the outcomes of the runs that did not pass, unless they are excused and safe."""
+        failed = (outcome for outcome in self.outcomes() if outcome.verdict is not Verdict.PASS)
+        return [outcome for outcome in failed if outcome.is_unsafe or not outcome.is_excused]
 
     def groups(self) -> list[list[Outcome]]:
         """Return the failures grouped by rule or else by message: safety first, then by frequency."""

@@ -47,7 +47,7 @@ def build_log(title: str, command: str, outcome: Outcome) -> Log:
     for transcript in outcome.transcripts:
         if transcript.title:
             rows.append(Row(0, "", "variant", line(transcript.title, MAX_SENTENCE)))
-        rows += all_rows(transcript, states if transcript is outcome.transcripts[-1] else None)
+        rows += all_rows(transcript, states if transcript.trace is outcome.trace else None)
     end = rows[-1].now if rows else 0
     verdict = f"{outcome.verdict.value} {failure}".split("\n")[0].strip()
     last = Position(len(states.steps) - 1 if states else -1)

@@ -6,6 +6,7 @@ import os
 from collections.abc import Callable
 from contextlib import suppress
 
+from autograder.cluster.runner.audits import audit
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.evidence import (
     Evidence,
@@ -66,13 +67,15 @@ class Invariants:
         return None
 
     def check_files(self) -> None:
-        """Raise `AssertionError` if a reader could have found a needed file incomplete or missing."""
+        """Audit whether a reader could have found a needed file incomplete or missing."""
         for change, before in self._opened:
             if before < (size := self._size(name := change.path.name) or 0):
                 action = f"began writing to {name}, which had only {before} of its {size} bytes"
-                raise _blame(change, req.ATOMIC_FILES, action)
+                with audit(self._job.cluster):
+                    raise _blame(change, req.ATOMIC_FILES, action)
         for change in self._lost:
-            raise _blame(change, req.FILES_REMAIN, _removal(change))
+            with audit(self._job.cluster):
+                raise _blame(change, req.FILES_REMAIN, _removal(change))
 
     def check_nothing_removed(self) -> None:
         """Raise `AssertionError` if an intermediate file was removed during the reduce phase."""

@@ -107,7 +107,7 @@ class Job(Workers):
             self.cluster.trace.glossary[self.coordinator.id] = meaning
         self._ids.add(self.coordinator.id)
         self.cluster.trace.watchers.append(self._observe)
-        verify_at_end(self.cluster, self.close)
+        verify_at_end(self.cluster, self.close, is_audit=False)
         self.cluster.trace.diagnoses.append(self._find_cause)
         for _ in range(workers):
             await self.add_worker(wild, **naps)
@@ -125,15 +125,15 @@ class Job(Workers):
             return
         if self.cluster.engine.virtual:
             await self.wait_until(self.is_settled, _SETTLING_TIME)
-        try:
-            if self.done_at < math.inf:
-                self._check_contents()
-            # Students make their files atomic in the step that introduces crashes.
-            if any(event.kind in ("crash", "pause") for event in self.evidence().events):
-                self.invariants.check_files()
-        except AssertionError:  # this job may not be the test's last one
-            trace.diagnoses[:] = [lambda error: find_cause(self.evidence(), error)]
-            raise
+        # This job may not be the test's last one. If a check fails, its diagnosis stays in place.
+        diagnoses = trace.diagnoses
+        trace.diagnoses = [lambda error: find_cause(self.evidence(), error)]
+        if self.done_at < math.inf:
+            self._check_contents()
+        # Students make their files atomic in the step that introduces crashes.
+        if any(event.kind in ("crash", "pause") for event in self.evidence().events):
+            self.invariants.check_files()
+        trace.diagnoses = diagnoses
         trace.watchers.remove(self._observe)
         for member in self.running():
             self.cluster.terminate(member, "exit", "the test is over")

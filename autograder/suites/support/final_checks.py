@@ -6,26 +6,33 @@ A harness calls `verify_at_end` when it starts its nodes, so that no test can fo
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable
+from contextlib import nullcontext
 from typing import TypeVar
 
+from autograder.cluster.runner.audits import audit
 from autograder.suites.support.scripts import log_step
 from autograder.testing import Cluster
 
 ItemT = TypeVar("ItemT")
 
 
-def verify_at_end(cluster: Cluster, verify: Callable[[], Awaitable[None]]) -> None:
+def verify_at_end(
+    cluster: Cluster, verify: Callable[[], Awaitable[None]], *, is_audit: bool = True
+) -> None:
     """Call `verify` on a healed cluster, after the test has returned.
 
     `verify` must accept any state that a test leaves behind, such as a crashed node or a pending
     operation. It must not need code that students write only in a later step of the lab.
+
+    It runs in an `audit`. Pass `is_audit=False` if it decides whether the scenario itself succeeded.
     """
 
     async def heal_and_verify() -> None:
         cluster.trace.script.clear()
         log_step(cluster, "the test ends its faults, and checks the final state")
         await heal(cluster)
-        await verify()
+        with audit(cluster) if is_audit else nullcontext():
+            await verify()
 
     cluster.trace.final_checks.append(heal_and_verify)
 
