@@ -79,10 +79,7 @@ def run_cluster_test(item: pytest.Function) -> None:
         outcomes = _run_seeds(session, item, test)
     except Unsupported as reason:
         pytest.skip(str(reason) if CAN_FORK else NEEDS_PROCESSES)
-    reported = shortest_failure(outcomes)
-    # `charge_findings` would fail a test that runs alone, but without a diagram or the nodes' state.
-    if reported.is_excused and not (reported.is_unsafe and len(item.session.items) == 1):
-        reported = replace(reported, verdict=Verdict.PASS, seen="", failure=None)
+    reported = _deciding_run(item, outcomes)
     plan = None if ran_whole_seed(item) else session.plan
     verdict = _build_verdict(session, item, outcomes, reported, plan)
     if not verdict.is_attempted:
@@ -102,6 +99,15 @@ def run_cluster_test(item: pytest.Function) -> None:
         else:
             verdict, reported, plan = _minimize(session, item, test, verdict, reported)
     _report(item, test, verdict, reported, plan)
+
+
+def _deciding_run(item: pytest.Function, outcomes: list[Outcome]) -> Outcome:
+    """Return the run to report, as a pass if its failure is excused."""
+    reported = shortest_failure(outcomes)
+    # `charge_findings` would fail a test that runs alone, but without a diagram or the nodes' state.
+    if not reported.is_excused or (reported.is_unsafe and len(item.session.items) == 1):
+        return reported
+    return replace(reported, verdict=Verdict.PASS, seen="", failure=None)
 
 
 def _report_minimized(

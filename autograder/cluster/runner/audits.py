@@ -35,9 +35,9 @@ class Subject(NamedTuple):
     declared: tuple[Rule, ...] = ()
     others: tuple[Rule, ...] = ()
 
-    def excludes(self, failure: Failure | None) -> bool:
+    def excludes(self, failure: Failure) -> bool:
         """Return whether a failure is known to concern only another rule of the lab."""
-        if failure is None or failure.exception or failure.rule not in self.others:
+        if failure.exception or failure.rule not in self.others:
             return False
         return not any(rule.states(failure.guarantee) for rule in self.declared)
 

@@ -58,7 +58,8 @@ def judge(cluster: Cluster, test: Test, subject: Subject | None = None) -> Judgm
     If only audits outside `subject` fail, the verdict is an excused failure, preferably an unsafe one.
     """
     excused: dict[str, Judgment] = {}
-    cluster.trace.excuse = partial(_excuse, cluster, subject or Subject(), excused)
+    if subject and subject.others:
+        cluster.trace.excuse = partial(_excuse, cluster, subject, excused)
     judgment = _judge_scenario(cluster, test)
     cluster.trace.excuse = None  # the trace outlives the cluster
     if excused and judgment.verdict is Verdict.PASS:
@@ -74,15 +75,16 @@ def _excuse(
     """Return whether an audit's error is outside the subject, and record each requirement's first."""
     record = record_of(error)
     is_late = timed_out(error) or (isinstance(error, Violation) and error.is_overdue)
-    if record is None or is_late or not subject.excludes(record):
+    if is_late or (record and not subject.excludes(record)):
         return False
-    if record.expected not in excused:
-        diagnoses = [*cluster.trace.diagnoses]  # a diagnosis may add another for the same error
-        judgment = _judge_failure(cluster, error, has_ended=False)
-        cluster.trace.diagnoses[:] = diagnoses
-        if not subject.excludes(judgment.failure):
-            return False
-        excused[record.expected] = judgment
+    if record and record.expected in excused:
+        return True
+    diagnoses = [*cluster.trace.diagnoses]  # a diagnosis may add another for the same error
+    judgment = _judge_failure(cluster, error, has_ended=False)
+    cluster.trace.diagnoses[:] = diagnoses
+    if judgment.failure is None or not subject.excludes(judgment.failure):
+        return False
+    excused.setdefault((record or judgment.failure).expected, judgment)
     return True
 
 

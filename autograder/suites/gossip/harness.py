@@ -50,7 +50,7 @@ def contract_of(cluster: Cluster) -> Contract:
 
 def _add_final_check(cluster: Cluster) -> None:
     if program_of(cluster) in _CONTRACTS:  # a chapter may run a program of its own
-        verify_at_end(cluster, contract_of(cluster).verify)
+        verify_at_end(cluster, contract_of(cluster).verify, is_audit=False)
 
 
 def allow_scripted_messages(cluster: Cluster, validator: MessageValidator, nodes: int) -> None:

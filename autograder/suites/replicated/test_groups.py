@@ -76,7 +76,7 @@ async def _start_clients(group: Group, clerks: int, readers: int = 0) -> Workloa
         clerk.timeout = FIRST_LIMIT
         await clerk.get("x")
         await clerk.put("x", "first", 0)
-    verify_at_end(cluster, partial(_verify, workload))
+    verify_at_end(cluster, partial(_verify, workload), is_audit=False)
     return workload
 
 

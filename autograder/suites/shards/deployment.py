@@ -50,7 +50,7 @@ class Deployment:
         self._apps = apps
         self._clerks: list[Clerk] = []
         self._workload: Workload | None = None
-        verify_at_end(cluster, self._verify)
+        verify_at_end(cluster, self._verify, is_audit=False)
 
     async def _verify(self) -> None:
         """Read every key that a client has used, so that a loss shows even after the last put."""
