@@ -3,9 +3,8 @@
 Start with `job.py`: every test creates a `Job`, starts its nodes, injects faults and checks the
 output. The applications in `apps/` run inside the student's workers.
 
-Several tests follow their scripted job with generated ones. `generated.py` varies the data, `sweeps.py`
-the moment of a fault and the history of a task, and `walks.py` whole sequences of faults. Every job
-ends with `Job.close`.
+Several tests follow their scripted job with generated ones. `generated.py` varies the data, and
+`sweeps.py` the moment of a fault. Every job ends with `Job.close`.
 """
 
 MODULES = (

@@ -7,27 +7,24 @@ from collections.abc import Awaitable, Callable, Mapping
 from random import Random
 from typing import NamedTuple
 
-from autograder.checkers.labels import counted
 from autograder.cluster import seeds
 from autograder.suites.mapreduce.apps.pairs import Traced
 from autograder.suites.mapreduce.inputs import WORDS, Pair, group_pairs, tricky_pairs
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import APPS, HANDOVER, make_app
+from autograder.suites.mapreduce.workers import APPS, make_app
 from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, cases
 
-PER_TASK = 2 * HANDOVER  # seconds for each task: a worker may rest before and after it
 _MAX_LOGGED = 100_000  # characters of input; a node's output is limited
 
 Inputs = list[tuple[str, list[Pair]]]  # the entries of `files`, each with the pairs in its file
 
 
 class Shape(NamedTuple):
-    """A kind of job: the generator of its inputs, and its numbers of reduce tasks and workers."""
+    """A kind of job: the generator of its inputs, and its number of reduce tasks."""
 
     inputs: Callable[[Random], Inputs]
     n_reduce: int
-    workers: int = 1
     folder: str = "job"
     faults: Callable[[Job], Awaitable[None]] | None = None  # called once the job has started
 
@@ -74,27 +71,11 @@ def large(random: Random) -> Inputs:
     return [("large", [(key, random.randbytes(125).hex()) for key in keys])]
 
 
-def bulky(random: Random) -> Inputs:
-    """Generate a large input between two small ones."""
-    first, last = plain(2, 3)(random)
-    return [first, *large(random), last]
-
-
 def oversized(random: Random) -> Inputs:
     """Generate an input with thousands of keys, and with multibyte strings that exceed usual buffers."""
     [(name, pairs)] = plain(1, 2000)(random)
     text = "long \xe9\u4e2d\U0001f600."
     return [(name, [*pairs, (text * 16_000, "key"), ("k0", text * 120_000), ("k0", "last")])]
-
-
-def uniform(inputs: Callable[[Random], Inputs]) -> Callable[[Random], Inputs]:
-    """Make a key's values equal within each input, where the handout does not specify their order."""
-
-    def equalize(pairs: list[Pair]) -> list[Pair]:
-        values = dict(pairs)
-        return [(key, values[key]) for key, _ in pairs]
-
-    return lambda random: [(name, equalize(pairs)) for name, pairs in inputs(random)]
 
 
 def oddly_named(random: Random) -> Inputs:
@@ -145,17 +126,12 @@ async def _run_job(cluster: Cluster, shape: Shape, settings: dict[str, bool]) ->
         job.app = make_app("pairs.py:Traced", **settings)
     else:
         job.use_logged_app(str(APPS / "pairs.py:Traced"), **settings)
-    workers = counted(shape.workers, "worker")
-    log_step(
-        cluster, f"a job starts with {workers}, n_reduce={job.n_reduce} and files={job.inputs}"
-    )
-    limit = 60 + PER_TASK * (len(inputs) + job.n_reduce)
-    cluster.allow(cluster.now + 2 * limit)
+    log_step(cluster, f"a job starts with 1 worker, n_reduce={job.n_reduce} and files={job.inputs}")
     job.expected = sequential_output(app, job.pairs)
-    await job.start(shape.workers)
+    await job.start(1)
     if shape.faults:
         await shape.faults(job)
-    await job.done(limit)
+    await job.done()
     await job.close()
     job.invariants.check_files()
     return job

@@ -32,13 +32,12 @@ from autograder.suites.mapreduce.output import (
     join_names,
     missing_outputs,
 )
-from autograder.suites.mapreduce.workers import HANDOVER, Workers
+from autograder.suites.mapreduce.workers import GIVE_UP_LIMIT, HANDOVER, REASSIGN_LIMIT, Workers
 from autograder.suites.support.final_checks import verify_at_end
 from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete
-GIVE_UP_LIMIT = 60.0  # seconds for a worker to exit if its coordinator is unreachable
 _RECOVERY_TIME = 90.0  # seconds for the rest of a job, once the network has healed
 _SETTLING_TIME = 20.0  # seconds for late workers to finish their tasks and exit
 _POLL_INTERVAL = 0.05  # seconds
@@ -54,6 +53,7 @@ class Job(Workers):
         app: The application (see `make_app`), or None for a word count that logs its calls.
         folder: The shared directory, relative to that of the cluster.
         lenient: Whether to accept unsorted output, stray `mr-` names and missing empty output files.
+            A lenient job also extends its default time limit of 60 s by 15 s per task, as rule 5 allows.
     """
 
     def __init__(
@@ -71,6 +71,8 @@ class Job(Workers):
         self.inputs = list(files)  # the names that the coordinator receives
         self.n_reduce = n_reduce
         self._lenient = lenient
+        if lenient:
+            self.time_limit += (len(files) + n_reduce) * REASSIGN_LIMIT
         self.pairs: list[list[Pair]] = []  # emitted by `app` for each input; only for diagnoses
         cluster.shares_folder = True
         cluster.trace.faults_since = cluster.engine.now  # earlier faults hit another job
@@ -244,8 +246,9 @@ class Job(Workers):
             await asyncio.sleep(_POLL_INTERVAL)
         return True
 
-    async def done(self, within: float = 60.0) -> None:
-        """Wait until all output files exist."""
+    async def done(self, within: float | None = None) -> None:
+        """Wait until all output files exist, by default for up to the job's time limit."""
+        within = self.time_limit if within is None else within
         last = str(self.folder / f"mr-out-{self.n_reduce - 1}")  # spares most polls the other files
         await self.poll_until(lambda: os.access(last, os.F_OK) and not self.missing(), within)
         self.check_done(within)
@@ -276,7 +279,9 @@ class Job(Workers):
     def _expected_output(self) -> Mapping[str, str]:
         return count_words(self.files) if self.expected is None else self.expected
 
-    async def finish(self, expected: Mapping[str, str] | None = None, within: float = 60.0) -> None:
+    async def finish(
+        self, expected: Mapping[str, str] | None = None, within: float | None = None
+    ) -> None:
         """Wait for the job to complete, and check its output as `check` does."""
         self.expected = expected
         await self.done(within)
@@ -300,7 +305,7 @@ class Job(Workers):
         healing = loop.call_later(within - _RECOVERY_TIME, self.cluster.network.heal)
         replacing = loop.create_task(replace_workers())
         try:
-            await self.finish(within=within)
+            await self.finish(within=within + max(0, self.time_limit - _RECOVERY_TIME))
         finally:
             healing.cancel()
             replacing.cancel()

@@ -1,27 +1,24 @@
-"""The steps that sweeps and walks share, from the start of a job to its recovery and shutdown."""
+"""The steps that sweeps and short scenarios share, from the start of a job to its recovery."""
 
 from __future__ import annotations
 
-import asyncio
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from autograder.checkers.labels import counted
-from autograder.suites.mapreduce.diagnosis.protocol import describe, fields_of
-from autograder.suites.mapreduce.job import END_LIMIT, GIVE_UP_LIMIT, Job
-from autograder.suites.mapreduce.workers import REASSIGN_LIMIT
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.workers import HANDOVER, REASSIGN_LIMIT
 from autograder.suites.support.final_checks import heal
 from autograder.suites.support.scripts import log_step, script
-from autograder.testing import Cluster, Member, Message
+from autograder.testing import Cluster, Member
 
 ANIMALS = ("ant", "bee", "cat", "cod", "dog", "eel", "elk", "fox", "hen", "owl", "ram", "yak")
 # Times in seconds.
 OVERDUE = 10.5  # a replacement that joined earlier would only poll
-PER_TASK = REASSIGN_LIMIT  # for a task to reach a worker
-WAIT_LIMIT = 60.0  # for a node to reach a point
+MARGIN = 1.0  # between an assignment and its first call
 _JOB_TIME = 3600.0  # more than all of a job's waits together
-_EXIT_GRACE = 4 * END_LIMIT  # an exit that is merely late costs points only in `test_end.py`
 
 
 async def start_job(cluster: Cluster, files: Mapping[str, str], n_reduce: int) -> Job:
@@ -62,50 +59,39 @@ async def join(job: Job, note: str = "", /, **naps: float) -> Member:
     return await job.add_worker(**naps)
 
 
-def old_requests(job: Job) -> list[Message]:
-    """Return the distinct messages of a job so far, except for replies."""
-    sent = (e.message for e in job.evidence().events if e.kind == "send" and e.message)
-    return list(
-        {(m.src, m.type, str(fields_of(m))): m for m in sent if m.in_reply_to is None}.values()
+async def kill_newcomer(job: Job) -> None:
+    """Start a worker, and kill it in its first call if it receives a task."""
+    worker = await join(job, **{"map #1": 1, "reduce #1": 1})
+    if await job.wait_for_call(worker, None, 1, HANDOVER):
+        await kill(job, worker)
+
+
+async def check_take_over(job: Job, worker: Member, lost_at: float) -> None:
+    """Wait as long as rule 5 allows for a new worker to begin a task that was lost at `lost_at`."""
+    left = lost_at + REASSIGN_LIMIT + MARGIN - job.cluster.now
+    req.REASSIGNS.check(
+        await job.wait_for_call(worker, None, 1, left),
+        f"{worker.id} was still idle at {job.cluster.now:.1f} s, although no worker had taken over "
+        f"a task that was lost at {lost_at:.1f} s",
+        involved=(job.coordinator.id, worker.id),
     )
 
 
-async def duplicate(job: Job, messages: list[Message]) -> None:
-    """Deliver messages again, and add that step to the script."""
-    if names := ", ".join(f"{describe(m)} from {m.src}" for m in messages):
-        log_step(job.cluster, f"at {job.cluster.now:.1f} s, the network duplicates {names}")
-    for message in messages:
-        job.cluster.deliver_at(job.cluster.engine.now, message)
-    await asyncio.sleep(0.01)
-
-
-async def recover(job: Job, within: float = 60.0) -> None:
+async def recover(job: Job) -> None:
     """End all faults, and wait for the output. Add a worker if all were killed or have given up."""
     await heal(job.cluster)
     for _ in range(2):  # the second round's worker is never hit by a fault
         job.invariants.check_nobody_left()
         if job.coordinator.running and not job.active_workers() and not job.is_complete():
             await join(job)
-        await job.poll_until(lambda: not (job.active_workers() and job.missing()), within)
+        await job.poll_until(lambda: not (job.active_workers() and job.missing()), job.time_limit)
         if job.active_workers():
             break
     job.invariants.check_nobody_left()
-    job.check_done(within)
+    job.check_done(job.time_limit)
 
 
-async def finish(job: Job, within: float = 60.0) -> None:
+async def finish(job: Job) -> None:
     """Recover a job, and check its files."""
-    await recover(job, within)
+    await recover(job)
     await job.close()
-
-
-async def shut_down(job: Job, busy: float) -> None:
-    """Wait until all nodes of a recovered job have exited. Workers may be busy for `busy` seconds."""
-    await job.wait_until(job.is_settled, busy + _EXIT_GRACE + GIVE_UP_LIMIT)
-    if job.is_idling():
-        return  # `test_end.py` checks the deadline of a coordinator that does not notify its workers
-    await job.wait_until(lambda: not job.coordinator.running, END_LIMIT)
-    if job.coordinator.running and not job.active_workers():
-        await join(job)  # the last output file may never have been reported
-        await job.wait_until(lambda: not job.running(), _EXIT_GRACE + GIVE_UP_LIMIT)
-    await job.wait_for_all_exits()

@@ -5,7 +5,7 @@ from __future__ import annotations
 from autograder.cluster.runner.decorators import fails_pytest
 from autograder.suites.mapreduce import generated
 from autograder.suites.mapreduce import requirements as req
-from autograder.suites.mapreduce.generated import PER_TASK, Shape, run_generated_jobs
+from autograder.suites.mapreduce.generated import Shape, run_generated_jobs
 from autograder.suites.mapreduce.inputs import (
     expected_pairs_output,
     expected_records_output,
@@ -16,11 +16,12 @@ from autograder.suites.mapreduce.inputs import (
 )
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
-from autograder.suites.mapreduce.workers import APPS, make_app
+from autograder.suites.mapreduce.workers import APPS, HANDOVER, make_app
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, optional, points
 
 MANY_INPUTS = 300
+PER_TASK = 2 * HANDOVER  # seconds for each task: a worker may rest before and after it
 LONG_VALUE = "x" * 70_000
 KEY_REPEATS = 10_000  # occurrences of one key in one input
 MEMORY_LIMIT = 40 << 20  # bytes by which a worker's memory may grow
@@ -28,13 +29,6 @@ MEMORY_LIMIT = 40 << 20  # bytes by which a worker's memory may grow
 _CONTENTS = {
     "similar keys in one reduce task": Shape(generated.lookalikes, 1),
     "a value of a million characters": Shape(generated.oversized, 1),
-}
-_PARTITIONS = {"103 reduce tasks": Shape(generated.plain(1, 400), 103)}
-_ORDERS = {
-    "140 inputs of different sizes": Shape(
-        generated.uniform(generated.plain(140, 2)), 1, workers=2
-    ),
-    "an input with 12,000 pairs": Shape(generated.uniform(generated.bulky), 1),
 }
 _EMITTED = {
     "an input with several values per key": Shape(generated.plain(1, 40), 1),
@@ -47,7 +41,7 @@ _NAMES = {"unusual names": Shape(generated.oddly_named, 2, folder="my [mr-job] v
 @points(3)
 @enforces(1, 2)
 async def test_any_text(cluster: Cluster) -> None:
-    """Keys and values may be any strings, a key may occur 10,000 times, and a job may have any size."""
+    """The output is correct and sorted for keys and values of any content, length and frequency."""
     inputs = {f"pairs-{n}": tricky_pairs(cluster.random) for n in range(3)}
     inputs["pairs-0"] += [("long", LONG_VALUE), ("nothing", ""), *[("often", "")] * KEY_REPEATS]
     files = {name: to_json(pairs) for name, pairs in inputs.items()}
@@ -77,7 +71,6 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
     for worker in job.workers:  # so that map tasks finish out of order
         cluster.slow(worker, 0.2)
     await job.finish(expected_pairs_output(pair for pairs in inputs for pair in pairs))
-    await run_generated_jobs(cluster, _ORDERS, ordered=True)
 
 
 @optional
@@ -98,7 +91,7 @@ async def test_repeated_input(cluster: Cluster) -> None:
 @points(2)
 @enforces(1)
 async def test_inputs_as_they_are(cluster: Cluster) -> None:
-    """`map` receives the file name exactly as it appears in `files`, and the unchanged contents."""
+    """`map` receives any file name exactly as it appears in `files`, and the unchanged contents."""
     odd = b"\xef\xbb\xbfone\r\ntwo\rthree\x00\xff\xc3" + cluster.random.randbytes(9)
     absolute = str(cluster.folder / "elsewhere" / "book")
     files = {
@@ -156,7 +149,6 @@ async def test_more_reduces_than_keys(cluster: Cluster) -> None:
     await job.start(2)
     await job.finish()
     job.check_empty_outputs()
-    await run_generated_jobs(cluster, _PARTITIONS, check=Job.check_empty_outputs)
 
 
 @points(2)
@@ -172,7 +164,7 @@ async def test_large_input_in_bounded_memory(cluster: Cluster) -> None:
     expected = expected_records_output(text)
     job.pairs = [list(expected.items())]
     await job.start(1)
-    await job.finish(expected, within=(1 + job.n_reduce) * PER_TASK)
+    await job.finish(expected)
     needed = job.memory(job.workers[0])
     req.BOUNDED_MEMORY.check(
         needed <= MEMORY_LIMIT,

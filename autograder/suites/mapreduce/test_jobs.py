@@ -53,7 +53,10 @@ async def test_word_search(cluster: Cluster) -> None:
 @points(2)
 @enforces(2, 4)
 async def test_files_have_their_names(cluster: Cluster) -> None:
-    """Map task X writes mr-X-Y, reduce task Y writes mr-out-Y, and no other name begins with mr-."""
+    """Map task X writes mr-X-Y, reduce task Y writes mr-out-Y, and no other name begins with mr-.
+
+    The intermediate files remain until the job is complete.
+    """
     job = Job(cluster, texts(cluster, 3), n_reduce=2, lenient=True)
     await job.start(2, reduce=0.1)
     await job.begun("reduce")

@@ -9,7 +9,15 @@ from autograder.suites.mapreduce.faults import CHANGING, RENAMING, WRITING, tear
 from autograder.suites.mapreduce.generated import Shape, large, run_generated_jobs
 from autograder.suites.mapreduce.inputs import expected_pairs_output, texts, to_json
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.recovery import OVERDUE, join, recover
+from autograder.suites.mapreduce.recovery import (
+    OVERDUE,
+    finish,
+    join,
+    kill_newcomer,
+    recover,
+    scenarios,
+    start_small_job,
+)
 from autograder.suites.mapreduce.workers import make_app
 from autograder.suites.support.marks import needs_crash_points
 from autograder.suites.support.scripts import log_step
@@ -39,7 +47,7 @@ async def test_killed_before_writing(cluster: Cluster) -> None:
 @enforces(3)
 @needs_crash_points
 async def test_killed_while_writing(cluster: Cluster) -> None:
-    """A file that a killed worker wrote only partially is never treated as complete."""
+    """A killed worker's partial file is never treated as complete, and has no `mr-` name."""
     job = Job(cluster, texts(cluster, 2), n_reduce=2, folder="shared", lenient=True)
     job.is_mounted = True
     size, nth = cluster.random.randint(1, 8), cluster.random.randint(1, 2)
@@ -51,7 +59,7 @@ async def test_killed_while_writing(cluster: Cluster) -> None:
         await job.kill(worker, WRITING, leave=tear(size))
         worker = await job.add_replacement(reduce=0.2)
         cluster.on_file(tear_outputs(worker, size))
-        await job.poll_until(lambda: not (worker.running and job.missing()), within=60)
+        await job.poll_until(lambda: not (worker.running and job.missing()), job.time_limit)
         if worker.exit_status and worker.exit_status.code is None:  # it was killed
             await job.add_replacement()
         await job.finish()
@@ -76,11 +84,14 @@ async def test_killed_while_writing_late(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(5)
+@enforces(3, 5)
 @enforces(section="What must always hold")
 @needs_crash_points
 async def test_killed_before_renaming(cluster: Cluster) -> None:
-    """A task is re-executed if its worker is killed before all of its files are in place."""
+    """A task is re-executed if its worker is killed before all of its files are in place.
+
+    The task may be large, and the worker may be killed at any file operation or during a write.
+    """
     job = Job(cluster, texts(cluster, 2), n_reduce=2, lenient=True)
     await job.start(1, map=0.2)
     await job.kill(job.workers[0], RENAMING, nth=2)
@@ -88,10 +99,20 @@ async def test_killed_before_renaming(cluster: Cluster) -> None:
     await job.finish()
     for fault in (DIE, sweeps.TORN_AFTER_A_LINE):
         await sweeps.interrupt_file_operations(cluster, fault)
-    await sweeps.rerun_after_later_tasks(cluster)
+    for _ in scenarios(cluster):
+        await _rerun_after_later_tasks(cluster)
     if cluster.engine.virtual:
         shape = Shape(large, 1, faults=_interrupt_each_phase)
         await run_generated_jobs(cluster, {"an input with 12,000 pairs": shape})
+
+
+async def _rerun_after_later_tasks(cluster: Cluster) -> None:
+    """Lose map task 1, which then runs among the files of task 10, whose names begin like its own."""
+    job = await start_small_job(cluster, n_map=11, n_reduce=1)
+    await join(job, **{"map #1": 9})
+    await job.begun("map")
+    await kill_newcomer(job)
+    await finish(job)
 
 
 async def _interrupt_each_phase(job: Job) -> None:

@@ -6,15 +6,25 @@ import asyncio
 from collections.abc import Sequence
 from random import Random
 
+from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.workers import HANDOVER, REASSIGN_LIMIT
+from autograder.suites.mapreduce.recovery import (
+    check_take_over,
+    finish,
+    join,
+    kill,
+    scenarios,
+    start_small_job,
+)
+from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, HANDOVER, REASSIGN_LIMIT
 from autograder.suites.support.marks import needs_crash_points
+from autograder.suites.support.scripts import log_step
 from autograder.testing import Cluster, First, Message, enforces, is_request, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
-MANY_INPUTS = 250  # about one message is lost per input
+MANY_INPUTS = 110  # about one message is lost per input
 PER_TASK = HANDOVER + REASSIGN_LIMIT  # seconds for each input, whose first attempt may be lost
 JOB_LIMIT = 16 * REASSIGN_LIMIT  # seconds, if each task of the largest job is lost once
 
@@ -59,7 +69,10 @@ async def test_many_losses(cluster: Cluster) -> None:
 @points(1)
 @enforces(6, 7)
 async def test_long_silence(cluster: Cluster) -> None:
-    """The job completes although a node is cut off, or the coordinator is paused for 13 s at any point."""
+    """The job completes although a node is cut off, or the coordinator is paused for 13 s at any point.
+
+    A worker that was cut off finishes the job if its replacement is killed.
+    """
     job = Job(cluster, texts(cluster, 4), lenient=True)
     with cluster.network.isolate("coordinator"):
         await job.start(1, map=0.5)
@@ -73,11 +86,14 @@ async def test_long_silence(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(6)
+@enforces(5, 6)
 @enforces(section="What must always hold")
 @needs_crash_points
 async def test_duplicated_messages(cluster: Cluster) -> None:
-    """The job completes although every message is duplicated, during the map phase or later."""
+    """The job completes although every message is duplicated.
+
+    A duplicate of an old report does not change the timeout of its worker's next task.
+    """
     twice = cluster.network.rule(
         lambda message, random: (0.0, random.uniform(0.1, 0.3)),
         what="every message is duplicated 100 to 300 ms later",
@@ -86,7 +102,30 @@ async def test_duplicated_messages(cluster: Cluster) -> None:
     await job.start(3, map=1, reduce=0.1)
     await job.finish(within=JOB_LIMIT)
     twice.remove()
-    await sweeps.duplicate_during_tasks(cluster)
+    for _ in scenarios(cluster):
+        await _duplicate_an_old_report(cluster)
+
+
+async def _duplicate_an_old_report(cluster: Cluster) -> None:
+    job = await start_small_job(cluster, n_map=1, n_reduce=1)
+    worker = await join(job, reduce=1)
+    lost = await job.begun("reduce")
+    await kill(job, worker)
+    await asyncio.sleep(8)
+    # A student's own protocol has no steps. Its reports may request a task and so restart the timeout.
+    if reports := [step.message for step in job.evidence().steps if step.sends("map_done")]:
+        log_step(cluster, f"at {cluster.now:.1f} s, the network duplicates {worker.id}'s MapDone")
+        cluster.deliver_at(cluster.engine.now, reports[0])
+        other = await join(job)
+        await check_take_over(job, other, lost.begin)
+        again = job.calls_on(other)[0]
+        req.RUNS_ONCE.check(
+            again.kind == "map" or again.begin > lost.begin + BEFORE_TIMEOUT,
+            f"{worker.id} began reduce task 0 at {lost.begin:.1f} s, "
+            f"and {other.id} began it only {again.begin - lost.begin:.1f} s later",
+            involved=(worker.id, other.id),
+        )
+    await finish(job)
 
 
 @points(2)

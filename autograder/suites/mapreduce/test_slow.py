@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import math
 from itertools import count
 
 from autograder.suites.mapreduce import requirements as req
@@ -10,12 +11,26 @@ from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
-from autograder.suites.mapreduce.job import GIVE_UP_LIMIT, Job
+from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import join_names
-from autograder.suites.mapreduce.schedule import check_is_offered_work
-from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, REASSIGN_LIMIT
+from autograder.suites.mapreduce.recovery import (
+    MARGIN,
+    OVERDUE,
+    check_take_over,
+    finish,
+    join,
+    kill,
+    scenarios,
+    start_small_job,
+)
+from autograder.suites.mapreduce.workers import (
+    BEFORE_TIMEOUT,
+    GIVE_UP_LIMIT,
+    REASSIGN_LIMIT,
+    TASK_TIMEOUT,
+)
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import GO, Cluster, First, enforces, points
+from autograder.testing import GO, Cluster, First, Member, enforces, points
 
 SLOW_MAP = 127.0  # seconds
 BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen
@@ -25,7 +40,10 @@ BRIEF_OUTAGE = 5.0  # seconds; a worker may give up only after fifteen
 @enforces(5, 7)
 @needs_crash_points
 async def test_tasks_that_take_longer(cluster: Cluster) -> None:
-    """A task that takes minutes on every worker completes when the first worker reports it."""
+    """A task that takes minutes on every worker completes when the first worker reports it.
+
+    Until then, the task keeps being reassigned on time, and no worker gives up after a brief outage.
+    """
     job = Job(cluster, texts(cluster, 1), n_reduce=1, lenient=True)
     await job.start(2, map=SLOW_MAP)
     await job.begun("map")
@@ -33,7 +51,7 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     while cluster.now < SLOW_MAP - REASSIGN_LIMIT:  # each reassignment goes to a new worker
         await asyncio.sleep(BEFORE_TIMEOUT)
         async with job.cut_off(idle):
-            check_is_offered_work(job, idle)
+            _check_is_offered_work(job, idle)
             worker = await job.add_worker(map=SLOW_MAP)
             if cluster.now < SLOW_MAP - REASSIGN_LIMIT:  # or else the first report may come sooner
                 await job.begun_on(worker)
@@ -54,6 +72,25 @@ async def test_tasks_that_take_longer(cluster: Cluster) -> None:
     await job.finish(within=SLOW_MAP)
 
 
+def _check_is_offered_work(job: Job, idle: Member) -> None:
+    """Raise `AssertionError` if it is too late to send the only running task to an idle worker.
+
+    Only a `Wait` since that task began shows that the worker is no longer waiting for a lost reply.
+    A message of a student's own protocol may be just a heartbeat.
+    """
+    call, now = job.runs()[-1], job.cluster.now
+    if now < call.begin + REASSIGN_LIMIT + MARGIN / 2 or job.calls_on(idle):
+        return
+    received = [s.now for s in job.evidence().steps if s.worker == idle.id and s.delivers("wait")]
+    is_unfinished = all(each.end == math.inf for each in job.runs())
+    if idle.running and is_unfinished and received and received[-1] > call.begin:
+        raise req.REASSIGNS.broken(
+            f"{idle.id} was idle from {received[-1]:.1f} s to {now:.1f} s, "
+            f"although {call.task} had been overdue since {call.begin + TASK_TIMEOUT:.1f} s",
+            involved=(job.coordinator.id, idle.id),
+        )
+
+
 @points(3)
 @enforces(5)
 @needs_crash_points
@@ -66,9 +103,24 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
         await cluster.crash(job.worker(lost.node))
         await job.begun_again(lost, within=REASSIGN_LIMIT)
     await job.finish()
-    await sweeps.lose_tasks_repeatedly(cluster)
-    await sweeps.reassign_after_history(cluster)
-    await sweeps.reassign_after_late_report(cluster)
+    for _ in scenarios(cluster):
+        await _lose_two_tasks_repeatedly(cluster)
+
+
+async def _lose_two_tasks_repeatedly(cluster: Cluster) -> None:
+    job = await start_small_job(cluster, n_map=2, n_reduce=1)
+    workers = [await join(job, map=SLOW_MAP) for _ in job.inputs]
+    await job.begun("map", len(workers))
+    for _ in range(2):
+        await kill(job, *workers)
+        lost_at = cluster.now
+        await asyncio.sleep(BEFORE_TIMEOUT)
+        workers = [await join(job, map=SLOW_MAP) for _ in job.inputs]
+        for worker in workers:
+            await check_take_over(job, worker, lost_at)
+    await kill(job, *workers)
+    await asyncio.sleep(OVERDUE)
+    await finish(job)
 
 
 @points(4)
@@ -94,7 +146,10 @@ async def test_task_is_kept_for_ten_seconds(cluster: Cluster) -> None:
 @points(1)
 @enforces(5)
 async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
-    """A reassigned task stays with its new worker for ten seconds, even if two workers ask at once."""
+    """A reassigned task stays with its new worker for ten seconds.
+
+    This holds even if two workers ask at once, or if several earlier assignments were lost.
+    """
     job = Job(cluster, texts(cluster, 1), lenient=True)
     await job.start(1, map=9.5)
     await job.kill_before_reply(job.workers[0])
@@ -105,7 +160,21 @@ async def test_second_worker_has_ten_seconds_too(cluster: Cluster) -> None:
         await asyncio.sleep(0.002)  # until both requests have arrived
     await job.finish()
     check_no_repeats(job.runs("map"), although="it took only 9.5 s")
-    await sweeps.reassign_after_lost_replies(cluster)
+    for _ in scenarios(cluster):
+        await _reassign_after_lost_replies(cluster)
+
+
+async def _reassign_after_lost_replies(cluster: Cluster) -> None:
+    job = await start_small_job(cluster, n_map=1, n_reduce=1)
+    worker = await join(job, ", receives no messages for 3 s, and is killed")
+    with cluster.network.cut([job.coordinator.id], [worker.id]):
+        await asyncio.sleep(3)
+        await cluster.crash(worker)
+    await asyncio.sleep(OVERDUE - 3)
+    for _ in range(2):
+        await join(job, "; its map takes 4 s", map=4)
+    await finish(job)
+    check_no_repeats(job.runs("map"), although="it took only 4 s")
 
 
 @points(3)
@@ -122,10 +191,10 @@ async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(5, 7)
+@enforces(2, 5, 7)
 @needs_crash_points
 async def test_paused_worker(cluster: Cluster) -> None:
-    """A worker that was paused at any point, for longer than the task timeout, resumes and does no harm."""
+    """A worker that was paused at any point does no harm when it resumes, even after the job's end."""
     job = Job(cluster, texts(cluster, 2), lenient=True)
     await job.start(1, map=0.5)
     await job.begun("map", 2)
@@ -136,14 +205,17 @@ async def test_paused_worker(cluster: Cluster) -> None:
     await asyncio.sleep(max(0, 21 - cluster.now))
     await cluster.resume(job.workers[0])
     await job.finish()
-    await sweeps.pause_worker_at_messages(cluster)
+    await sweeps.pause_worker(cluster)
 
 
 @points(3)
 @enforces(3)
 @needs_crash_points
 async def test_output_is_never_torn(cluster: Cluster) -> None:
-    """A file is complete from the moment it exists, even if two workers write it."""
+    """A file is complete from the moment it exists, even if two workers write it.
+
+    No worker disturbs the unfinished files of another, which may be paused at any file operation.
+    """
     job = Job(cluster, texts(cluster, 2), n_reduce=2, lenient=True)
     job.watch.include_intermediates(2)
     async with job.watched():

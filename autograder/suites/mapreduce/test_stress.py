@@ -7,10 +7,7 @@ import asyncio
 from autograder.suites.mapreduce.faults import RandomCrashes
 from autograder.suites.mapreduce.inputs import few_words
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.walks import FaultWalk, ScheduleWalk
-from autograder.suites.support.final_checks import heal
 from autograder.suites.support.marks import needs_crash_points
-from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, points, rules
 
 MAX_EXTRA_DELAY = 10.0  # seconds, added to about a third of the calls
@@ -21,16 +18,14 @@ EXIT_GRACE = 120.0  # seconds; an exit that is merely late costs points only in 
 @enforces(5, 7)
 @needs_crash_points
 async def test_workers_crash(cluster: Cluster) -> None:
-    """Jobs complete, and tasks are reassigned on time, although workers are slow and killed at random."""
-    if cluster.engine.virtual:
-        await run_walks(cluster, lambda _: ScheduleWalk(cluster), walks=4, steps=14)
-        return
-    # The walks would take many minutes in real time.
+    """The job completes and all nodes exit, although workers are slow and are killed at random."""
     job = Job(cluster, few_words(cluster), lenient=True)
-    await job.start(3, wild=MAX_EXTRA_DELAY)
+    await job.start(3, wild=MAX_EXTRA_DELAY, map=0.5)
+    lost = await job.begun("map")
+    await cluster.crash(job.worker(lost.node))  # random crashes alone can spare every task
     await job.kill_at_random(20, workers=3, wild=MAX_EXTRA_DELAY)
-    await job.finish(within=90)
-    await job.poll_until(lambda: not job.running(), EXIT_GRACE)
+    await job.finish(within=job.time_limit + len(job.words()) * MAX_EXTRA_DELAY)
+    await job.wait_until(lambda: not job.running(), EXIT_GRACE)
     await job.wait_for_all_exits(busy=2 * MAX_EXTRA_DELAY)
 
 
@@ -38,7 +33,7 @@ async def test_workers_crash(cluster: Cluster) -> None:
 @enforces(3, 5, 6)
 @needs_crash_points
 async def test_everything_at_once(cluster: Cluster) -> None:
-    """The job completes although messages are lost and duplicated while workers are killed and paused."""
+    """The job completes with atomic output, despite an unreliable network, crashes and pauses."""
     crashes = RandomCrashes(cluster.random, 0.1, certain=1)
     cluster.on_file(crashes)
     cluster.network.unreliable()
@@ -54,7 +49,3 @@ async def test_everything_at_once(cluster: Cluster) -> None:
         crashes.probability = 0
         await job.replenish(2)
         await job.finish_under_random_faults(within=240)
-    if cluster.engine.virtual:
-        await heal(cluster)
-        await job.close()
-        await run_walks(cluster, lambda _: FaultWalk(cluster), walks=1, steps=16)

@@ -18,9 +18,11 @@ from autograder.testing import DIE, GO, Cluster, CrashDecision, First, Member
 
 APPS = Path(__file__).parent / "apps"
 WORKER = "mapreduce/worker.py:Worker"
-BEFORE_TIMEOUT = 9.0  # seconds; just under the ten-second task timeout
+TASK_TIMEOUT = 10.0  # seconds (rule 5)
+BEFORE_TIMEOUT = TASK_TIMEOUT - 1
 HANDOVER = 5.0  # seconds for an idle worker to receive an available task (rule 5)
-REASSIGN_LIMIT = 10.0 + HANDOVER  # seconds for a lost task to reach an idle worker
+REASSIGN_LIMIT = TASK_TIMEOUT + HANDOVER  # seconds for a lost task to reach an idle worker
+GIVE_UP_LIMIT = 60.0  # seconds that a worker may wait for its coordinator (rule 7)
 
 
 def make_app(name: str, **settings: Any) -> dict[str, Any]:
@@ -38,6 +40,7 @@ class Workers:
         self.nonce = f"{cluster.random.getrandbits(32):08x}"
         self.is_numbered = False  # whether even the first coordinator's ID has a number
         self.is_mounted = False  # whether new workers see `folder` as a file system of its own
+        self.time_limit = GIVE_UP_LIMIT  # seconds for any wait that has no deadline of its own
         self.workers: list[Member] = []
         self.coordinator: Member
         self._ids: set[str] = set()  # of the job's nodes, including one that is starting
@@ -233,7 +236,7 @@ class Workers:
 
     async def _until(self, condition: Callable[[], bool], what: str, *workers: str) -> None:
         with req.PROGRESSES.checking(involved=(self.coordinator.id, *workers)):
-            await self.cluster.until(condition, 60, what)
+            await self.cluster.until(condition, self.time_limit, what)
 
     def _has_done(self, worker: Member, kind: str) -> bool:
         return any(call.end < math.inf for call in self.calls_on(worker, kind))
