@@ -63,10 +63,8 @@ def survives(lab: str, root: Path) -> bool:
         sys.stdout = sys.stderr = open(os.devnull, "w")  # noqa: SIM115 - open until the process exits
         runner = HybridRunner(root.parent, None)
         try:
-            passed = all(
-                runner.run(test, SEED, root, inline=True).verdict is Verdict.PASS
-                for test in suite_of(lab).values()
-            )
+            runs = (runner.run(test, SEED, root, inline=True) for test in suite_of(lab).values())
+            passed = all(run.verdict is Verdict.PASS or run.is_excused for run in runs)
             runner.close()
         finally:
             os._exit(0 if passed else 1)

@@ -188,3 +188,9 @@ def test_a_wrong_diagnosis_is_noticed(failure: Failure, flaw: str) -> None:
     outcome = Outcome(1, Verdict.FAIL, "", 0, 0.0, 0.0, failure=failure)
     found = misdiagnosis(Mutant("kv", "odd", recipe), outcome)
     assert found.startswith(flaw) if flaw else not found
+
+
+def test_an_excused_run_catches_no_mutant() -> None:
+    failure = Failure(Kind.PROGRESS, RETRIES)
+    outcome = Outcome(1, Verdict.FAIL, "", 0, 0.0, 0.0, failure=failure, is_excused=True)
+    assert misdiagnosis(mutant_with(), outcome).startswith("only an audit")
