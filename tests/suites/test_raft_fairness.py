@@ -294,3 +294,16 @@ def test_a_mutant_must_edit_an_alternative_solution_of_its_lab(tmp_path: Path) -
     mutant = Mutant("raft", "odd", Recipe("It is odd.", [], [], design="storage_in_pieces"))
     with pytest.raises(MutantError, match="raft/odd edits storage_in_pieces, which is no solution"):
         apply(mutant, SOLUTIONS, tmp_path / "root")
+
+
+@pytest.mark.slow
+def test_random_faults_end_before_an_election_is_overdue(tmp_path: Path) -> None:
+    # This Raft needs two rounds of prompt replies, which this seed's network denies it for a minute.
+    edits = [
+        Edit("raft/raft.py", "question, 2.0", "question, 0.25"),
+        Edit("raft/raft.py", "uniform(SHORTEST, LONGEST)", "uniform(1, 2)"),
+    ]
+    patient = Mutant("raft", "edited", Recipe("", [], edits, design="raft_with_pre_votes"))
+    root = apply(patient, SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("raft")["test_churn"], seed=8, host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.checkers.history import short
+from autograder.cluster.network import InstalledRule
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.exchanges import exchanges
@@ -57,6 +58,7 @@ class Group:
         self.invariants = self._checker(cluster, ids, lenient=lenient)
         cluster.trace.diagnoses.append(self.invariants.find_cause)
         self.unreachable: set[Member] = set()  # the servers that the test does not wait for
+        self._random_faults = ExitStack()
 
     @property
     def reachable(self) -> list[Member]:
@@ -83,7 +85,10 @@ class Group:
         )
 
     async def _find_leader(self) -> Member:
+        stalled_at = self.cluster.now + LOSSY_ELECTION_LIMIT / 2
         while True:
+            if self.cluster.now >= stalled_at:
+                self._random_faults.close()
             statuses = {server: await self.look(server) for server in self.reachable}
             term = max(status.term for status in statuses.values())
             for server, status in statuses.items():
@@ -187,6 +192,17 @@ class Group:
     def commands_of(self, server: Member) -> list[Any]:
         """Return all commands that a server has applied, including those in its snapshot."""
         return self.invariants.machines[server.id].commands
+
+    @contextmanager
+    def random_faults(self, *rules: InstalledRule) -> Iterator[None]:
+        """Remove these network rules after the block, or as soon as they have stalled an election.
+
+        Random faults can spoil any number of elections in a row, so no deadline is safe while they last.
+        """
+        with self._random_faults as faults:
+            for rule in rules:
+                faults.enter_context(rule)
+            yield
 
     @contextmanager
     def cut_off(self, *servers: Member) -> Iterator[None]:

@@ -95,7 +95,7 @@ async def test_poor_network(cluster: Cluster) -> None:
     """§5.3: a group stays correct when messages are lost, delayed, duplicated and reordered."""
     group = await start(cluster, 5, lenient=True)
     group.make_busy()
-    with (
+    with group.random_faults(
         cluster.network.rule(
             rules.unreliable(), what="one message in ten is lost, and all are delayed"
         ),

@@ -183,7 +183,10 @@ async def test_killed_at_every_moment(
 @points(2)
 @enforces(6)
 async def test_full_disk(cluster: Cluster) -> None:
-    """Figure 2: a server with a full disk acknowledges nothing new, and resumes once there is space."""
+    """Figure 2: a server with a full disk acknowledges nothing new, and resumes once there is space.
+
+    It never leads a term that it could not save.
+    """
     harness = await start(cluster, 5)
     await full_disk_scenarios.requests_on_a_full_disk(harness, full_disk_scenarios.LOG_WRITES)
     await full_disk_scenarios.timeout_on_a_full_disk(harness)
@@ -192,7 +195,10 @@ async def test_full_disk(cluster: Cluster) -> None:
 @points(1)
 @enforces(6)
 async def test_full_disk_of_a_leader(cluster: Cluster) -> None:
-    """Figure 2: a leader accepts commands again after a full disk, and applies none that it rejected."""
+    """Figure 2: a leader accepts commands again after a full disk, and applies none that it rejected.
+
+    It does not claim a later term whose entry it could not save.
+    """
     harness = await start(cluster)
     await full_disk_scenarios.events_on_a_full_disk(harness, full_disk_scenarios.LEADER_WRITES)
     term = await term_scenarios.become_leader(harness) + 10

@@ -235,7 +235,10 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
 @points(3)
 @enforces(section=INVARIANTS)
 async def test_one_vote_a_term(cluster: Cluster) -> None:
-    """§5.2: in each term, a server votes for the first candidate that asks, and for no other."""
+    """§5.2: in each term, a server votes for the first candidate that asks, and for no other.
+
+    A candidate or leader has voted for itself, and a leader that rejects a rival keeps leading.
+    """
     harness = await start(cluster, 5)
     vote = await harness.vote("n2", harness.next_term())
     if not vote.vote_granted:

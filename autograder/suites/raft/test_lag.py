@@ -43,12 +43,14 @@ async def test_left_behind(cluster: Cluster) -> None:
 @points(1)
 @enforces(6, 7)
 async def test_all_crash_with_snapshots(cluster: Cluster) -> None:
-    """§7: after all servers lose power at once, each recovers its snapshot and the later entries."""
+    """§7: after all servers lose power at once, each recovers its snapshot and the later entries.
+
+    The network also loses messages and isolates single servers.
+    """
     group = await start(cluster, 5, _SNAPSHOT_INTERVAL, lenient=True)
     group.make_busy()
-    with cluster.network.rule(
-        rules.unreliable(), what="one message in ten is lost, and all are delayed"
-    ):
+    what = "one message in ten is lost, and all are delayed"
+    with group.random_faults(cluster.network.rule(rules.unreliable(), what=what)):
         # this server crashes first, so that it needs a snapshot
         victim = group.choose(*group.servers)
         await cluster.crash(victim)

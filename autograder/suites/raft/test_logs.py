@@ -180,7 +180,10 @@ async def test_majority_commits(cluster: Cluster, scenario: Scenario) -> None:
 @points(1)
 @enforces(2, 3)
 async def test_commands_do_not_wait(cluster: Cluster) -> None:
-    """§5.3: a leader sends a command at once, and a silent follower does not delay the others."""
+    """§5.3: a leader sends a command at once, and a silent follower does not delay the others.
+
+    The leader keeps contact with that follower, and sends at most 20 messages per second when idle.
+    """
     harness = await start(cluster)
     follow = harness.follow()
     await harness.elect(lambda asked: None if asked.peer == "n3" else follow(asked))
@@ -230,7 +233,10 @@ async def test_commands_do_not_wait(cluster: Cluster) -> None:
 @points(1)
 @enforces(5)
 async def test_batch_is_filled_again(cluster: Cluster) -> None:
-    """§5.3: a command is applied once, as it was submitted, even if the caller changes it afterwards."""
+    """§5.3: a command is applied once, as it was submitted, even if the caller changes it afterwards.
+
+    The state machine may also call `submit` from `apply`.
+    """
     harness = await start(cluster)
     await harness.elect()
     command = [{"buy": ["12A"]}, {"buy": ["12B"]}]
@@ -254,7 +260,10 @@ async def test_batch_is_filled_again(cluster: Cluster) -> None:
 @points(1)
 @enforces(3, 4)
 async def test_far_away_followers(cluster: Cluster) -> None:
-    """§5.3: a leader commits a command within 2 s even if each reply takes 0.2 s."""
+    """§5.3: a leader commits a command within 2 s even if each reply takes 0.2 s.
+
+    It also keeps up with a stream of commands, and repairs the log of such a distant follower.
+    """
     harness = await start(cluster)
     await harness.elect(harness.follow())
     with cluster.network.rule(rules.delay(0.09, 0.1)):

@@ -88,7 +88,10 @@ async def _end_term(group: Group, leader: Member, ending: str) -> None:
 @points(1)
 @enforces(section=INVARIANTS)
 async def test_figure_8(cluster: Cluster) -> None:
-    """§5.4.2: applied entries survive when leaders repeatedly fail just after accepting a command."""
+    """§5.4.2: applied entries survive when leaders repeatedly fail just after accepting a command.
+
+    The leaders crash, or are partitioned on an unreliable network.
+    """
     group = await start(cluster, 5, lenient=True)
     random = cluster.random
     for _ in cluster.rounds(20):
@@ -122,7 +125,7 @@ async def test_churn(cluster: Cluster) -> None:
     group = await start(cluster, 5, lenient=True)
     group.make_busy()
     random = cluster.random
-    with cluster.network.unreliable():
+    with group.random_faults(cluster.network.unreliable()):
         for _ in cluster.rounds(12):
             victim = random.choice(group.servers)
             match random.randrange(3):
