@@ -105,4 +105,5 @@ def test_the_wording_of_a_failure(name: str, tmp_path: Path, snapshot: object) -
     test = suite_of(mutant.lab)[mutant.recipe.caught_by[0]]
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     observed = run_on(root, test, seed=7, host="inline").seen.partition("\n")[0]
-    assert f"expected: {test.__doc__}\nobserved: {observed}" == snapshot
+    promise = " ".join(test.__doc__.split())
+    assert f"expected: {promise}\nobserved: {observed}" == snapshot

@@ -53,3 +53,22 @@ def test_a_late_snapshot_passes_a_minimized_run(tmp_path, monkeypatch):
     test = suite_of("replicated")["test_snapshot_takes_the_place_of_all"]
     outcome = run_on(apply(late, SOLUTIONS, tmp_path / "root"), test, host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+@pytest.mark.slow
+@pytest.mark.lab("replicated")
+def test_a_snapshot_may_overwrite_the_keys_one_by_one(tmp_path):
+    # The store deletes no keys, so a real Raft's snapshot has every key that a server has applied.
+    merging = edited("replicated/server.py", "self._entries = {\n", "self._entries |= {\n")
+    test = suite_of("replicated")["test_snapshot_takes_the_place_of_all"]
+    outcome = run_on(apply(merging, SOLUTIONS, tmp_path / "root"), test, host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+@pytest.mark.slow
+@pytest.mark.lab("replicated")
+def test_a_timeout_may_grow_slowly(tmp_path):
+    slow = edited("replicated/clerk.py", "2 * timeout", "timeout + 0.025")
+    test = suite_of("replicated")["test_far_servers"]
+    outcome = run_on(apply(slow, SOLUTIONS, tmp_path / "root"), test, host="inline")
+    assert outcome.verdict is Verdict.PASS, outcome.seen

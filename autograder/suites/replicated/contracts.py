@@ -79,9 +79,11 @@ async def walk_clerks(cluster: Cluster, program: str, contract: ClerkContract, w
 class _LeaderWalk(ServerWalk):
     """Requests to a stable leader."""
 
-    def __init__(self, group: KVGroup, exact_errors: bool, number: int) -> None:
+    exact_errors = True
+
+    def __init__(self, group: KVGroup, number: int) -> None:
         super().__init__(group.cluster, number)
-        self._group, self.exact_errors = group, exact_errors
+        self._group = group
         self.clients = "ann", "bob", "cat", "dan"
 
     async def start(self, random: Random) -> None:
@@ -100,6 +102,6 @@ class _LeaderWalk(ServerWalk):
         await skip_time(self.cluster, seconds, *(each.member for each in self._group.servers))
 
 
-async def check_store_contract(group: KVGroup, *, exact_errors: bool = False) -> None:
+async def check_store_contract(group: KVGroup) -> None:
     """Check that the leader replies as the server of lab `kv` does."""
-    await run_walks(group.cluster, partial(_LeaderWalk, group, exact_errors), walks=8, steps=10)
+    await run_walks(group.cluster, partial(_LeaderWalk, group), walks=8, steps=10)

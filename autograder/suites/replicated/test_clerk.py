@@ -34,6 +34,7 @@ CLERK = "replicated/clerk.py:Clerk"
 _FIND_LIMIT = 1.0  # seconds to find the leader if all servers reply
 FAILOVER_LIMIT = 3.0  # seconds to find the leader if some servers do not reply
 _RECOVERY_LIMIT = 5.0  # seconds to complete an operation after an election
+_FAR_LIMIT = 120.0  # seconds for an operation if each message takes half a second
 _DEFAULT_LIMIT = 30.0  # seconds for an operation where the handout sets no limit
 _IN_FLIGHT = 0.01  # seconds after which all requests of a finished operation have arrived
 _MAX_RATE = 100  # limit on the requests per second for one operation
@@ -218,7 +219,10 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
 @points(3)
 @enforces(7)
 async def test_silent_servers_are_left(cluster: Cluster) -> None:
-    """When the leader stops replying and another server is elected, a clerk finds it within 3 s."""
+    """When the leader stops replying and another server is elected, a clerk finds it within 3 s.
+
+    Earlier elections, outages and idle periods do not slow down the search for any later leader.
+    """
     group, clerk = await _start_clerk(cluster, 5)
     for silent, kind in cases(cluster, {"a put": (1, _PUT), "a get": (2, GET)}):
         at = group.servers.index(group.leader or "")
@@ -230,7 +234,10 @@ async def test_silent_servers_are_left(cluster: Cluster) -> None:
 @points(5)
 @enforces(7, 8)
 async def test_what_is_a_maybe(cluster: Cluster) -> None:
-    """A rejected put raises Maybe if and only if an earlier attempt may have been executed."""
+    """A rejected put raises Maybe if and only if an earlier attempt may have been executed.
+
+    Under any sequence of faults, the clerk keeps trying, and otherwise returns the leader's reply.
+    """
     group, clerk = await _start_clerk(cluster, 3)
     for fault in cases(cluster, _FAULTS):
         for kind in cases(cluster, _KINDS):
@@ -322,9 +329,7 @@ async def test_far_servers(cluster: Cluster) -> None:
     with cluster.network.rule(rules.delay(0.498, 0.499)):  # the link adds its own latency
         for leader in cluster.random.sample(group.servers, 3):
             group.leader = leader
-            await run(group, clerk, GET, _DEFAULT_LIMIT)
-            await invoke(clerk, "put", leader, "a", 0).expect(OK, MAYBE, within=_DEFAULT_LIMIT)
+            await run(group, clerk, GET, _FAR_LIMIT)
+            await invoke(clerk, "put", leader, "a", 0).expect(OK, MAYBE, within=_FAR_LIMIT)
             because = "the clerk had put that value, and no message was lost"
-            await invoke(clerk, "get", leader).expect(
-                ("a", 1), because=because, within=_DEFAULT_LIMIT
-            )
+            await invoke(clerk, "get", leader).expect(("a", 1), because=because, within=_FAR_LIMIT)

@@ -113,7 +113,10 @@ async def test_leaders_of_minorities(cluster: Cluster) -> None:
 @points(4)
 @enforces(section=INVARIANTS)
 async def test_all_are_killed(cluster: Cluster) -> None:
-    """No result that a client has received is lost when all servers lose power at once."""
+    """No result that a client has received is lost when all servers lose power at once.
+
+    The servers take snapshots, which keep their logs short.
+    """
     workload = await _start_clients(await start_group(cluster, 5, MAX_LOG), 5)
     await workload.run_during(cut_power(workload))
     if isinstance(group := workload.group, OwnGroup):

@@ -119,7 +119,10 @@ async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
 @enforces(6)
 @enforces(section=_INVARIANTS)
 async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
-    """The snapshot includes the deduplication table."""
+    """The snapshot includes the deduplication table, however large it is.
+
+    Each write is executed once in any sequence of duplicates, snapshots, restarts and elections.
+    """
     group = await start_once(cluster, MAX_LOG)
     await _check_duplicates(group, SNAPSHOT_STATES)
     await pause(group)  # later snapshots must keep the idle clients, for the final check
@@ -162,7 +165,10 @@ _SCHEDULES: dict[str, Schedule] = {
 @points(2)
 @enforces(section=_INVARIANTS)
 async def test_duplicates_in_flight(cluster: Cluster) -> None:
-    """A write is executed exactly once, even if its retry arrives before the first attempt's outcome."""
+    """A write is executed exactly once, even if its retry arrives before the first attempt's outcome.
+
+    In any sequence of duplicates, restarts and elections, the replies follow the order of the log.
+    """
     group = await start_once(cluster)
     for schedule in cases(cluster, _SCHEDULES):
         for type in cases(cluster, _WRITES):
@@ -183,7 +189,10 @@ async def test_duplicates_in_flight(cluster: Cluster) -> None:
 @enforces(7)
 @enforces(section=_INVARIANTS)
 async def test_retry_is_the_same_operation(cluster: Cluster) -> None:
-    """A clerk's retry after a timeout or Deposed is not executed again."""
+    """A clerk's retry after a timeout, a pause or Deposed is not executed again.
+
+    Under any sequence of faults, the clerk keeps trying, and each new write is a new operation.
+    """
     group = await start_group(cluster, 3, program=ONCE_SERVER)
     writer, other = await cluster.clients(2, CLERK, processes=1, servers=group.names)
     for type in cases(cluster, _WRITES):

@@ -69,7 +69,10 @@ async def _walk_with_short_logs(cluster: Cluster) -> None:
 async def test_log_stays_short(
     cluster: Cluster, check: Callable[[Cluster], Awaitable[None]]
 ) -> None:
-    """A server takes a snapshot when its log exceeds `max_log` bytes, but not after every command."""
+    """A server takes a snapshot when its log exceeds `max_log` bytes, but not after every command.
+
+    This holds for commands of any size, and in any sequence of restarts and elections.
+    """
     await check(cluster)
 
 
@@ -193,14 +196,13 @@ async def _check_snapshot(group: KVGroup, key: str, puts: list[Request]) -> None
 async def test_snapshot_takes_the_place_of_all(cluster: Cluster) -> None:
     """An installed snapshot replaces the store, and the clients that were waiting get Deposed."""
     group = await start_kv(cluster, MAX_LOG)
-    own = await create_key(group)
-    group.log.clear()  # the next leader never has this put, so its snapshots lack the key
     for kept in cases(cluster, {"the entries committed": True, "the entries were lost": False}):
-        behind, key = group.leader, group.new_key()
+        behind, key, old = group.leader, group.new_key(), await create_key(group)
         put, get = await group.send("put", key, "a", 0), await group.send("get", key)
         if kept:
             group.replicate()
         await group.elect(await group.follower(), announce=False)
+        await group.expect(("put", old, "b", 1), OK, because="the key has version 1")
         await group.take_snapshot()
         after, (last, data) = await create_key(group), group.leader.saved
         tail = [entry.applied for entry in group.log if entry.index > last]
@@ -214,16 +216,10 @@ async def test_snapshot_takes_the_place_of_all(cluster: Cluster) -> None:
         because = "that is the state after the installed snapshot and the later entries"
         await group.expect(("get", key), ("a", 1) if kept else MISSING, because=because)
         await group.expect(("get", after), ("a", 1), because=because)
-        because = (
-            "only the server's earlier state had that key, and the snapshot replaces that state"
-        )
-        await group.expect(("get", own), MISSING, because=because)
+        await group.expect(("get", old), ("b", 2), because=because)
         await group.pad()
     await run_races(group, SNAPSHOT_RACES)
     await _entry_follows_the_snapshot(group)
-    # The final check expects that key to be gone on both servers, even in a minimized run.
-    await group.take_snapshot()
-    await group.read(own)
 
 
 async def _entry_follows_the_snapshot(group: KVGroup) -> None:
@@ -244,7 +240,10 @@ async def _entry_follows_the_snapshot(group: KVGroup) -> None:
 @enforces(1, 2, 3, 4, 5)
 @variants(size={"a group of three": 3, "a group of one": 1})
 async def test_rules_hold_after_snapshots(cluster: Cluster, size: int) -> None:
-    """A server that has taken, restored or installed a snapshot replies as a fresh one does."""
+    """A server that has taken, restored or installed a snapshot replies as a fresh one does.
+
+    This holds in any sequence of requests, elections, restarts and full disks.
+    """
     group = await start_kv(cluster, MAX_LOG, size)
     if size > 1:
         for scenario in cases(cluster, SCENARIOS):
@@ -256,7 +255,10 @@ async def test_rules_hold_after_snapshots(cluster: Cluster, size: int) -> None:
 @points(2)
 @enforces(6)
 async def test_disk_is_full(cluster: Cluster) -> None:
-    """A server survives a full disk, and takes a snapshot soon after there is space again."""
+    """A server survives a full disk, and takes a snapshot soon after there is space again.
+
+    A put that fails because the log has no space is never executed.
+    """
     group = await start_kv(cluster, MAX_LOG)
     states = dict([*SNAPSHOT_STATES.items()][:3])  # the others repeat these transitions
     for enter in cases(cluster, {"on a fresh server": stay} | states):
