@@ -48,7 +48,7 @@ async def test_broadcast_on_one_node(cluster: Cluster) -> None:
 @points(2)
 @enforces(3, section="Broadcast")
 async def test_broadcast_reaches_every_node(cluster: Cluster) -> None:
-    """Every message reaches every node, even if the topology is a line."""
+    """Every message reaches every node, even in a line, or if it arrives as a delivery completes."""
     load = Load(nodes=7, rate=20, time_limit=4, topology="line", latency=0.02, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load)
     check_history(run)
@@ -58,7 +58,10 @@ async def test_broadcast_reaches_every_node(cluster: Cluster) -> None:
 @points(3)
 @enforces(3, section="Broadcast")
 async def test_broadcast_through_cuts(cluster: Cluster) -> None:
-    """Nodes exchange the messages that they missed during two-way and one-way partitions."""
+    """Nodes exchange the messages that they missed during two-way and one-way partitions.
+
+    They catch up even while new broadcasts keep arriving.
+    """
     load = Load(nodes=5, rate=20, time_limit=9, timeout=1, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, isolate_each, isolate_each_one_way)
     check_history(run)
@@ -94,7 +97,10 @@ async def test_broadcast_on_a_poor_network(cluster: Cluster) -> None:
 @enforces(3, 4, section="Broadcast")
 @with_generated_scenarios(NODE, nodes=4)
 async def test_broadcast_when_nodes_crash(cluster: Cluster) -> None:
-    """Nodes that crash and restart eventually know every message that any node acknowledged."""
+    """Nodes that crash and restart eventually know every message that any node acknowledged.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     load = Load(nodes=5, rate=20, time_limit=4.5, timeout=0.5, latency=0.05, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, crash_each)
     check_history(run)
@@ -103,7 +109,10 @@ async def test_broadcast_when_nodes_crash(cluster: Cluster) -> None:
 @points(3)
 @enforces(3, 4, section="Broadcast")
 async def test_broadcast_keeps_what_it_acknowledged(cluster: Cluster) -> None:
-    """A message survives even if its node loses power at the moment of the acknowledgment."""
+    """A message survives even if its node loses power at the moment of the acknowledgment.
+
+    The restarted node passes the message on, even after a long partition.
+    """
     load = Load(nodes=5, rate=40, time_limit=5, timeout=0.5, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, lose_power_when_acknowledged)
     check_history(run)
@@ -113,7 +122,10 @@ async def test_broadcast_keeps_what_it_acknowledged(cluster: Cluster) -> None:
 @points(1)
 @enforces(2, 4, section="Broadcast")
 async def test_broadcast_with_torn_writes(cluster: Cluster) -> None:
-    """A node that loses power during a write restarts, and returns no message that was never sent."""
+    """A node that loses power during a write restarts, and returns no message that was never sent.
+
+    Its acknowledged messages survive a crash at any disk operation.
+    """
     load = Load(nodes=3, rate=60, time_limit=3, timeout=0.5, calm=RECOVERY_TIME)
     run = await run_broadcast(cluster, NODE, load, lose_power_in_writes)
     check_history(run)

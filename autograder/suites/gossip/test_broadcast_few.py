@@ -57,7 +57,7 @@ async def test_broadcast_with_fewest_messages(cluster: Cluster) -> None:
 @points(2)
 @enforces(3, 7, section="Broadcast")
 async def test_few_messages_through_cuts(cluster: Cluster) -> None:
-    """Every message reaches every node despite message loss and partitions."""
+    """Every message reaches every node despite loss and partitions, whether or not more follow it."""
     lossy, what = only_between_servers(rules.lose(0.1)), "10 % of messages between servers are lost"
     plan = with_rule(lossy, what, FAULT_LOAD, isolate_each, isolate_each_one_way)
     run = await run_broadcast(cluster, NODE, FAULT_LOAD, plan)
@@ -72,7 +72,10 @@ async def test_few_messages_through_cuts(cluster: Cluster) -> None:
 @enforces(2, 3, 4, 7, section="Broadcast")
 @with_generated_scenarios(NODE, nodes=4, backlog=530)
 async def test_few_messages_when_nodes_crash(cluster: Cluster) -> None:
-    """Nodes that were paused, lost power or were killed eventually know every acknowledged message."""
+    """Nodes that were paused, lost power or were killed eventually know every acknowledged message.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     run = await run_broadcast(
         cluster, NODE, FAULT_LOAD, pause_each, lose_power_when_acknowledged, crash_each
     )

@@ -33,7 +33,10 @@ FAULT_LOAD = Load(
 @enforces(1, 4, section="Counters")
 @enforces(6, section="General rules")
 async def test_additions_at_once(cluster: Cluster) -> None:
-    """Ten seconds after concurrent additions at several nodes, every node reads their sum."""
+    """Ten seconds after concurrent additions at several nodes, every node reads their sum.
+
+    Every request succeeds, although `seq-kv` is the only reachable service.
+    """
     load = Load(nodes=3, concurrency=9, rate=60, time_limit=2, latency=0.05, calm=0.5)
     elsewhere = links_between(load.node_names, {*SERVICES} - {"seq-kv"})
     with cluster.network.rule(
@@ -87,7 +90,10 @@ async def test_exact_after_a_lost_store(cluster: Cluster) -> None:
 @enforces(1, 2, section="Counters")
 @with_generated_scenarios(PROGRAM, nodes=2, backlog=130)
 async def test_exact_after_crashes(cluster: Cluster) -> None:
-    """An acknowledged addition is counted even if its node loses power right afterward."""
+    """An acknowledged addition is counted once, even if its node loses power right afterward.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)

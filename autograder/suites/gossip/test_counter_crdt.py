@@ -28,7 +28,10 @@ FAULT_LOAD = Load(
 @points(2)
 @enforces(1, 5, section="Counters")
 async def test_available_while_cut_off(cluster: Cluster) -> None:
-    """An isolated node replies to every request, and ten seconds later all nodes read the total."""
+    """An isolated node replies to every request, and ten seconds later all nodes read the total.
+
+    This holds after a long partition, and for additions that arrive together or during gossip.
+    """
     faults = [FAULTS["partition"], FAULTS["one-way"], FAULTS["services"]]
     load = replace(FAULT_LOAD, timeout=0.5)  # the limit for total availability
     run = await drive(cluster, GCounter(), PROGRAM, load, faults)
@@ -56,7 +59,10 @@ async def test_exact_after_losses_and_copies(cluster: Cluster) -> None:
 @enforces(1, 2, section="Counters")
 @with_generated_scenarios(PROGRAM, nodes=3, backlog=530)
 async def test_kept_through_crashes(cluster: Cluster) -> None:
-    """An acknowledged addition is counted even if its node loses power right afterward."""
+    """An acknowledged addition is counted once, even if its node loses power right afterward.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     run = await drive(cluster, GCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)

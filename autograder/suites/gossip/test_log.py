@@ -27,7 +27,10 @@ NODE = "gossip/log.py:LogNode"
 @points(1)
 @enforces(1, 2, 5, section="Logs")
 async def test_log_under_load(cluster: Cluster) -> None:
-    """Every message gets its own offset, and polls return all messages in order, each once."""
+    """Every message gets its own offset, and polls return all messages in order, each once.
+
+    At least 99 of 100 operations succeed, and messages may be equal or arrive in bursts.
+    """
     run = await run_kafka(cluster, NODE, Load(concurrency=4, rate=400, time_limit=1.5, calm=3))
     check_history(run)
     check_availability(run)
@@ -38,7 +41,10 @@ async def test_log_under_load(cluster: Cluster) -> None:
 @points(1)
 @enforces(2, 3, 4, section="Logs")
 async def test_log_committed_offsets(cluster: Cluster) -> None:
-    """A committed offset never decreases, and a message may be any JSON value."""
+    """A committed offset never decreases, even after a power loss.
+
+    Sends and commits may be concurrent, and a message may be any JSON value.
+    """
     script = await start_script(cluster, NODE)
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
@@ -52,7 +58,10 @@ async def test_log_committed_offsets(cluster: Cluster) -> None:
 @enforces(1, 4, section="Logs")
 @with_generated_scenarios(NODE, nodes=1, walks=7)
 async def test_log_after_crashes(cluster: Cluster) -> None:
-    """Acknowledged messages and commits survive crashes, and no offset is assigned twice."""
+    """Acknowledged messages and commits survive crashes, and no offset is assigned twice.
+
+    This also holds in random sequences of requests and crashes, and after a thousand updates.
+    """
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")] * 2
     load = Load(concurrency=4, rate=200, time_limit=4.5, timeout=0.5, calm=10)
     run = await run_kafka(cluster, NODE, load, *plans)

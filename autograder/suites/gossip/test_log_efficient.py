@@ -38,7 +38,10 @@ MESSAGES = 4.0  # maximum per operation
 @points(1)
 @enforces(1, 2, 5, section="Logs")
 async def test_efficient_log_on_two_nodes(cluster: Cluster) -> None:
-    """Two nodes that share keys never assign an offset twice, and both return all messages."""
+    """Two nodes that share keys never assign an offset twice, and both return all messages.
+
+    At least 99 of 100 operations succeed, and messages may be equal or arrive in bursts.
+    """
     run = await run_kafka(
         cluster, NODE, Load(nodes=2, concurrency=8, rate=300, time_limit=1.5, calm=5), keys=3
     )
@@ -51,7 +54,10 @@ async def test_efficient_log_on_two_nodes(cluster: Cluster) -> None:
 @points(1)
 @enforces(2, 3, section="Logs")
 async def test_efficient_log_committed_offsets(cluster: Cluster) -> None:
-    """An offset committed at one node is listed by the other, and never decreases."""
+    """An offset committed at one node is listed by the other, and never decreases.
+
+    Sends and commits may be concurrent, and a message may be any JSON value.
+    """
     script = await start_script(cluster, NODE, nodes=2)
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
@@ -74,7 +80,10 @@ async def test_efficient_log_on_a_poor_network(cluster: Cluster) -> None:
 @enforces(1, 2, 3, 5, section="Logs")
 @enforces(4, section="General rules")
 async def test_efficient_log_through_cuts(cluster: Cluster) -> None:
-    """A partitioned node assigns no conflicting offset, and returns all messages after the partition."""
+    """A partitioned node assigns no conflicting offset, and returns all messages after the partition.
+
+    Its replies agree with the log, and it accepts sends again however long the partition lasted.
+    """
     load = Load(nodes=2, concurrency=6, rate=120, time_limit=4, timeout=1)
     run = await run_kafka(cluster, NODE, load, isolate_each)
     check_history(run)
@@ -87,7 +96,10 @@ async def test_efficient_log_through_cuts(cluster: Cluster) -> None:
 @enforces(1, 4, 5, section="Logs")
 @with_generated_scenarios(NODE, nodes=2, backlog=300)
 async def test_efficient_log_when_nodes_crash(cluster: Cluster) -> None:
-    """After a crashed node restarts, both nodes return all acknowledged messages and commits."""
+    """After a crash, both nodes accept sends, and have every acknowledged message and commit once.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     plans = [crash_each, lose_power_at("send_ok"), lose_power_at("commit_offsets_ok")]
     load = Load(nodes=2, concurrency=6, rate=120, time_limit=4.5, timeout=0.5)
     run = await run_kafka(cluster, NODE, load, *plans)

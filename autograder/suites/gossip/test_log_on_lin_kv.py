@@ -37,7 +37,10 @@ MESSAGES = 12.0  # maximum per operation
 @points(1)
 @enforces(1, 2, 5, section="Logs")
 async def test_lin_kv_log_on_two_nodes(cluster: Cluster) -> None:
-    """Two nodes that share keys never assign an offset twice, and both return all messages."""
+    """Two nodes that share keys never assign an offset twice, and both return all messages.
+
+    At least 99 of 100 operations succeed, and messages may be equal or arrive in bursts.
+    """
     run = await run_kafka(
         cluster, NODE, Load(nodes=2, concurrency=8, rate=300, time_limit=1.5, calm=5), keys=3
     )
@@ -50,7 +53,10 @@ async def test_lin_kv_log_on_two_nodes(cluster: Cluster) -> None:
 @points(1)
 @enforces(2, 3, section="Logs")
 async def test_lin_kv_log_committed_offsets(cluster: Cluster) -> None:
-    """An offset committed at one node is listed by the other, and never decreases."""
+    """An offset committed at one node is listed by the other, and never decreases.
+
+    Sends and commits may be concurrent, and a message may be any JSON value.
+    """
     script = await start_script(cluster, NODE, nodes=2)
     await commit_at_random_nodes(script)
     await commit_concurrently(script)
@@ -73,7 +79,10 @@ async def test_lin_kv_log_on_a_poor_network(cluster: Cluster) -> None:
 @enforces(1, 2, 3, 5, section="Logs")
 @enforces(4, section="General rules")
 async def test_lin_kv_log_through_cuts(cluster: Cluster) -> None:
-    """A node that cannot reach the store sends no incorrect reply, and recovers after the partition."""
+    """A node that cannot reach the store sends no incorrect reply, and recovers after the partition.
+
+    It appends a message at most once, even if other sends overtake the retry.
+    """
     load = Load(nodes=2, concurrency=8, rate=150, time_limit=4, timeout=1)
     run = await run_kafka(cluster, NODE, load, isolate_each, keys=3)
     check_history(run)
@@ -88,7 +97,10 @@ async def test_lin_kv_log_through_cuts(cluster: Cluster) -> None:
 @enforces(1, 4, 5, section="Logs")
 @with_generated_scenarios(NODE, nodes=2, backlog=130)
 async def test_lin_kv_log_when_nodes_crash(cluster: Cluster) -> None:
-    """A crash, even in the middle of a send, loses no acknowledged data and blocks no other node."""
+    """A crash, even in the middle of a send, loses no acknowledged data and blocks no other node.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     plans = [
         lose_power_at("cas"),
         lose_power_at("write"),

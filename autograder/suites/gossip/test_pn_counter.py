@@ -33,7 +33,10 @@ FAULT_LOAD = Load(
 @points(2)
 @enforces(1, 3, 5, section="Counters")
 async def test_up_and_down_while_cut_off(cluster: Cluster) -> None:
-    """A partitioned node replies to every request, and ten seconds later all nodes read the total."""
+    """A partitioned node replies to every request, and ten seconds later all nodes read the total.
+
+    This holds after a long partition, and for additions that arrive together or during gossip.
+    """
     load = replace(FAULT_LOAD, timeout=0.5)  # the limit for total availability
     run = await drive(cluster, PNCounter(), PROGRAM, load, [FAULTS["partition"]])
     await add_while_isolated(run)
@@ -60,7 +63,10 @@ async def test_up_and_down_with_copies(cluster: Cluster) -> None:
 @enforces(1, 2, section="Counters")
 @with_generated_scenarios(PROGRAM, nodes=3, backlog=530)
 async def test_up_and_down_through_crashes(cluster: Cluster) -> None:
-    """An acknowledged increment or decrement is counted even if its node loses power right afterward."""
+    """An acknowledged increment or decrement is counted even if its node loses power right afterward.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     run = await drive(cluster, PNCounter(), PROGRAM, FAULT_LOAD, [FAULTS["kill"], FAULTS["power"]])
     await add_while_isolated(run, crash=True)
     await run_final_reads(run)

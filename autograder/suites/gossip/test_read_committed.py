@@ -32,7 +32,10 @@ MODEL = "read-committed"
 @points(1)
 @enforces(1, 7, section="Transactions")
 async def test_dirty_reads(cluster: Cluster) -> None:
-    """A transaction reads its own writes, and never the uncommitted writes of another."""
+    """A transaction reads its own writes, and never the uncommitted writes of another.
+
+    Two concurrent transactions never both read each other's writes.
+    """
     load = Load(nodes=2, concurrency=8, rate=400, time_limit=1, calm=0)
     run = await drive(cluster, TxnRwRegister(MODEL, keys=3), STORE, load)
     check_history(run)
@@ -104,7 +107,10 @@ async def test_refused_writes(cluster: Cluster) -> None:
 @enforces(3, 5, section="Transactions")
 @with_generated_scenarios(STORE, nodes=3)
 async def test_crashes_of_committers(cluster: Cluster) -> None:
-    """An acknowledged transaction reaches the other node, even if both nodes crash."""
+    """Transactions are atomic, and an acknowledged one reaches every node, even if all nodes crash.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     await check_durable_replication(cluster, STORE)
     await check_write_as_sender_ends(cluster)
     await check_crash_points(cluster, STORE, lag=10.0)

@@ -96,7 +96,10 @@ async def test_agreement(cluster: Cluster) -> None:
 @enforces(3, 5, section="Transactions")
 @with_generated_scenarios(STORE, nodes=3)
 async def test_crashes_of_nodes(cluster: Cluster) -> None:
-    """An acknowledged transaction reaches the other node, even if both nodes crash."""
+    """Transactions are atomic, and an acknowledged one reaches every node, even if all nodes crash.
+
+    This also holds in random sequences of crashes, pauses and network faults, and with a large backlog.
+    """
     await check_durable_replication(cluster, STORE)
     await check_write_as_sender_ends(cluster)
     await check_crash_points(cluster, STORE, lag=10.0)

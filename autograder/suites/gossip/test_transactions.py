@@ -25,7 +25,10 @@ STORE = "gossip/transactions.py:TransactionStore"
 @points(1)
 @enforces(1, 4, section="Transactions")
 async def test_registers(cluster: Cluster) -> None:
-    """Every transaction commits, and reads its own writes and those of earlier transactions."""
+    """Every transaction commits, and reads its own writes and those of earlier transactions.
+
+    Equal appends to a list are all applied.
+    """
     load = Load(concurrency=4, rate=100, time_limit=2, calm=0)
     run = await drive(cluster, TxnRwRegister(keys=4), STORE, load)
     check_history(run)
@@ -79,7 +82,11 @@ async def test_refused_transaction(cluster: Cluster) -> None:
 @enforces(3, 4, section="Transactions")
 @with_generated_scenarios(STORE, nodes=1, walks=7)
 async def test_crashes(cluster: Cluster) -> None:
-    """Acknowledged transactions survive a crash, and others are applied completely or not at all."""
+    """Acknowledged transactions survive a crash, and others are applied completely or not at all.
+
+    A value that was read survives too. This also holds in random sequences of requests and crashes, and
+    after a thousand updates.
+    """
     load = Load(concurrency=4, rate=100, time_limit=3, calm=1, interval=0.4, timeout=0.5)
     run = await drive(cluster, TxnListAppend(keys=4, converging=True), STORE, load, [KILL])
     check_history(run)

@@ -62,7 +62,7 @@ async def test_ids_without_others(cluster: Cluster) -> None:
 @enforces(1, section="Unique ids")
 @with_generated_scenarios(PROGRAM, nodes=1, walks=2)
 async def test_ids_after_a_crash(cluster: Cluster) -> None:
-    """A node never repeats an id, even from before it was killed or lost power."""
+    """A node never repeats an id, however many it generates, and whenever it is killed or loses power."""
     load = Load(nodes=3, concurrency=12, rate=60, time_limit=3, interval=0.4, timeout=0.5, calm=0)
     run = await drive(cluster, UniqueIds(), PROGRAM, load, [FAULTS["kill"], FAULTS["power"]])
     check_history(run)

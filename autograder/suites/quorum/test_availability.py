@@ -100,7 +100,10 @@ async def test_replica_fails_between_phases(cluster: Cluster) -> None:
 @points(3)
 @enforces(7)
 async def test_retries_during_an_outage(cluster: Cluster) -> None:
-    """Without a quorum, an operation retries at least every 2 s and at most 50 times per second."""
+    """Without a quorum, an operation retries at least every 2 s and at most 50 times per second.
+
+    It never gives up, and returns once a quorum is reachable.
+    """
     store = await start_clerks(cluster)
     [clerk] = store.clerks
     for arguments, type in cases(cluster, STALLS):

@@ -147,7 +147,10 @@ def is_reply_to(msg_id: int, message: Message) -> bool:
 @points(4)
 @enforces(8)
 async def test_crash_during_a_store(cluster: Cluster) -> None:
-    """A replica has the old or the new entry after a failure during a `Store` or the next restart."""
+    """A replica has the old or the new entry after a failure during a `Store` or the next restart.
+
+    The other keys keep their entries, and an entry that the replica has reported survives.
+    """
     replica = await start_replica(cluster, DISK_LIMIT)
     member = replica.member
     await replica.store("y", OLD)

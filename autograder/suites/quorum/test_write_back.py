@@ -86,7 +86,10 @@ async def test_write_back_after_the_writer_crashed(cluster: Cluster, size: Sizes
 @enforces(3, 4, 7)
 @variants(size=SIZES | _LARGE_QUORUMS)
 async def test_get_waits_for_its_write_back(cluster: Cluster, size: Sizes) -> None:
-    """No get returns a value that fewer than W replicas have, even if its clerk has seen it before."""
+    """No get returns a value that fewer than W replicas have, even if its clerk has seen it before.
+
+    This holds whichever operations and faults came before, and while other tasks use the clerk.
+    """
     store = await start_clerks(cluster, size)
     await (_get_repeatedly if size in SIZES.values() else _get_from_each_spread)(store)
 

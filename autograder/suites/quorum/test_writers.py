@@ -51,7 +51,10 @@ async def get_from_each_quorum(store: Store, reader: Clerk, key: str) -> None:
 @enforces(3, 5)
 @variants(size=SIZES)
 async def test_later_put_wins(cluster: Cluster, size: Sizes) -> None:
-    """A put replaces every put that has returned, whichever clerk made it and whatever the clocks say."""
+    """A put replaces every put that has returned, whichever clerk made it and whatever the clocks say.
+
+    This holds whichever operations and faults came before, and while other tasks use the clerk.
+    """
     cluster.clock_skew = 1_000.0
     store = await start_clerks(cluster, size)
     [one], (two, *_) = store.clerks, await add_shared_clerk(store)

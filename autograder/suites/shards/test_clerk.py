@@ -49,7 +49,10 @@ async def _visit_shards(harness: ClerkHarness) -> None:
 @points(3)
 @enforces(6)
 async def test_each_key_has_its_group(cluster: Cluster) -> None:
-    """A clerk sends each request to the key's group, and needs only one request while no shard moves."""
+    """A clerk sends each request to the key's group, and needs only one request while no shard moves.
+
+    Keys and values may be any strings, and a restarted client's put is a new operation.
+    """
     harness = await start(cluster)
     harness.deviations.enforce(req.ONE_REQUEST)
     first = harness.clerk
@@ -91,7 +94,11 @@ async def test_before_the_first_group(cluster: Cluster) -> None:
 @enforces(6)
 @variants(is_random={"in scripted moves": False, "in random moves": True})
 async def test_clerk_follows_a_shard(cluster: Cluster, is_random: bool) -> None:
-    """During a reconfiguration, a clerk finds a shard at either its old or its new group."""
+    """During a reconfiguration, a clerk finds a shard at either its old or its new group.
+
+    This holds in any sequence of moves, outages and lost replies. After a move, one request suffices
+    again.
+    """
     harness = await start(cluster)
     await _visit_shards(harness)
     harness.deviations.enforce(req.ONE_REQUEST)
@@ -141,7 +148,10 @@ async def _move(harness: ClerkHarness, shard: int) -> None:
 @points(3)
 @enforces(3, 6)
 async def test_put_across_a_move(cluster: Cluster) -> None:
-    """An operation whose reply is lost while its shard moves is executed once, and does not raise Maybe."""
+    """An operation whose reply is lost while its shard moves is executed once, and does not raise Maybe.
+
+    In any sequence of moves and faults, the clerk finds the shard, and each new put has a new number.
+    """
     harness = await start(cluster)
     harness.deviations.enforce(req.KEEPS_TRYING)
     losses = {"one reply is lost": 0.0, "the request times out": 1.5}  # seconds without replies
@@ -200,7 +210,10 @@ async def test_one_of_two_groups_is_dead(cluster: Cluster) -> None:
 @points(1)
 @enforces(6)
 async def test_clerk_never_gives_up(cluster: Cluster) -> None:
-    """A clerk keeps waiting, however long a shard is in transit or its group is down."""
+    """A clerk waits as long as it takes for a configuration, a moving shard or a group that is down.
+
+    It retries at a limited rate, and completes the operation once the shard is available.
+    """
     harness = await start(cluster, configured=False)
     groups, operation = harness.groups, harness.begin(_PUT, 0)
     await outlast(cluster, harness.clerk.member, operation)

@@ -38,7 +38,10 @@ def groups_after(groups: str, name: str, group: str) -> str:
 @enforces(1, 7)
 @enforces(section=_MOVE)
 async def test_groups_join_and_leave(cluster: Cluster) -> None:
-    """The controller stores the new configuration, and then freezes, installs and deletes each shard."""
+    """The controller stores the new configuration, and then freezes, installs and deletes each shard.
+
+    It keeps the shards balanced with few moves, and a repeated `join` or `leave` changes no group.
+    """
     harness = ControllerHarness(cluster, _MANY_GROUPS)
     controller, groups = await harness.start_controller(), "AB"
     harness.deviations.enforce(req.BALANCED, req.DELETES)
@@ -68,7 +71,10 @@ async def test_groups_join_and_leave(cluster: Cluster) -> None:
 @points(2)
 @enforces(7)
 async def test_dead_group_is_awaited(cluster: Cluster) -> None:
-    """If a shard's old or new group is down, the controller waits, and continues when the group is back."""
+    """If a shard's old or new group is down, the controller waits, and continues when the group is back.
+
+    It retries at a limited rate, and also waits for a slow configuration store.
+    """
     harness = ControllerHarness(cluster)
     controller = await harness.start_controller("AB")
     groups, store = harness.groups, harness.config_store.store
@@ -196,7 +202,10 @@ async def test_configuration_in_doubt(
 @points(1)
 @enforces(7, 8)
 async def test_first_move_is_finished(cluster: Cluster) -> None:
-    """`finish` completes even the first reconfiguration, and changes nothing if none is in progress."""
+    """`finish` completes even the first reconfiguration, and changes nothing if none is in progress.
+
+    A `join` of a group that is already a member changes nothing either.
+    """
     harness = ControllerHarness(cluster)
     controller = await harness.start_controller()
     await harness.change(controller, "finish")

@@ -170,7 +170,10 @@ async def _overtake(
 @enforces(7, 9)
 @variants(doubtful={"no put raises Maybe": False, "puts raise Maybe": True})
 async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> None:
-    """Wherever a controller is paused, it completes its change and preserves the changes of others."""
+    """Wherever a controller is paused, it completes its change and preserves the changes of others.
+
+    Despite outages and Maybe, the shards end up balanced, and are deleted from their old groups.
+    """
     harness = ControllerHarness(cluster, GROUPS)
     controllers = [await harness.start_controller() for _ in range(3)]
     await harness.change_without_faults(controllers[0])

@@ -40,7 +40,10 @@ _SAME_REPLY = "that was the reply to the original"
 @points(2)
 @enforces(2)
 async def test_only_shards_that_are_here(cluster: Cluster) -> None:
-    """A group serves only its installed shards, and replies with WrongGroup for all others."""
+    """A group serves only its installed shards, and replies with WrongGroup for all others.
+
+    On those shards, any sequence of gets and puts has the same results as in lab `kv`.
+    """
     [group] = await start_groups(cluster, "A")
     missing = {*range(SHARDS)}
     put = group.clients.put
@@ -144,7 +147,10 @@ async def test_only_the_log_knows(cluster: Cluster) -> None:
 @points(3)
 @enforces(3)
 async def test_everything_travels(cluster: Cluster) -> None:
-    """A shard moves with its values, their versions and the deduplication table."""
+    """A shard moves with its values, their versions and the deduplication table.
+
+    The table keeps a client's reply even after half an hour and many other clients.
+    """
     old, new = await start_groups(cluster, "A", "B")
     for shard, _ in conditions(old, new):
         x, y = key_in(shard), key_in(shard, "other")
@@ -321,7 +327,10 @@ async def test_late_steps(cluster: Cluster) -> None:
 @enforces(2, 3, 4)
 @variants(kind=WALKS)
 async def test_shard_travels_back_and_forth(cluster: Cluster, kind: tuple[int, Faults]) -> None:
-    """While shards move at random, no duplicate of any earlier step or put changes anything."""
+    """While shards move at random, no duplicate of any earlier step or put changes anything.
+
+    The groups reply correctly throughout, despite failovers, snapshots and restarts.
+    """
     await walk_shards(await start_groups(cluster, "A", "B", "C"), *kind)
 
 

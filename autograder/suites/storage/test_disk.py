@@ -74,7 +74,10 @@ async def test_full(cluster: Cluster) -> None:
 @points(4)
 @enforces(3, 5, 6)
 async def test_failing(cluster: Cluster) -> None:
-    """If the disk fails in a put, the put's outcome and later reads are accurate, even after a crash."""
+    """If the disk fails in a put, the put's outcome and later reads are accurate, even after a crash.
+
+    A storage that opens despite a failed read or lock has all entries, and excludes other users.
+    """
     store = await start_storage(cluster)
     disk = store.simulated
     verbs = "create", "append", "fsync", "replace", "sync"

@@ -63,7 +63,7 @@ async def test_large_values_and_many_keys(cluster: Cluster) -> None:
 @points(5)
 @enforces(1, 3, 5)
 async def test_opened_again(cluster: Cluster) -> None:
-    """All entries keep their values and versions when the storage is closed and reopened."""
+    """After any sequence of operations, a closed and reopened storage has the same entries."""
     await conformance.reopening(await start_storage(cluster))
     await conformance.random_operations(await start_storage(cluster))
 

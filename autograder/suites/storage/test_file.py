@@ -82,7 +82,10 @@ async def test_written_by_others(cluster: Cluster) -> None:
 @points(7)
 @enforces(4)
 async def test_damaged(cluster: Cluster) -> None:
-    """A corrupted file raises `StorageDamaged` and stays unchanged, and can be read once it is repaired."""
+    """A corrupted file raises `StorageDamaged` and stays unchanged, and can be read once it is repaired.
+
+    The error names the file.
+    """
     store = await start_storage(cluster)
     good = text_of({"a": Entry("one", 1), "b": Entry('"', 2), "ü": Entry("", 3)}).encode()
     for what, content in corrupted_files(good):

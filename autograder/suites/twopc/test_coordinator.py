@@ -256,7 +256,10 @@ async def _duplicate_earlier(peers: ScriptedPeers, earlier: Transaction, no: str
 @points(2)
 @enforces(7)
 async def test_first_decision_wins(cluster: Cluster) -> None:
-    """If two handlers of one transaction see different votes, only the first decision counts."""
+    """If two handlers of one transaction see different votes, only the first decision counts.
+
+    A late vote or timeout does not affect the client's next transaction.
+    """
     peers = await start(cluster)
     races = {
         "the last vote arrives just after the timeout": _vote_after_timeout,

@@ -333,7 +333,10 @@ async def _commit_and_prepare(tc: ScriptedCoordinator, together: _Together) -> N
 @points(1)
 @enforces(5)
 async def test_only_the_leader_replies(cluster: Cluster) -> None:
-    """A follower, or a leader without a majority, returns no value, vote or acknowledgment."""
+    """A follower, or a leader without a majority, returns no value, vote or acknowledgment.
+
+    Once it is elected, it has the group's values and locks.
+    """
     tc = await start(cluster, servers=3)
     group = tc.group
     for is_follower in cases(cluster, {"a follower": True, "a leader that is cut off": False}):
