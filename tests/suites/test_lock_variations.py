@@ -1,13 +1,17 @@
-"""Unusual but correct locks and leases pass the tests that are most likely to reject them."""
+"""Unusual but correct locks and leases pass the tests that are most likely to reject them.
+
+Wrong ones lose points and get labels only for their own mistake.
+"""
 
 from pathlib import Path
 
 import pytest
 
-from autograder.suites.lease import test_leases, test_lost_leases
+from autograder.suites.lease import test_doubts, test_leases, test_lost_leases
 from autograder.suites.lock import test_holders, test_locks, test_maybe, test_pace
 from autograder.testing import lock as harness
 from tests.helpers import run_on, write_root
+from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.suites.test_allowed_variations import assert_passes, replaced, solution
 
 QUEUED_CLERK = """
@@ -133,3 +137,30 @@ def test_release_may_assume_that_its_put_is_never_rejected(tmp_path: Path) -> No
         ("await self._try_put(_FREE, version)", put),
     )
     assert_passes(test_holders.test_release_twice, tmp_path, {"lock/lock.py": lock})
+
+
+@pytest.mark.slow
+def test_a_lease_with_a_slow_release_is_never_canceled_in_it(tmp_path: Path) -> None:
+    slow = "version = self._token", "await asyncio.sleep(2); version = self._token"
+    lease = replaced(solution("lease/lease.py"), slow)
+    assert_passes(test_leases.test_acquire_given_up, tmp_path, {"lease/lease.py": lease})
+
+
+def test_a_slow_store_extends_the_deadline_of_a_leases_release(tmp_path: Path) -> None:
+    slow = "version = self._token", "await asyncio.sleep(4.5); version = self._token"
+    lease = replaced(solution("lease/lease.py"), slow)
+    assert_passes(test_doubts.test_release_is_late, tmp_path, {"lease/lease.py": lease})
+
+
+@pytest.mark.slow
+def test_a_trusted_maybe_passes_the_test_of_the_request_rate(tmp_path: Path) -> None:
+    root = apply(read(HERE / "lock/maybe_taken_for_acquired.toml"), SOLUTIONS, tmp_path / "root")
+    assert run_on(root, test_pace.test_waiting_costs_little, host="inline").seen == ""
+
+
+def test_equal_tokens_are_not_labeled_as_a_short_lease(tmp_path: Path) -> None:
+    root = apply(read(HERE / "lease/maybe_taken_for_acquired.toml"), SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, test_doubts.test_every_put_is_a_maybe, host="inline")
+    assert "expected a higher token" in outcome.seen
+    assert outcome.failure.guarantee == "the order of fencing tokens"
+    assert outcome.failure.rule.key == "4"

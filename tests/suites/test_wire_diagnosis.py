@@ -107,7 +107,7 @@ FACTS = {
         f"{SLEEP}(0.02); request = Put",
         "20.0 ms in the clerk before",
     ),
-    "waiting_costs_little": (LOCK, PUT, TRUST_MAYBE, "raised Maybe. It then returned"),
+    "acquire_was_refused": (LOCK, PUT, TRUST_MAYBE, "raised Maybe. It then returned"),
     "own_store_and_an_unreliable_network_without_fallback": (
         LOCK,
         PUT,

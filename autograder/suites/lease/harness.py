@@ -10,6 +10,7 @@ from typing import Literal, NamedTuple
 from autograder.checkers import Operation
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.resource import Resource
+from autograder.suites.lock.causes import Causes
 from autograder.suites.lock.critical_sections import (
     CLERK,
     HOLD_TIME,
@@ -18,11 +19,9 @@ from autograder.suites.lock.critical_sections import (
     Contenders,
     last_acquire,
 )
-from autograder.suites.lock.diagnosis import Cause, find_mistake
+from autograder.suites.lock.requirements import REPLIES as REPLIES
 from autograder.suites.support.fake_store import FakeStore, all_late
 from autograder.suites.support.final_checks import verify_at_end
-from autograder.suites.support.last_requests import describe_requests
-from autograder.suites.support.lock_driver import REPLIES as REPLIES
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import Cluster, within
 
@@ -30,21 +29,6 @@ LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
 SECONDS = 10.0  # the default duration of a lease
 EXPIRY_LIMIT = SECONDS + PROGRESS_LIMIT  # seconds to acquire the lease of a stopped holder
 STORE_LATENCY = 0.1  # seconds per reply from a moderately slow store
-_REQUIREMENTS = {
-    Cause.OVERWRITTEN: req.FULL_DURATION,
-    Cause.HOLDER_GONE: req.FULL_DURATION,
-    Cause.FOREIGN_RELEASE: req.RELEASES_OWN,
-    Cause.LATE_RELEASE: req.WINS_FIRST,
-    Cause.CANCELED: req.CANCELS_SAFELY,
-    Cause.SAME_VALUE: req.WINS_FIRST,
-    Cause.NO_PUT: req.WINS_FIRST,
-    Cause.TRUSTED_MAYBE: req.MAYBE_NOT_APPLIED,
-    Cause.IGNORED_MAYBE: req.MAYBE_APPLIED,
-    Cause.NOT_FREED: req.RELEASE_FREES,
-    Cause.IDLE_RELEASE: req.IDLE_RELEASE,
-    Cause.SHARED_KEY: req.INDEPENDENT_NAMES,
-    Cause.STILL_WAITING: req.ACQUIRES,
-}
 
 
 class Grant(NamedTuple):
@@ -85,6 +69,11 @@ class Holders(Contenders):
         """Delay every reply of the store by `seconds`, and extend the deadlines to match."""
         self.store.policy = all_late(seconds)
         self._latency = seconds
+
+    def allow_for(self, latency: float) -> None:
+        """Extend the deadlines as rule 2 requires, for a store whose replies take up to `latency`."""
+        self._latency = latency
+        self.timeout = self.extend(PROGRESS_LIMIT)
 
     async def set_duration(self, seconds: float) -> None:
         """Change the duration of the leases. The test must use new names from now on."""
@@ -244,20 +233,17 @@ class Holders(Contenders):
 
 
 def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
-    """Return the mistake that the puts prove, or else list the requests of the failed operation."""
-    mistake = find_mistake(_REQUIREMENTS, wire, error)
-    cited = cites(error, req.HIGHER_TOKEN, req.HANDLES_ERRORS, req.RELEASE_RETURNS)
-    pending = [op for op in wire.cluster.history if op.name == "release" and op.returned is None]
-    if (
-        mistake
-        or not cited
-        or not (operations := pending[-1:] if cited is req.RELEASE_RETURNS else evidence_of(error))
-    ):
-        return mistake
+    """Return the mistake behind a failure, which may be a wrong token."""
+    causes, acquires = Causes(wire, req), evidence_of(error)
+    if not (cites(error, req.HIGHER_TOKEN) and acquires):
+        return causes.find(error)
+    mistake = causes.two_holders(*acquires)
+    if mistake.requirement is req.MAYBE_NOT_APPLIED:
+        return mistake._replace(requirement=req.MAYBE_EARNS_NO_TOKEN)
     # Of two acquires with the same token, the one with an accepted put has earned it.
     accepted = {id(call.operation) for call, reply in wire.replies if reply.type == "put_ok"}
-    failed = min(reversed(operations), key=lambda op: id(op) in accepted)
-    return Mistake(cited, describe_requests(wire, failed), failed.client, moment=failed.returned)
+    failed = min(reversed(acquires), key=lambda op: id(op) in accepted)
+    return causes.blame(req.HIGHER_TOKEN, "", failed)
 
 
 async def start(

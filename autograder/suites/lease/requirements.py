@@ -64,6 +64,10 @@ MAYBE_NOT_APPLIED = Requirement(
     "before it returns.",
     "the lease's duration",
 )
+# The same requirement, as the cause of two equal tokens.
+MAYBE_EARNS_NO_TOKEN = Requirement(
+    MAYBE, Kind.SAFETY, MAYBE_NOT_APPLIED.expected, HIGHER_TOKEN.guarantee
+)
 MAYBE_APPLIED = Requirement(
     MAYBE,
     Kind.PROGRESS,
@@ -100,3 +104,7 @@ INDEPENDENT_NAMES = Requirement(
     Kind.PROGRESS,
     "Leases with different names never block each other, however similar the names are.",
 )
+
+# Causes that the lock's handout distinguishes, and this one does not; see `lock/causes.py`.
+ONE_HOLDER = NO_TAKEOVER = FULL_DURATION
+UNIQUE_ID = RELEASE_COMPLETES = WINS_FIRST

@@ -3,23 +3,22 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 from typing import NamedTuple
 
 from autograder.suites.lease.harness import REPLIES, SECONDS, STORE_LATENCY, Holders, start
-from autograder.suites.lease.walk import lease_walks
+from autograder.suites.lease.schedule import LeaseSchedule
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client
+from autograder.suites.lock.polling import skip_polling
+from autograder.suites.lock.sweeps import sweep_canceled_races, sweep_pauses
 from autograder.suites.support.fake_store import (
     HandledRequest,
     ReplyMode,
     ThrottlingStore,
     always_maybe,
     late_maybe_for,
-    no_faults,
     unreliable,
 )
-from autograder.suites.support.lock_driver import skip_polling
-from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_pauses
-from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, cases, enforces, points, rules, within
 
 MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
@@ -46,17 +45,16 @@ _RACES = {
 @points(5)
 @enforces(1, 4)
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
-    """The lease has one holder at a time, over hundreds of holds, even if each call gets `Maybe`."""
+    """The lease has one holder at a time, over hundreds of holds, even if each call gets `Maybe`.
+
+    That also holds for a client that is paused at any message.
+    """
     holders = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=4)
     await holders.all_visit("a", 0.5)
     for _ in cluster.rounds(MANY_HOLDS):
         await holders.must_acquire(holders.clients[0], "a")
         await holders.release(holders.clients[0], "a")
-    if cluster.engine.virtual:
-        new_walk = lease_walks(holders, maybes=True)
-        await lose_races(cluster, new_walk)
-        await sweep_cancellations(cluster, new_walk, only_maybes=True)
-        await sweep_pauses(cluster, new_walk)
+    await sweep_pauses(cluster, partial(LeaseSchedule, holders, maybe=True))
 
 
 @points(5)
@@ -64,29 +62,33 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
 async def test_unreliable_store(cluster: Cluster) -> None:
     """At most one client holds the lease, despite `Maybe`, delays, expiries and canceled acquires."""
     holders = await start(cluster, ThrottlingStore(cluster, unreliable(cluster.random)), clients=4)
+    holders.allow_for(latency=0.07)
     with cluster.network.rule(rules.delay(0.0, 0.02)):
         await holders.all_visit("a", 1.0)
-    if cluster.engine.virtual:
-        new_walk = lease_walks(holders, cancels=True, maybes=True)
-        await run_walks(cluster, new_walk, walks=28, steps=12)
+    await sweep_canceled_races(cluster, partial(LeaseSchedule, holders, maybe=True))
 
 
 @points(5)
 @enforces(2, 4)
 async def test_many_want_a_lost_lease(cluster: Cluster) -> None:
-    """Clients that race for an expired lease acquire it in turn and in time, with or without `Maybe`."""
+    """Clients that race for an expired lease acquire it in turn and in time, with or without `Maybe`.
+
+    Leases last from 0.7 s to 2,000 s, and replies take up to 12 s.
+    """
     store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=5, processes=5)
     one, *others = holders.clients
     await holders.must_acquire(one, "a")
     await cluster.crash(one.member)
     store.policy = lambda asked: ReplyMode(maybe=True, late=0.2)
+    holders.allow_for(latency=0.2)
     visits = []
     for client in others:
         visits.append(asyncio.create_task(holders.visit(client, "a", seconds=1.0)))
         await asyncio.sleep(0.1)
+    limit = SECONDS + len(others) * (2 * holders.timeout + 1)  # an acquire, a hold and a release
     what = "all four clients have held the lease of the crashed holder"
-    await within(6 * SECONDS, asyncio.gather(*visits), what)
+    await within(limit, asyncio.gather(*visits), what)
     for race in cases(cluster, _RACES):
         if cluster.engine.virtual or race.seconds <= SECONDS:
             await _race(holders, others[0], others[1:3], race)
@@ -146,10 +148,11 @@ async def test_release_is_late(cluster: Cluster) -> None:
     await holders.must_acquire(one, "a")
     waiting = await holders.must_wait(two, "a", cluster.now + 1)
     store.policy = late_maybe_for(one.member.id)
+    holders.allow_for(latency=1.0)
     releasing = asyncio.create_task(holders.release(one, "a"))
     await holders.must_get(waiting, two)
     await releasing
-    store.policy = no_faults
+    holders.set_latency(0)
     waiting = await holders.must_wait(three, "a", cluster.now + 2)
     await holders.release(two, "a")
     await holders.must_get(waiting, three)

@@ -4,28 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
+from functools import partial
 
 from autograder.suites.lease import requirements as req
-from autograder.suites.lease.harness import (
-    EXPIRY_LIMIT,
-    SECONDS,
-    STORE_LATENCY,
-    Holders,
-    start,
-)
-from autograder.suites.lease.walk import lease_walks
+from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, Holders, start
+from autograder.suites.lease.schedule import LeaseSchedule
 from autograder.suites.lock.critical_sections import NAMES, PROGRESS_LIMIT
-from autograder.suites.support.fake_store import (
-    FakeStore,
-    ReplyMode,
-    ThrottlingStore,
-    all_late,
-    no_faults,
+from autograder.suites.lock.polling import (
+    check_rate_after_maybe,
+    check_rate_after_races,
+    skip_polling,
 )
-from autograder.suites.support.lock_driver import late_put, skip_polling
-from autograder.suites.support.lock_walks import lose_races, sweep_cancellations, sweep_turnover
+from autograder.suites.lock.sweeps import sweep_cancellations
+from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late, no_faults
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, First, Message, cases, enforces, points
 
 FAR_DELAY = 10.0  # seconds for which a waiter misses its polls
@@ -41,7 +33,10 @@ NAME, SIMILAR_NAMES = "a/1", ("b", "", "A/1", "a/1 ", "a-1", "a_1", "a1")  # nam
 @points(5)
 @enforces(2, 3)
 async def test_acquire_and_release(cluster: Cluster) -> None:
-    """A released lease is free immediately, and each holder's token is higher than the previous one."""
+    """A released lease is free immediately, and each holder's token is higher than the previous one.
+
+    If your holder renews its lease, that also holds for a release during a renewal.
+    """
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
     one, two, three = holders.clients
     for client in (one, two, two, three, one):
@@ -83,13 +78,18 @@ async def test_many_clients(cluster: Cluster) -> None:
 @enforces(8)
 async def test_names_are_independent(cluster: Cluster) -> None:
     """A held lease doesn't block leases with other names, and they don't affect its duration or release."""
-    store = ThrottlingStore(cluster)
-    holders = await start(cluster, store, clients=3)
-    one, two, three = holders.clients
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3)
     for name in NAMES:
-        await holders.must_acquire(two, name)
+        await holders.must_acquire(holders.clients[1], name)
     for name in NAMES:
-        await holders.release(two, name)
+        await holders.release(holders.clients[1], name)
+    await _use_other_names(holders)
+    await _expire_another_name(holders)
+
+
+async def _use_other_names(holders: Holders) -> None:
+    """Use leases with similar names and other durations, while one lease is held and released."""
+    cluster, store, (one, two, three) = holders.cluster, holders.store, holders.clients
     earlier = {key for key, _ in store.contents()}
     await holders.set_duration(LONG_LEASE)  # so that it outlasts the calls on the other names
     await holders.must_acquire(two, NAME)
@@ -107,13 +107,19 @@ async def test_names_are_independent(cluster: Cluster) -> None:
     await holders.release(one, "short")
     await holders.set_duration(SECONDS)
     await holders.still_waits(waiting, three, cluster.now + SHORT_LEASE)
-    with late_put(cluster, one.member.id, 0.5):
+    late = First(1, lambda message: (message.src, message.type) == (one.member.id, "put"), (0.5,))
+    with cluster.network.rule(late, what=f"a put of {one.member.id} is delayed by 0.5 s"):
         releasing = asyncio.create_task(holders.release(one, NAME))
         await asyncio.sleep(0.1)
         await holders.must_acquire(two, "b")
         await holders.release(two, "b")
         await releasing
     await holders.must_get(waiting, three)
+
+
+async def _expire_another_name(holders: Holders) -> None:
+    """Check that a lease lasts its full duration although its waiter has just seen another expire."""
+    cluster, (one, two, three) = holders.cluster, holders.clients
     holders.set_latency(STORE_LATENCY)
     await holders.must_acquire(two, "c")
     await cluster.crash(two.member)
@@ -148,10 +154,13 @@ async def test_release_by_another(cluster: Cluster) -> None:
 @points(2)
 @enforces(1, 7)
 async def test_acquire_given_up(cluster: Cluster) -> None:
-    """Neither a canceled `acquire` nor a later call on its object frees a lease that a client holds."""
+    """Neither a canceled `acquire` nor a later call on its object frees a lease that a client holds.
+
+    The cancellation can come at any message. The call must then end, and may block the lease only
+    until it expires.
+    """
     holders = await start(cluster, ThrottlingStore(cluster), clients=3)
-    if cluster.engine.virtual:
-        await sweep_cancellations(cluster, lease_walks(holders))
+    await sweep_cancellations(cluster, partial(LeaseSchedule, holders))
     one, two, three = holders.clients
     await holders.must_acquire(one, "a")
     await two.give_up("acquire_in_vain", "a", req.CANCEL_ENDS, EXPIRY_LIMIT)
@@ -162,7 +171,7 @@ async def test_acquire_given_up(cluster: Cluster) -> None:
 @enforces(2)
 @needs_virtual_time
 async def test_long_lease(cluster: Cluster) -> None:
-    """A client that has waited for minutes acquires the lease within five seconds of its end."""
+    """A client that waits for minutes keeps polling, acquires the lease in time, and can release it."""
     store = ThrottlingStore(cluster)
     holders = await start(cluster, store, clients=2, seconds=LONG_LEASE)
     one, two = holders.clients
@@ -175,51 +184,81 @@ async def test_long_lease(cluster: Cluster) -> None:
     store.policy = no_faults
     await holders.release(one, "a")
     await holders.must_get(waiting, two)
+    waiting = await holders.must_wait(one, "a", cluster.now + 0.5)
+    await cluster.pause(one.member)
+    await holders.release(two, "a")
+    cluster.allow(cluster.now + 4 * LONG_LEASE)
+    await asyncio.sleep(3 * LONG_LEASE)
+    await cluster.resume(one.member)
+    await holders.must_get(waiting, one)
+    await holders.release(one, "a")
+    await holders.must_acquire(two, "a")
 
 
 @points(4)
 @enforces(7)
 async def test_waiting_costs_little(cluster: Cluster) -> None:
-    """A waiting client sends the store at most 100 requests per second, however short the lease is."""
-    store = FakeStore(cluster)
-    holders = await start(cluster, store, clients=3, seconds=1.5)
+    """A waiting client sends the store at most 100 requests per second, however short the lease is.
+
+    That also holds after a pause, around an expiry, after lost races and after `Maybe`.
+    """
+    holders = await start(cluster, FakeStore(cluster), clients=3, seconds=1.5)
     one, two, _ = holders.clients
-    if cluster.engine.virtual:
-        new_walk = lease_walks(holders, max_rate=MAX_REQUEST_RATE)
-        await run_walks(cluster, new_walk, walks=12, steps=6)
-        await lose_races(cluster, new_walk)
-        await holders.set_duration(SHORT_LEASE)
-        await sweep_turnover(cluster, new_walk)
-        await holders.set_duration(1.5)
-
-    async def check_rate(seconds: float) -> None:
-        with req.REQUEST_RATE.checking():
-            await store.check_request_rate(MAX_REQUEST_RATE, seconds, two.member.id)
-
     await holders.must_acquire(one, "a")
-    waiting = asyncio.create_task(holders.must_wait(two, "a", cluster.now + 1.25))
-    await check_rate(1.25)
-    await waiting
-    await cluster.restart(two.member)  # so that only its next acquire sends requests
-    await holders.release(one, "a")
+    waiting = asyncio.create_task(holders.acquire(two, "a"))
+    await _check_rate(holders)
+    await _hand_over(holders, "a", waiting)
+    if cluster.engine.virtual:
+        await _wait_behind_short_leases(holders)
+        await _wait_with_pauses(holders)
+        await holders.set_duration(SECONDS)
+        await check_rate_after_races(LeaseSchedule(holders), MAX_REQUEST_RATE)
+        await check_rate_after_maybe(LeaseSchedule(holders, maybe=True), MAX_REQUEST_RATE)
+
+
+async def _wait_behind_short_leases(holders: Holders) -> None:
+    """Keep a client waiting for several durations, by reacquiring the lease between its polls."""
+    cluster, (one, two, _) = holders.cluster, holders.clients
+    await holders.set_duration(SHORT_LEASE)
+    await holders.must_acquire(one, "short")
+    waiting = asyncio.create_task(holders.acquire(two, "short"))
+
+    async def reacquire() -> None:
+        for _ in range(6):
+            await asyncio.sleep(0.2)
+            await cluster.pause(two.member)
+            await holders.release(one, "short")
+            await holders.must_acquire(one, "short", SHORT_LEASE + PROGRESS_LIMIT)
+            await cluster.resume(two.member)
+
+    await asyncio.gather(reacquire(), _check_rate(holders))
+    await _hand_over(holders, "short", waiting)
+
+
+async def _wait_with_pauses(holders: Holders) -> None:
+    """Pause a waiting client for some seconds, and then until just before the lease expires."""
+    cluster, (one, two, _) = holders.cluster, holders.clients
     await holders.set_duration(LONG_LEASE)
-    await holders.must_acquire(one, "b")
+    await holders.must_acquire(one, "long")
     expiry = cluster.now + LONG_LEASE
-    acquiring = await holders.must_wait(two, "b", cluster.now + 1)
-    for until, seconds in ((cluster.now + FAR_DELAY, 1.25), (expiry - 1.5, 3.0)):
-        await skip_polling(cluster, until - cluster.now, two.member)
-        await check_rate(seconds)
-        if not cluster.engine.virtual:
-            return
-    await holders.release(one, "b")
-    await holders.must_get(acquiring, two)
-    await holders.release(two, "b")
-    # The waiter loses a race with Maybe. Other tests check the outcome of its call.
-    store.policy = lambda asked: ReplyMode(asked.client == two.member.id and not asked.applied)
-    with late_put(cluster, two.member.id, PROGRESS_LIMIT + 1):
-        losing = asyncio.create_task(cluster.sessions[1].invoke("acquire", "c"))
-        await asyncio.sleep(0.01)
-        await holders.must_acquire(one, "c")
-    await asyncio.wait([losing], timeout=PROGRESS_LIMIT + 1)
-    holders.set_latency(0)  # which also ends the Maybes
-    await check_rate(1.25)
+    cluster.allow(expiry + 2 * LONG_LEASE)
+    waiting = await holders.must_wait(two, "long", cluster.now + 1)
+    await skip_polling(cluster, FAR_DELAY, two.member)
+    await _check_rate(holders)
+    await skip_polling(cluster, expiry - 1.5 - cluster.now, two.member)
+    await _check_rate(holders, 3.0)
+    await _hand_over(holders, "long", waiting)
+
+
+async def _check_rate(holders: Holders, seconds: float = 1.25) -> None:
+    waiter = holders.clients[1]
+    with req.REQUEST_RATE.checking(at_fault=waiter.id):
+        await holders.store.check_request_rate(MAX_REQUEST_RATE, seconds, waiter.member.id)
+
+
+async def _hand_over(holders: Holders, name: str, waiting: asyncio.Task[int]) -> None:
+    """End the second client's wait. The holder may already regard its lease as expired."""
+    one, two, _ = holders.clients
+    await holders.release(one, name)
+    await holders.must_get(waiting, two, EXPIRY_LIMIT)
+    await holders.release(two, name)

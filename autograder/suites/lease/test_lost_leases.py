@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.harness import EXPIRY_LIMIT, SECONDS, STORE_LATENCY, start
-from autograder.suites.lease.walk import lease_walks
+from autograder.suites.lease.schedule import LeaseSchedule
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT
+from autograder.suites.lock.sweeps import sweep_pauses
 from autograder.suites.support.fake_store import Policy, ReplyMode, ThrottlingStore
-from autograder.suites.support.lock_walks import sweep_pauses, sweep_timeouts
-from autograder.testing import Cluster, First, Message, enforces, points
+from autograder.suites.support.marks import needs_virtual_time
+from autograder.testing import Cluster, enforces, points
 
 SLOW = 0.4  # seconds per reply from a slow store
 SLOWER = 1.5
@@ -24,7 +26,7 @@ WAITERS = 70
 @points(6)
 @enforces(1, 2)
 async def test_killed_holder(cluster: Cluster) -> None:
-    """A waiting client acquires a crashed holder's lease when it expires, and not before."""
+    """A waiter acquires a crashed holder's lease when it expires and not before, even on a slow store."""
     cluster.same_pids = True
     holders = await start(
         cluster, ThrottlingStore(cluster), clients=4, processes=4, latency=STORE_LATENCY
@@ -75,7 +77,7 @@ async def test_newcomers(cluster: Cluster) -> None:
 @points(2)
 @enforces(2)
 async def test_killed_while_they_waited(cluster: Cluster) -> None:
-    """A released lease is acquired within five seconds, even if dozens of earlier waiters have crashed."""
+    """Dozens of waiters block no other lease, and once they crash, they delay no later client."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=2 * WAITERS)
     one, dead, two = holders.clients[:3]
     await holders.must_acquire(one, "a")
@@ -137,31 +139,11 @@ def delay_applied_puts(seconds: float) -> Policy:
 
 @points(2)
 @enforces(3)
+@needs_virtual_time
 async def test_still_after_the_put(cluster: Cluster) -> None:
-    """A client that stalls at any message neither blocks the next holder nor takes its token."""
-    store = ThrottlingStore(cluster)
-    holders = await start(cluster, store, clients=3)
-    if cluster.engine.virtual:
-        new_walk = lease_walks(holders)
-        await sweep_pauses(cluster, new_walk)
-        await sweep_timeouts(cluster, new_walk)
-        return
-    one, two, _ = holders.clients  # in real time, try only the most telling message
-
-    def is_after_the_put(message: Message) -> bool:
-        return message.src == one.member.id and any(request.applied for request in store.requests)
-
-    what = f"the first message of {one.member.id} after its put is delayed by {LATE:g} s"
-    cluster.network.rule(First(1, is_after_the_put, delays=(LATE,)), what=what)
-    holders.set_latency(STORE_LATENCY)
-    acquiring = asyncio.create_task(holders.acquire(one, "a"))
-    await asyncio.sleep(0.5)
-    if acquiring.done():
-        await cluster.pause(one.member)  # so that it cannot renew the lease
-    await holders.must_acquire(two, "a", EXPIRY_LIMIT)
-    await asyncio.sleep(LATE - SECONDS)
-    await holders.release(two, "a")
-    await holders.must_get(acquiring, one)
+    """A client that stalls at any message neither blocks the next holder nor takes its lease or token."""
+    holders = await start(cluster, ThrottlingStore(cluster), clients=3)
+    await sweep_pauses(cluster, partial(LeaseSchedule, holders))
 
 
 @points(5)
@@ -204,7 +186,10 @@ async def test_late_release(cluster: Cluster) -> None:
 @points(5)
 @enforces(1, 3, 5)
 async def test_lost_and_acquired_again(cluster: Cluster) -> None:
-    """A client that has lost its lease must wait to acquire it again, and receives a new token."""
+    """A client that has lost its lease must wait to acquire it again, and receives a new token.
+
+    That also holds if it first calls `release`, and the put raises `Maybe`.
+    """
     holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)
     one, two = holders.clients
     await holders.must_acquire(one, "a")

@@ -1,4 +1,12 @@
-"""The suite of the `lock` lab. `critical_sections.py` starts the clients and checks mutual exclusion."""
+"""The suite of the `lock` lab, on which that of `lease` builds.
+
+| Module | Job |
+|---|---|
+| `critical_sections` | starts the clients, and checks mutual exclusion and deadlines |
+| `causes` | names the mistake behind a failure |
+| `schedule`, `sweeps` | interrupt a call at each of its messages |
+| `polling` | skips or measures a waiting client's requests |
+"""
 
 MODULES = ("test_locks", "test_maybe", "test_holders", "test_pace", "test_own_store")
 
@@ -18,6 +26,8 @@ LONG = (
     "test_killed_after_the_release",
     "test_long_hold",
     "test_killed_holder",
+    "test_wait_given_up",
+    "test_release_twice",
     "test_release_given_up",
     "test_stores_are_independent",
     "test_pace",

@@ -15,22 +15,14 @@ from autograder.catalog import SUITES
 from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
 from autograder.suites.lock import requirements as req
-from autograder.suites.lock.diagnosis import Audit, Cause, describe, find_mistake
+from autograder.suites.lock.causes import CANCELED, Causes, describe
+from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
+from autograder.suites.lock.requirements import REPLIES
 from autograder.suites.support.fake_store import SPIN, FakeStore
 from autograder.suites.support.final_checks import verify_at_end
-from autograder.suites.support.last_requests import describe_requests
-from autograder.suites.support.lock_driver import CANCELED, REPLIES
-from autograder.suites.support.lock_driver import PROGRESS_LIMIT as PROGRESS_LIMIT
 from autograder.suites.support.traffic import Traffic
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
-from autograder.testing import (
-    Cluster,
-    Member,
-    Requirement,
-    Session,
-    assert_linearizable,
-    within,
-)
+from autograder.testing import Cluster, Member, Requirement, Session, assert_linearizable, within
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
@@ -48,21 +40,6 @@ NAMES = (
     *(f"{'long' * 100}{middle}{'long' * 100}" for middle in "ab"),
     *map(str, range(70)),
 )
-_REQUIREMENTS = {
-    Cause.OVERWRITTEN: req.ONE_HOLDER,
-    Cause.HOLDER_GONE: req.NO_TAKEOVER,
-    Cause.FOREIGN_RELEASE: req.RELEASES_OWN,
-    Cause.LATE_RELEASE: req.RELEASE_COMPLETES,
-    Cause.CANCELED: req.CANCELS_SAFELY,
-    Cause.SAME_VALUE: req.UNIQUE_ID,
-    Cause.NO_PUT: req.WINS_FIRST,
-    Cause.TRUSTED_MAYBE: req.MAYBE_NOT_APPLIED,
-    Cause.IGNORED_MAYBE: req.MAYBE_APPLIED,
-    Cause.NOT_FREED: req.RELEASE_FREES,
-    Cause.IDLE_RELEASE: req.IDLE_RELEASE,
-    Cause.SHARED_KEY: req.INDEPENDENT_NAMES,
-    Cause.STILL_WAITING: req.ACQUIRES,
-}
 
 
 class Client:
@@ -150,7 +127,8 @@ class Contenders:
         With `extends`, they may take longer, as long as a call begins or ends every `timeout` seconds.
         """
         finished, began = asyncio.gather(*visits), self.cluster.now
-        watchdog = asyncio.create_task(self._detect_livelock(name))
+        traffic = Traffic(self.cluster)
+        watchdog = asyncio.create_task(self._detect_livelock(name, traffic))
         try:
             left = max(limit, self.timeout) if extends else limit
             while left > _TICK and not finished.done():
@@ -165,10 +143,11 @@ class Contenders:
         finally:
             finished.cancel()
             watchdog.cancel()
+            self.cluster.trace.watchers.remove(traffic.count)
 
-    async def _detect_livelock(self, name: str) -> None:
+    async def _detect_livelock(self, name: str, traffic: Traffic) -> None:
         """End the run early if the store keeps replying to every client, but the lock stays unused."""
-        history, traffic = self.cluster.history, Traffic(self.cluster)
+        history = self.cluster.history
 
         async def progress(calls: int) -> None:
             while len(history) == calls and not self.holder(name):
@@ -355,22 +334,12 @@ def last_acquire(cluster: Cluster, client: Client, name: str) -> Operation:
 
 def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     """Return the mistake behind a failure. A wait for a busy lock does not break rule 2."""
+    causes = Causes(wire, req)
     if cites(error, req.PACE):
-        return Mistake(req.PACE, Audit(wire, _REQUIREMENTS).slowest_turn())
-    if cited := cites(error, req.RELEASE_FREES, req.FINISHES):
-        [call] = evidence_of(error)
-        culprit = call.client if cited is req.RELEASE_FREES else ""
-        return Mistake(cited, describe_requests(wire, call, describe(call)), culprit, call.returned)
-    if cited := cites(
-        error, req.HANDLES_ERRORS, req.RELEASE_RETURNS, req.REQUEST_RATE, req.KEEPS_POLLING
-    ):
-        name = "release" if cited is req.RELEASE_RETURNS else "acquire"
-        pending = (o for o in wire.cluster.history if o.name == name and o.returned is None)
-        if failed := next(iter(evidence_of(error) or pending), None):
-            is_certain = evidence_of(error) or wire.server not in wire.cluster.members
-            requests = describe_requests(wire, failed, describe(failed))
-            return Mistake(cited, requests, failed.client if is_certain else "")
-    mistake = find_mistake(_REQUIREMENTS, wire, error)
+        return Mistake(req.PACE, causes.slowest_turn())
+    if cites(error, req.FINISHES):
+        return causes.blame(req.FINISHES, "", evidence_of(error)[0], sure=False)
+    mistake = causes.find(error)
     if mistake is None or mistake.requirement is not req.ACQUIRES:
         return mistake
     since = wire.cluster.engine.now - PROGRESS_LIMIT * 1e6
@@ -381,7 +350,7 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
     if not busy or overdue - busy:
         return mistake
-    turn = Audit(wire, _REQUIREMENTS).slowest_turn() or mistake.proof
+    turn = causes.slowest_turn() or mistake.proof
     return Mistake(req.FINISHES, f"The lock was still changing hands. {turn}".strip())
 
 

@@ -3,6 +3,9 @@
 from autograder.failure import INVARIANTS
 from autograder.testing import Kind, Requirement, Rule
 
+PROGRESS_LIMIT = 5.0  # seconds to acquire a free lock or to release a held one
+REPLIES = 30  # replies of a slow store by which a deadline is extended
+
 MUTUAL_EXCLUSION = Rule("lock", "Mutual exclusion", 1)
 PROGRESS = Rule("lock", "Progress", 2)
 MAYBE = Rule("lock", "Maybe", 3)

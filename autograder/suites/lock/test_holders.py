@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, CriticalSections, start
-from autograder.suites.lock.walk import (
-    lock_walks,
-    sweep_acquires_after_cancel,
-    sweep_canceled_releases,
+from autograder.suites.lock.polling import skip_polling
+from autograder.suites.lock.schedule import LockSchedule, Schedule
+from autograder.suites.lock.sweeps import (
+    sweep,
+    sweep_canceled_races,
+    sweep_cancellations,
+    sweep_pauses,
+    sweep_timeouts,
 )
 from autograder.suites.support.fake_store import ThrottlingStore, all_late, always_maybe, no_faults
-from autograder.suites.support.lock_driver import skip_polling
-from autograder.suites.support.lock_walks import sweep_cancellations, sweep_pauses, sweep_timeouts
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.walks import run_walks
 from autograder.testing import Cluster, enforces, optional, points, rules, within
 
 LONG_HOLD = 30.0  # seconds
@@ -29,7 +31,10 @@ FAR_DELAY = 10.0  # seconds
 @points(4)
 @enforces(1, 2)
 async def test_long_hold(cluster: Cluster) -> None:
-    """A lock stays with its holder whichever client is paused, and is free for all once it is released."""
+    """A lock stays with its holder whichever client is paused, and is free for all once it is released.
+
+    A hold lasts up to an hour, and a waiter must keep polling. A pause can come at any message.
+    """
     store = ThrottlingStore(cluster, all_late(LATENCY))
     sections = await start(cluster, store, clients=3, processes=3)
     sections.allow_for(LATENCY)
@@ -59,7 +64,7 @@ async def test_long_hold(cluster: Cluster) -> None:
         store.policy = no_faults
         sections.allow_for(latency=0)
         await _pass_hours(cluster, sections)
-        await sweep_pauses(cluster, lock_walks(sections, store))
+        await sweep_pauses(cluster, partial(LockSchedule, sections, store))
 
 
 async def _pass_hours(cluster: Cluster, sections: CriticalSections) -> None:
@@ -134,19 +139,21 @@ async def test_far_away_from_the_store(cluster: Cluster) -> None:
     sections.timeout = PROGRESS_LIMIT + FAR_DELAY * (store.contents() != held)
     await sections.must_get(two, "a", entering)
     await sections.leave(two, "a")
-    await sweep_timeouts(cluster, lock_walks(sections, store))
+    await sweep_timeouts(cluster, partial(LockSchedule, sections, store))
 
 
 @points(2)
 @enforces(1, 5)
 async def test_wait_given_up(cluster: Cluster) -> None:
-    """Neither a canceled `acquire` nor a later call on its object frees a lock that a client holds."""
+    """Neither a canceled `acquire` nor a later call on its object frees a lock that a client holds.
+
+    The cancellation can come at any message, even after `Maybe`. The call must then end, and a later
+    holder's `release` must still free the lock.
+    """
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3)
-    if cluster.engine.virtual:
-        new_walk = lock_walks(sections, store, cancels=True)
-        await sweep_cancellations(cluster, new_walk)
-        await run_walks(cluster, new_walk, walks=55, steps=14)
+    await sweep_cancellations(cluster, partial(LockSchedule, sections, store))
+    await sweep_canceled_races(cluster, partial(LockSchedule, sections, store, maybe=True))
     one, two, three = sections.clients
     await sections.must_enter(one, "a")
     await two.give_up("wait_in_vain", "a", req.CANCEL_ENDS, 2 * PROGRESS_LIMIT)
@@ -177,7 +184,7 @@ async def test_release_by_another(cluster: Cluster) -> None:
 @points(4)
 @enforces(5)
 async def test_release_twice(cluster: Cluster) -> None:
-    """A second `release` never frees another client's lock, even if the first was slow or canceled."""
+    """A repeated `release` frees no other client's lock, even after `Maybe` or a cancellation."""
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3)
     one, two, three = sections.clients
@@ -194,10 +201,24 @@ async def test_release_twice(cluster: Cluster) -> None:
         await sections.must_get(three, "a", entering)
         await sections.leave(three, "a")
         await sections.must_release(three, "a")  # the lock must stay free
-    if cluster.engine.virtual:
-        new_walk = lock_walks(sections, store)
-        await run_walks(cluster, new_walk, walks=40, steps=14)
-        await sweep_canceled_releases(cluster, new_walk)
+    for maybe in (False, True):
+        new = partial(LockSchedule, sections, store, maybe)
+        await sweep(cluster, new, "release", _release_after_the_next_holder)
+
+
+async def _release_after_the_next_holder(schedule: Schedule) -> None:
+    """Cancel the release, and repeat it if a rival gets the lock. Rule 5 promises only safety here."""
+    one, two, three = schedule.clients
+    await one.invoke("ignore_errors", schedule.name)
+    await schedule.cancel(one)
+    await schedule.deliver(one)
+    await schedule.call(two, "acquire")
+    if two in schedule.holders:
+        await schedule.call(one, "release")
+        await schedule.call(three, "acquire")
+    for client in (two, three):
+        await schedule.cancel(client)
+    schedule.close()
 
 
 @optional
@@ -206,6 +227,25 @@ async def test_release_twice(cluster: Cluster) -> None:
 async def test_release_given_up(cluster: Cluster) -> None:
     """Repeating a canceled `release` frees the lock, and no later call takes it from the next holder."""
     store = ThrottlingStore(cluster)
-    new_walk = lock_walks(await start(cluster, store, clients=3), store)
-    await sweep_canceled_releases(cluster, new_walk, must_free=True)
-    await sweep_acquires_after_cancel(cluster, new_walk)
+    sections = await start(cluster, store, clients=3)
+    for maybe in (False, True):
+        new = partial(LockSchedule, sections, store, maybe)
+        await sweep(cluster, new, "release", _release_at_once)
+        await sweep(cluster, new, "release", _acquire_after_the_next_holder)
+
+
+async def _release_at_once(schedule: Schedule) -> None:
+    one = schedule.clients[0]
+    await schedule.cancel(one)
+    await schedule.call(one, "release")
+    schedule.clients.remove(one)  # it may still hold the lock, so it must not call acquire
+    await schedule.finish()
+
+
+async def _acquire_after_the_next_holder(schedule: Schedule) -> None:
+    one, two, _ = schedule.clients
+    await schedule.cancel(one)
+    await schedule.deliver(one)
+    await schedule.call(two, "acquire")
+    await schedule.call(one, "acquire" if two in schedule.holders else "release")
+    await schedule.finish()

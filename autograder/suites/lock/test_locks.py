@@ -48,7 +48,10 @@ async def test_many_clients(cluster: Cluster) -> None:
 @points(4)
 @enforces(1, 2)
 async def test_nested(cluster: Cluster) -> None:
-    """A client can hold two locks at once, and releasing one doesn't release the other."""
+    """A client can hold two locks at once, and releasing one doesn't release the other.
+
+    Four clients that take both locks in the same order all finish.
+    """
     sections = await start(cluster, ThrottlingStore(cluster), clients=4)
     one, two = sections.clients[:2]
     await sections.must_enter(one, "a")
@@ -74,7 +77,10 @@ async def visit_both(sections: CriticalSections, client: Client) -> None:
 @points(3)
 @enforces(section="What must always hold")
 async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
-    """The store's contents identify the holder: they differ for any two clients that hold the lock."""
+    """The store's contents identify the holder: they differ for any two clients that hold the lock.
+
+    Even two `Lock` objects of one task exclude each other.
+    """
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=HOLDERS)
     stored: dict[frozenset[tuple[str, str]], Client] = {}
@@ -105,7 +111,7 @@ async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
 @points(4)
 @enforces(1, 2)
 async def test_names_are_independent(cluster: Cluster) -> None:
-    """A held lock doesn't block locks with other names, however similar the names are."""
+    """A held or awaited lock doesn't block locks with other names, however similar the names are."""
     store = ThrottlingStore(cluster)
     sections = await start(cluster, store, clients=3)
     one, two, three = sections.clients

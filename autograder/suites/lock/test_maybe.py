@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
-from autograder.suites.lock.walk import lock_walks
+from autograder.suites.lock.schedule import LockSchedule
+from autograder.suites.lock.sweeps import lose_races, sweep_pauses
 from autograder.suites.support.fake_store import (
     ReplyMode,
     ThrottlingStore,
@@ -14,17 +16,21 @@ from autograder.suites.support.fake_store import (
     no_faults,
     unreliable,
 )
-from autograder.suites.support.lock_walks import lose_races
-from autograder.testing import Cluster, enforces, points, rules
+from autograder.suites.support.scripts import script
+from autograder.testing import Cluster, cases, enforces, points, rules
 
 MANY_HOLDS = 270  # each hold adds at least two versions to the lock's key
+RACE_OUTCOMES = {"rejected puts raise PreconditionFailed": False, "puts raise Maybe": True}
 LATENCY = 0.07  # seconds that a reply of the unreliable store can take, with the network's delays
 
 
 @points(3)
 @enforces(2, 3)
 async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
-    """A free lock is acquired in time, over hundreds of holds, even if a third of puts raise `Maybe`."""
+    """A free lock is acquired in time, over hundreds of holds, even if a third of puts raise `Maybe`.
+
+    Afterward, the client takes turns in time with another that was paused meanwhile.
+    """
     store = ThrottlingStore(cluster, unreliable(cluster.random))
     sections = await start(cluster, store, clients=2)
     client, other = sections.clients
@@ -94,13 +100,21 @@ async def test_acquire_was_done(cluster: Cluster) -> None:
 @points(6)
 @enforces(1, 3)
 async def test_acquire_was_refused(cluster: Cluster) -> None:
-    """When clients race for the lock and their puts raise `Maybe`, one wins and the others try again."""
+    """When clients race for the lock and their puts raise `Maybe`, one wins and the others try again.
+
+    That also holds for a client that is paused at any message, or loses 25 races in a row, with or
+    without `Maybe`.
+    """
     store = ThrottlingStore(cluster, lambda asked: ReplyMode(maybe=True, late=0.1))
     sections = await start(cluster, store, clients=4)
     sections.allow_for(latency=0.1, maybes=True)
     await sections.must_finish("a", [sections.visit(c, "a", seconds=1.0) for c in sections.clients])
-    if cluster.engine.virtual:
-        await lose_races(cluster, lock_walks(sections, store))
+    await sweep_pauses(cluster, partial(LockSchedule, sections, store, maybe=True))
+    for maybe in cases(cluster, RACE_OUTCOMES if cluster.engine.virtual else {}):
+        with script(cluster):
+            schedule = LockSchedule(sections, store, maybe)
+            await lose_races(schedule)
+            await schedule.finish()
 
 
 @points(6)

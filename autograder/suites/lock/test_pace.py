@@ -7,10 +7,9 @@ from collections.abc import Sequence
 
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, Client, CriticalSections, start
-from autograder.suites.lock.walk import lock_walks
-from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late, no_faults
-from autograder.suites.support.lock_walks import lose_races, sweep_pauses, sweep_turnover
-from autograder.suites.support.walks import run_walks
+from autograder.suites.lock.polling import check_rate_after_maybe, check_rate_after_races
+from autograder.suites.lock.schedule import LockSchedule
+from autograder.suites.support.fake_store import FakeStore, ThrottlingStore, all_late
 from autograder.testing import Cluster, enforces, points
 
 SECONDS = 2.0
@@ -39,16 +38,12 @@ async def test_pace(cluster: Cluster) -> None:
 @points(4)
 @enforces(6)
 async def test_waiting_costs_little(cluster: Cluster) -> None:
-    """A client that waits for a lock sends the store at most 200 requests in any second."""
+    """A client that waits for a lock sends the store at most 200 requests in any second.
+
+    That also holds after a slow reply, after lost races and after `Maybe`.
+    """
     store = FakeStore(cluster)
     sections = await start(cluster, store, clients=2 * CLIENTS_PER_PROCESS)
-    if cluster.engine.virtual:
-        new_walk = lock_walks(sections, store, True, MAX_REQUEST_RATE)
-        await run_walks(cluster, new_walk, walks=25, steps=8)
-        await sweep_turnover(cluster, new_walk)
-        await lose_races(cluster, new_walk)
-        await sweep_pauses(cluster, new_walk)
-    store.policy = no_faults
     one = sections.clients[0]
     other = await fastest_poller(sections, store, one, sections.clients[1::2])
     await sections.must_enter(one, "a")
@@ -58,6 +53,10 @@ async def test_waiting_costs_little(cluster: Cluster) -> None:
         with req.REQUEST_RATE.checking():
             await store.check_request_rate(MAX_REQUEST_RATE, seconds, other.member.id)
         await sections.still_waits(other, "a", entering, 0)
+    await other.invoke("cancel", "a")
+    if cluster.engine.virtual:
+        await check_rate_after_races(LockSchedule(sections, store), MAX_REQUEST_RATE)
+        await check_rate_after_maybe(LockSchedule(sections, store, maybe=True), MAX_REQUEST_RATE)
 
 
 async def fastest_poller(

@@ -5,7 +5,7 @@
 | `walks`, `pauses`, `scripts` | generated scenarios, and their steps in words |
 | `clerk_walk`, `clerk_contract`, `scripted_store` | the walk for the clerk of any store lab |
 | `server_walk`, `store_models` | the walk for the server of any store lab, and the models of both walks |
-| `lock_walks`, `lock_driver`, `traffic` | the walks of a lock or a lease, one message at a time |
+| `traffic` | the client operation to which each message belongs |
 | `memory_walk` | a check that a server frees the long strings of its walks |
 | `final_checks` | the verification at the end of every run |
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |

@@ -2,7 +2,6 @@
 
 import asyncio
 from collections.abc import Callable
-from contextlib import suppress
 from contextvars import copy_context
 from typing import Any
 
@@ -27,7 +26,7 @@ class Contender:
         self._objects: dict[str, Any] = {}
         self._calls: dict[str, Any] = {}  # the tasks that `cancel` can still cancel
         self._tokens: dict[str, Any] = {}  # the latest result of each object's `acquire`
-        self._ignored: dict[str, list[type[Exception]]] = {}
+        self._ignored: set[str] = set()
 
     async def acquire(self, name: str) -> str | None:
         """Call `acquire` as if the process's latest holder had started this task; see `_call`."""
@@ -38,13 +37,16 @@ class Contender:
 
     async def release(self, name: str) -> str | None:
         """Call `release`; see `_call`."""
-        with suppress(*self._ignored.get(name, ())):
+        try:
             return await self._call(name, self._object(name).release())
-        return None
+        except Exception:
+            if name not in self._ignored:
+                raise
+            return None
 
     async def ignore_errors(self, name: str) -> None:
-        """Ignore the exceptions from later calls of the named object's `release`."""
-        self._ignored[name] = [Exception]
+        """Ignore the exceptions of the named object's `release` from now on."""
+        self._ignored.add(name)
 
     async def cancel(self, name: str) -> None:
         """Cancel the pending call on the named object."""

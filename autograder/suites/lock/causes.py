@@ -1,0 +1,316 @@
+"""The usual causes of a second holder or of a long wait, from the puts that the fake store handled.
+
+The labs `lock` and `lease` share them. A program may store any values, so they are never interpreted.
+"""
+
+from __future__ import annotations
+
+from itertools import pairwise, takewhile
+from typing import NamedTuple, Protocol
+
+from autograder.checkers import MAYBE, Operation
+from autograder.checkers.history import short
+from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.suites.support.last_requests import brief, describe_requests
+from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of
+from autograder.testing import Requirement
+
+CANCELED = "canceled"  # the applications' result for a call that the test has canceled
+_SETTLED = 2_000_000  # microseconds in which a client should have acted on a reply
+# The microseconds after which each of these operations cancels its acquire.
+_GIVES_UP = {"wait_in_vain": 100_000, "acquire_in_vain": 50_000}
+_PHASES = (
+    "until that acquire returned",
+    "in the test's critical section",
+    "more until the release's put arrived",
+    "more until the put of a waiting client arrived",
+)
+
+
+class Requirements(Protocol):
+    """The names that the `requirements` modules of both labs define."""
+
+    ACQUIRES: Requirement
+    CANCEL_ENDS: Requirement
+    CANCELS_SAFELY: Requirement
+    HANDLES_ERRORS: Requirement
+    IDLE_RELEASE: Requirement
+    INDEPENDENT_NAMES: Requirement
+    KEEPS_POLLING: Requirement
+    MAYBE_APPLIED: Requirement
+    MAYBE_NOT_APPLIED: Requirement
+    NO_TAKEOVER: Requirement
+    ONE_HOLDER: Requirement
+    RELEASE_COMPLETES: Requirement
+    RELEASE_FREES: Requirement
+    RELEASE_RETURNS: Requirement
+    RELEASES_OWN: Requirement
+    REQUEST_RATE: Requirement
+    UNIQUE_ID: Requirement
+    WINS_FIRST: Requirement
+
+
+class Write(NamedTuple):
+    """A put that has reached the store, with times in microseconds."""
+
+    operation: Operation
+    body: Body
+    sent: int
+    now: int
+    found: int  # the key's version when the put arrived
+    maybe: bool
+
+    @property
+    def is_late(self) -> bool:
+        """Whether the put arrived after its operation had returned normally."""
+        return self.operation.result != CANCELED and 0 < (self.operation.returned or 0) < self.now
+
+    def __str__(self) -> str:
+        body, rejected = self.body, f"rejected (the key had version {self.found})"
+        outcome = "applied" if body.version == self.found else rejected
+        if self.maybe:
+            outcome += " and raised Maybe"
+        if self.is_late and self.operation.name in ("acquire", "release"):
+            outcome += f" after that {self.operation.name} had already returned"
+        key = "" if (body.key,) == self.operation.args else f" of key {brief(body.key)}"
+        return (
+            f"{describe(self.operation)} put {brief(body.value)} on version {body.version}{key} "
+            f"at {self.now / 1e6:.4f} s, which was {outcome}"
+        )
+
+
+class Causes:
+    """The search for the mistake behind a failed run."""
+
+    def __init__(self, wire: Wire, requirements: Requirements) -> None:
+        self._wire, self._req, self._history = wire, requirements, wire.cluster.history
+        self._writes = _read_writes(wire)
+        self._applied = [write for write in self._writes if write.body.version == write.found]
+        self._acquires = _released_acquires(wire)
+        # The student's own server or clerk may have misled the lock.
+        is_fake = wire.server not in wire.cluster.members
+        self._has_proof = is_fake and all(call.operation for call in wire.calls)
+
+    def find(self, error: Exception) -> Mistake | None:
+        """Return the mistake that the puts prove, or else list the failed call's last requests."""
+        req, evidence = self._req, evidence_of(error)
+        if timed_out(error) and record_of(error) is None:
+            return self._long_wait()
+        if cites(error, req.ONE_HOLDER) and [each.name for each in evidence] == ["acquire"] * 2:
+            return self.two_holders(*evidence)
+        of_release = cites(error, req.RELEASE_RETURNS, req.RELEASE_FREES)
+        cited = of_release or cites(error, req.HANDLES_ERRORS, req.REQUEST_RATE, req.KEEPS_POLLING)
+        calls = evidence or self._pending("release" if of_release else "acquire")
+        return self.blame(cited, "", calls[0]) if cited and calls else None
+
+    def blame(self, broken: Requirement, proof: str, call: Operation, sure: bool = True) -> Mistake:
+        """Return a mistake that lists a call's last requests and, if `sure`, blames its client."""
+        requests = describe_requests(self._wire, call, describe(call))
+        text = f"{proof}.\n{requests}".strip() if proof else requests
+        if any(each.lost and each.body.type == "put" for each in self._calls(call)):
+            text += "\nThe clerk must raise Maybe if its retry of a put is rejected."
+        if sure and self._has_proof:
+            return Mistake(broken, text, call.client, call.returned)
+        return Mistake(broken, text)
+
+    # ---- two holders -----------------------------------------------------------------------------
+
+    def two_holders(self, first: Operation, second: Operation) -> Mistake:
+        """Explain why two acquires have both returned."""
+        if not self._has_proof:
+            return self.blame(self._req.ONE_HOLDER, "", second)
+        return (
+            self._intrusion(first)
+            or self._intrusion(second)
+            or self._unearned(second)
+            or self._unearned(first)
+            or self._takeover(first, second)
+        )
+
+    def _intrusion(self, holder: Operation) -> Mistake | None:
+        """Find a put by anything but an acquire that replaced the holder's value."""
+        req, own = self._req, _of(holder, self._applied)
+        since = own[-1].now if own else holder.invoked
+        keys = {call.body.key for call in self._calls(holder)}
+        write = next((w for w in self._applied if w.now > since and w.body.key in keys), None)
+        if write is None or self._is_claim(write):
+            return None
+        culprit, puts = write.operation, _of(write.operation, self._applied)
+        if (released := self._acquires.get(id(culprit))) and write is puts[0]:
+            if not own and write.is_late and culprit.client == holder.client:
+                proof = f"{write}. Meanwhile, its next acquire returned without an applied put"
+                return self.blame(req.RELEASE_COMPLETES, proof, culprit)
+            if own and (mistake := self._unearned(released)):
+                return mistake
+            if not own or write.now < (holder.returned or 0) or released is holder:
+                return None  # a holder may free the lock or hand it over
+        proof = f"While {holder.client} was the holder, {write}"
+        if puts[0] is not write and puts[0].maybe:
+            proof += ". Its earlier put had raised Maybe, but had been applied too"
+        broken = {"release": req.RELEASES_OWN, "forget": req.NO_TAKEOVER}
+        return self.blame(broken.get(culprit.name, req.CANCELS_SAFELY), proof, culprit)
+
+    def _unearned(self, acquire: Operation) -> Mistake | None:
+        """Explain an acquire that returned although none of its puts was applied."""
+        if any(write.now <= (acquire.returned or 0) for write in _of(acquire, self._applied)):
+            return None
+        req, puts, calls = self._req, _of(acquire, self._writes), self._calls(acquire)
+        if puts and puts[-1].maybe and calls[-1].body.type == "put":
+            proof = f"{puts[-1]}. It then returned without another request"
+            return self.blame(req.MAYBE_NOT_APPLIED, proof, acquire)
+        proof = f"{acquire.client}'s acquire returned "
+        proof += "although its put was not applied" if puts else "without sending a put"
+        claims = (w for w in self._applied if w.operation.name == "acquire" and w.body.value)
+        owners = {write.body.value: write.operation for write in claims}
+        read = calls[-1].reply_during(acquire) if calls else None
+        if read and (owner := owners.get(read.value)):
+            if owner.client == acquire.client and owner.result == CANCELED:
+                return None  # it may adopt the put of its canceled predecessor
+            other = f"{owner.client} (in process {owner.node})"
+            if puts and puts[-1].body.value == read.value and owner.client != acquire.client:
+                both = f"{other} and {acquire.client} (in {acquire.node})"
+                mistake = self.blame(req.UNIQUE_ID, f"{both} both put {brief(read.value)}", acquire)
+                return mistake._replace(moment=calls[0].sent)
+            proof += f", after reading {brief(read.value)}, which {other} had stored"
+        return self.blame(req.WINS_FIRST, proof, acquire)
+
+    def _takeover(self, first: Operation, second: Operation) -> Mistake:
+        """Explain two acquires whose puts were both applied."""
+        req = self._req
+        wins = [write for each in (first, second) for write in _of(each, self._applied)[-1:]]
+        if len(wins) < 2 or wins[0].body.key != wins[1].body.key:
+            return self.blame(req.ONE_HOLDER, ". ".join(map(str, wins)), second, sure=False)
+        earlier = min(wins, key=lambda write: write.found)
+        successor = earlier.body.key, earlier.found + 1
+        later = next(w for w in self._applied if (w.body.key, w.found) == successor)
+        owner, taker = earlier.operation, later.operation
+        proof = (
+            f"{taker.client} put {brief(later.body.value)} over the value that {owner.client} "
+            f"had stored as version {later.found}, {(later.now - earlier.now) / 1e6:.3f} s earlier"
+        )
+        broken = req.ONE_HOLDER if self._is_running(owner) else req.NO_TAKEOVER
+        return self.blame(broken, proof, taker, self._is_claim(later))._replace(moment=later.sent)
+
+    # ---- long waits ------------------------------------------------------------------------------
+
+    def _long_wait(self) -> Mistake:
+        """Explain why an acquire has missed its deadline."""
+        req, now, waiters = self._req, self._wire.cluster.engine.now, self._pending("acquire")
+        if not waiters:
+            return Mistake(req.ACQUIRES)
+        waiter = min(reversed(waiters), key=self._has_holder)
+        if not self._has_proof:
+            return self.blame(req.ACQUIRES, "", waiter)
+        if not (calls := self._calls(waiter)):
+            return Mistake(req.ACQUIRES, f"{describe(waiter)} has sent no request.")
+        key = ([call for call in calls if call.body.type == "get"] or calls)[-1].body.key
+        if not (writes := [write for write in self._applied if write.body.key == key]):
+            proof = f"No put has created the key {short(key)}"
+            return self.blame(req.ACQUIRES, proof, waiter, sure=False)
+        if not (own := [write for write in writes if write.operation.args == waiter.args]):
+            both = f"{describe(writes[-1].operation)} and {describe(waiter)}"
+            proof = f"{both} use the same key {short(key)}"
+            return self.blame(req.INDEPENDENT_NAMES, proof, waiter)
+        # Leases that their owners do not recognize expire and replace each other.
+        for write in takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes)):
+            if now - write.now > _SETTLED:
+                proof = f"{write}. That acquire is still waiting"
+                return self.blame(req.MAYBE_APPLIED, proof, write.operation)
+            now = write.now
+        proof = f"The key last changed when {own[-1]}"
+        if len(own) > 1 and own[-1].body.value == own[-2].body.value:
+            proof += ", but left the value unchanged"
+        waiter = own[-1].operation if own[-1].operation in waiters else waiter
+        return self._wrong_release(own[-1]) or self.blame(req.ACQUIRES, proof, waiter, sure=False)
+
+    def _wrong_release(self, last: Write) -> Mistake | None:
+        """Find a release that should have undone the last put, or should not have sent it."""
+        writer = last.operation
+        if writer.name == "release" and not self._acquires[id(writer)]:
+            return self.blame(self._req.IDLE_RELEASE, f"{last}, although it held nothing", writer)
+        for release in self._history:
+            if release.returned is not None and self._acquires.get(id(release)) is writer:
+                proof = f"{describe(release)} returned, but the store has received no put from it"
+                if puts := _of(release, self._writes):
+                    proof = str(puts[-1])
+                return self.blame(self._req.RELEASE_FREES, proof, release)
+        return None
+
+    def slowest_turn(self) -> str:
+        """Describe the longest time from one holder's put to the next holder's put."""
+        writes = sorted(self._applied, key=lambda write: write.body.key)
+        turns = [
+            (took.now, took.operation.returned, freed.operation.invoked, freed.now, after.now)
+            for took, freed, after in zip(writes, writes[1:], writes[2:], strict=False)
+            if took.operation.returned and self._acquires.get(id(freed.operation)) is took.operation
+            if took.body.key == after.body.key and after.operation.invoked <= freed.now
+        ]
+        times = max(turns, key=lambda t: t[1] - t[0] + t[4] - t[2], default=())
+        spans = zip(pairwise(times), _PHASES, strict=False)
+        lines = "".join(f"\n{(end - start) / 1e6:.3f} s {phase}" for (start, end), phase in spans)
+        return lines and f"In the slowest turn, these times passed after the winning put:{lines}"
+
+    # ---- the history -----------------------------------------------------------------------------
+
+    def _is_claim(self, write: Write) -> bool:
+        """Return whether an acquire sent the put before any cancellation."""
+        call = write.operation
+        if call.name in _GIVES_UP:
+            return write.sent < call.invoked + _GIVES_UP[call.name]
+        cancels = (o for o in self._history if (o.name, o.client) == ("cancel", call.client))
+        is_canceled = any(call.invoked < each.invoked <= write.sent for each in cancels)
+        return call.name == "acquire" and not is_canceled
+
+    def _has_holder(self, waiter: Operation) -> bool:
+        last_calls = {each.client: each for each in self._history if each.args == waiter.args}
+        acquires = (o for o in last_calls.values() if o.name == "acquire" and o.result != CANCELED)
+        return any(each.returned and self._is_running(each) for each in acquires)
+
+    def _pending(self, name: str) -> list[Operation]:
+        pending = (each for each in self._history if each.name == name and each.returned is None)
+        return [*filter(self._is_running, pending)]
+
+    def _calls(self, operation: Operation) -> list[Call]:
+        return [call for call in self._wire.calls if call.operation is operation]
+
+    def _is_running(self, operation: Operation) -> bool:
+        return self._wire.cluster.members[operation.node].running
+
+
+def _read_writes(wire: Wire) -> list[Write]:
+    """Replay the puts in their order of arrival, because a `Maybe` hides the outcome."""
+    writes = []
+    versions: dict[str, int] = {}
+    maybes = {call.message.number for call, reply in wire.replies if reply.code == MAYBE}
+    order = {e.message.number: n for n, e in enumerate(wire.cluster.trace.events) if e.message}
+    for call in sorted(wire.calls, key=lambda call: order[call.message.number]):
+        if call.operation and call.body.type == "put" and call.arrived is not None:
+            found, maybe = versions.setdefault(call.body.key, 0), call.message.number in maybes
+            versions[call.body.key] += call.body.version == found
+            writes.append(Write(call.operation, call.body, call.sent, call.arrived, found, maybe))
+    return writes
+
+
+def _released_acquires(wire: Wire) -> dict[int, Operation | None]:
+    """Map the `id` of each release to the acquire that it ends."""
+    held, acquires = {}, {}
+    for operation in wire.cluster.history:
+        if operation.name == "acquire" and operation.result != CANCELED:
+            held[operation.client, operation.args] = operation
+        elif operation.name == "release":
+            acquires[id(operation)] = held.pop((operation.client, operation.args), None)
+    return acquires
+
+
+def _of(operation: Operation, writes: list[Write]) -> list[Write]:
+    return [write for write in writes if write.operation is operation]
+
+
+def describe(operation: Operation) -> str:
+    """Name an operation in the student's terms, such as "c1's acquire of 'a'"."""
+    names = dict.fromkeys(_GIVES_UP, "canceled acquire")
+    names |= dict.fromkeys(("forget", "discard"), "discarded Lock")
+    name = names.get(operation.name, operation.name)
+    if operation.result == CANCELED:
+        name = f"canceled {name}"
+    return f"{operation.client}'s {name} of {', '.join(map(short, operation.args))}"
