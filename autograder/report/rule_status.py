@@ -58,7 +58,7 @@ def describe_rules(lab: str, tests: Sequence[TestVerdict]) -> dict[Status, str]:
     """Return a short, sanitized list of the rules for each status that occurs."""
     statuses = rule_statuses(lab, tests)
     has_passed = all(test.verdict is Verdict.PASS for test in tests if test.counts)
-    lists = {}
+    lists: dict[Status, str] = {}
     for status in Status:
         rules = [rule for rule in statuses if statuses[rule] is status]
         if rules and status is Status.BROKEN_IN_AUDITS:
