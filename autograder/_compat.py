@@ -345,7 +345,6 @@ MODULES: dict[str, str] = {
     "submission": "grading.validation",
     "suites.exactly_once.appends": "suites.support.appends",
     "suites.exactly_once.played": "suites.exactly_once.fakes",
-    "suites.exactly_once.refusals": "suites.exactly_once.old_requests",
     "suites.exactly_once.store": "suites.exactly_once.harness",
     "suites.gossip.additions": "suites.gossip.counter_scenarios",
     "suites.gossip.broadcasts": "suites.gossip.broadcast_scenarios",
@@ -1187,8 +1186,6 @@ NAMES: dict[str, str] = {
         Asked=Request Done=TableEntry PlayedServer=FakeServer RESULTS=_RESULT_FIELDS _TIMEOUT
         _decode_request Address=autograder.suites.support.fake_clerk:Address
         PlayedClerk=NumberingClerk""",
-    "suites.exactly_once.refusals": """
-        Line=Envelope bodies=_sent_messages why_refused=explain_old_request""",
     "suites.exactly_once.store": """
         PATIENCE=OPERATION_TIMEOUT SHORTLY=DELIVERY_TIME TOGETHER=BATCH_TIMEOUT
         each=run_concurrently show=autograder.checkers.history:format_call""",
@@ -1299,8 +1296,7 @@ NAMES: dict[str, str] = {
         must_refuse=check_rejected must_see_its_own_write=check_reads_own_write
         must_survive_every_moment=check_crash_points
         must_write_what_is_there=check_same_value_writes until_read=wait_for_value""",
-    "suites.kv.fates": """
-        Fate=Attempt Fates=ScriptedAttempts NOT_SAID=_NOT_FOR_UNAVAILABLE fault=expected_outcome""",
+    "suites.kv.fates": "Fate=Attempt Fates=ScriptedAttempts",
     "suites.kv.harness": """
         OPERATION_TIMEOUT=autograder.suites.support.versioned_clerk:OPERATION_TIMEOUT
         MAX_PROCESS_RATE=autograder.suites.support.versioned_clerk:MAX_PROCESS_RATE
@@ -1324,10 +1320,10 @@ NAMES: dict[str, str] = {
         wander=autograder.suites.support.versioned_clerk:random_updates""",
     "suites.kv.test_doubt": """
         BAD=FAILED_ATTEMPTS NEAR=SMALL_DELAY OvertakenByItsCopies=OvertakenByRetry
-        asks_for_x=is_put_of_x fare=check_attempts told=describe_outcome""",
+        asks_for_x=is_put_of_x""",
     "suites.kv.test_faults": """
         NONSENSE=MALFORMED kill_at_its_put=crash_during_put refuse=expect_error""",
-    "suites.kv.test_losses": "SILENCE=OUTAGE STEP=SLACK",
+    "suites.kv.test_losses": "SILENCE=OUTAGE",
     "suites.kv.test_network": "DISTANCES=LATENCIES twice=duplicate_gets_and_replies",
     "suites.kv.test_pace": """
         NEAR=EXTRA_DELAY SLOWEST=MIN_RATE SLOWEST_UNRELIABLE=MIN_LOSSY_RATE
@@ -1335,7 +1331,7 @@ NAMES: dict[str, str] = {
     "suites.kv.test_values": """
         ARRIVED=DELIVERY_TIME GROWTH=MAX_GROWTH LIKE=SIMILAR_KEYS MANY=MANY_KEYS
         REFUSED=REJECTED_PUTS SETTLED=WARM_UP_ROUNDS VALUE=VALUE_SIZE""",
-    "suites.kv.test_versions": "LATE=autograder.suites.kv.walks:LATE",
+    "suites.kv.test_versions": "LATE=autograder.suites.kv.attempts:_DELAY",
     "suites.lease.holders": "AWAY=STORE_LATENCY OVER=EXPIRY_LIMIT",
     "suites.lease.resource": "_decode_use",
     "suites.lease.test_clocks": "SHORT=SHORT_LEASE",
@@ -1884,11 +1880,7 @@ PARAMETERS: dict[str, str] = {
     "report.words:micro": "found=micro_op answered=has_result",
     "report.words:shown": "thing=value by=formatter",
     "services.store.shards:GroupClient.__init__": "patience=timeout",
-    "suites.exactly_once.refusals:why_refused": "refused=rejected",
     "suites.gossip.broadcasts:must_answer": "most=limit",
-    "suites.kv.fates:fault": "met=attempts end=outcome right=reply",
-    "suites.kv.test_doubt:fare": "fates=rule",
-    "suites.kv.test_doubt:told": "end=outcome",
     "suites.lock.test_pace:who_asks_most": "rooms=sections",
     "suites.mapreduce.output:more": "what=adjective",
     "suites.mapreduce.witness:first_twice": "found=calls",

@@ -154,8 +154,7 @@ class Clerk(Clerk):
 
 def test_clerk_may_finish_a_canceled_call_first(tmp_path: Path) -> None:
     files = {"exactly_once/clerk.py": solution("exactly_once/clerk.py") + FINISHES_CANCELED_CALL}
-    seed = 178052507809264  # cancels two equal calls in a row
-    outcome = run_on(write_root(tmp_path, files), once_sessions.test_given_up, seed)
+    outcome = run_on(write_root(tmp_path, files), once_sessions.test_given_up)
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 

@@ -2,9 +2,13 @@
 
 import pytest
 
-from autograder.suites.kv.harness import start_clerks
-from autograder.suites.kv.walks import walk_clerks
-from autograder.suites.support.clerk_walk import LOST_REPLY, LOST_REQUEST, ClerkWalk
+from autograder.suites.replicated.contracts import EXACT_CLERK
+from autograder.suites.support.clerk_walk import (
+    LOST_REPLY,
+    LOST_REQUEST,
+    ClerkWalk,
+    run_clerk_walks,
+)
 from tests.helpers import run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
@@ -18,7 +22,8 @@ class TwoLosses(ClerkWalk):
 @pytest.fixture(scope="module")
 def outcome(tmp_path_factory):
     async def scenario(cluster):
-        await walk_clerks(await start_clerks(cluster), 1, walk=TwoLosses)
+        clerks = await cluster.clients(1, "kv/clerk.py:Clerk", server="store")
+        await run_clerk_walks(cluster, EXACT_CLERK, clerks, ["store"], 1, walk=TwoLosses)
 
     mutant = read(HERE / "kv" / "retry_without_maybe.toml")
     root = apply(mutant, SOLUTIONS, tmp_path_factory.mktemp("walk") / "root")

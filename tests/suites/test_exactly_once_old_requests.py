@@ -2,72 +2,32 @@
 
 from __future__ import annotations
 
-import asyncio
-from pathlib import Path
-
 import pytest
 
-from autograder.cluster import Cluster
 from autograder.suites.exactly_once.harness import start
-from autograder.verdict import Verdict
-from tests.helpers import run_on, write_root
+from autograder.testing import Kind
+from tests.helpers import run_on
+from tests.mutants.mutants import SOLUTIONS, Edit, Mutant, Recipe, apply
 
-SERVER = """
-from exactly_once.messages import Get, GetOk, OldRequest
-from labs.node import Node, handler
-
-class Server(Node):
-    requests = 0
-
-    @handler
-    async def get(self, request: Get) -> GetOk:
-        self.requests += 1
-        if self.requests == 2:
-            raise OldRequest("that was long ago")
-        return GetOk("")
-"""
-CLERK = """
-from dataclasses import dataclass
-from exactly_once.messages import Get, OldRequest
-from labs.node import Message
-
-@dataclass(frozen=True)
-class Chat(Message):
-    client: int
-
-class Clerk:
-    def __init__(self, node, server):
-        self.node, self.server, self.number = node, server, 4
-
-    async def get(self, key):
-        self.node.send(self.node.id, Chat(7))
-        if key == "by itself":
-            raise OldRequest("no")
-        self.number += key == "new"
-        return (await self.node.call(self.server, Get(key, "me", self.number))).value
-"""
+SERVER, CLERK = "exactly_once/server.py", "exactly_once/clerk.py"
 
 
 @pytest.mark.parametrize(
-    ("key", "explanation"),
+    ("edit", "kind", "fact"),
     [
-        ("new", "the server rejected request 6 of 'me' as old, although it was the latest"),
-        (
-            "again",
-            "a clerk sent request 4 of 'me', although that client ID had already used number 4",
-        ),
-        ("by itself", "the clerk raised it although the server sent no such reply"),
+        (Edit(SERVER, "return PutOk()", "raise OldRequest('no')"), Kind.ERROR, "1: OldRequest"),
+        (Edit(CLERK, "return self._number", "return 9 - self._number"), Kind.ERROR, "number 7"),
+        (Edit(CLERK, "return self._number", "return 8"), Kind.SAFETY, "the same client ID"),
     ],
 )
-def test_old_request_is_attributed_to_its_cause(key: str, explanation: str, tmp_path: Path) -> None:
-    async def test(cluster: Cluster) -> None:
+def test_a_rejected_write_is_an_error_and_a_lost_one_is_unsafe(edit, kind, fact, tmp_path):
+    async def test(cluster):
         (clerk,) = (await start(cluster)).clerks
-        if key != "by itself":
-            await clerk.get(key)
-        await asyncio.sleep(0.1)
-        await clerk.get(key)
+        await clerk.put("k", "a")
+        await clerk.put("k", "b")
+        await clerk.must_get("k", "b")
 
-    files = {"exactly_once/server.py": SERVER, "exactly_once/clerk.py": CLERK}
-    outcome = run_on(write_root(tmp_path, files), test, host="inline")
-    assert outcome.verdict is Verdict.FAIL, outcome.seen
-    assert outcome.seen.partition("\n")[0] == f"c1's get({key!r}) raised OldRequest: {explanation}"
+    mutant = Mutant("exactly_once", "edited", Recipe("", [], [edit]))
+    outcome = run_on(apply(mutant, SOLUTIONS, tmp_path / "root"), test, host="inline")
+    assert (outcome.failure.kind, outcome.failure.files) == (kind, (edit.file,))
+    assert fact in outcome.seen

@@ -36,6 +36,9 @@ NO_HOLDER_ID = [
 ]
 GET = "Get(key, self._client_id, self._"
 GET_SHARES_NUMBER = [Edit("exactly_once/clerk.py", f"{GET}next_number()", f"{GET}number + 1")]
+NO_MAYBE = stored("kv/retry_without_maybe").recipe.edits
+TRUSTS_VALUE = stored("kv/doubt_is_settled_by_the_value").recipe.edits
+SHARED_PUT = stored("kv/pending_put_in_a_field").recipe.edits
 PROOF = "(seen := await self.get(key))[1] == version + 1 and seen[0] != value"
 PROVES_REJECTION = [Edit("kv/clerk.py", "if retried:", f"if retried and not ({PROOF}):")]
 
@@ -58,6 +61,11 @@ def kind_of(edits, test, folder):
         (GROUP_ERROR, "all_are_killed", Kind.DEVIATION),
         (SHARD_ERROR, "any_text_travels", Kind.DEVIATION),
         (NO_HOLDER_ID, "the_store_says_who_holds_a_lock", Kind.DEVIATION),
+        (NO_MAYBE, "lost_refusal", Kind.DEVIATION),
+        (NO_MAYBE, "lost_reply", Kind.SAFETY),
+        (TRUSTS_VALUE, "lost_reply", Kind.DEVIATION),
+        (TRUSTS_VALUE, "overtaken_put", Kind.SAFETY),
+        pytest.param(SHARED_PUT, "doubt_ends_with_its_put", Kind.SAFETY, marks=pytest.mark.slow),
         (PROVES_REJECTION, "lost_refusal", Kind.DEVIATION),
         pytest.param(GET_SHARES_NUMBER, "given_up", Kind.DEVIATION, marks=pytest.mark.slow),
         (NO_STEPS, "each_task_runs_once", Kind.PROGRESS),

@@ -132,7 +132,7 @@ def test_wrong_put_outcome_is_reported_with_the_expected_ones(root: Path) -> Non
     expected = "expected success or PreconditionFailed"
     assert failure_of(root, test).splitlines() == [
         f"c1's put('x', 'a', 1) raised Maybe; {expected}",
-        "For c1's put('x', 'a', 1), the clerk sent no Put.",
+        "For c1's put('x', 'a', 1), the clerk sent no Put. The put then raised Maybe.",
     ]
 
 

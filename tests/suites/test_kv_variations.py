@@ -34,6 +34,19 @@ async def call(node, server, request, timeout):
     sent.append(now())
     return await node.call(server, request, timeout)
 """
+ONE_WORKER = """
+async def work(node):
+    while True:
+        arguments, started = await node.queue.get()
+        started.set_result(asyncio.ensure_future(node.call(*arguments)))
+
+async def call(node, *arguments):
+    if not hasattr(node, "queue"):
+        node.queue = asyncio.Queue()
+        node.spawn(work(node))
+    node.queue.put_nowait((arguments, started := asyncio.Future()))
+    return await (await started)
+"""
 FOUR_CALLS_IN_FLIGHT = """
 async def call(node, server, request, timeout):
     async with vars(node).setdefault("slots", asyncio.Semaphore(4)):
@@ -54,6 +67,9 @@ async def lose_only_puts(cluster: Cluster) -> None:
     [
         pytest.param(PROBES_AFTER_A_TIMEOUT, lose_only_puts, id="probes-outage"),
         pytest.param(PROBES_AFTER_A_TIMEOUT, test_doubt.test_busy_server, id="probes-busy"),
+        pytest.param(
+            ONE_WORKER, test_doubt.test_doubt_ends_with_its_put, id="worker", marks=pytest.mark.slow
+        ),
         pytest.param(SENDS_220_PER_SECOND, test_pace.test_pace, id="rate-limit"),
         pytest.param(
             FOUR_CALLS_IN_FLIGHT,

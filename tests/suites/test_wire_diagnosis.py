@@ -197,3 +197,11 @@ def test_maybe_after_put_ok_passes_tests_of_other_subjects(test, tmp_path):
     [mutant] = [each for each in mutants_of("kv") if each.name == "maybe_for_a_retry_that_is_done"]
     root = apply(mutant, SOLUTIONS, tmp_path / "root")
     assert run_on(root, suite_of("kv")[f"test_{test}"], SEED, host="inline").seen == ""
+
+
+def test_a_final_read_takes_no_points_for_another_rule(tmp_path):
+    [mutant] = [each for each in mutants_of("kv") if each.name == "refused_put_is_written"]
+    root = apply(mutant, SOLUTIONS, tmp_path / "root")
+    outcome = run_on(root, suite_of("kv")["test_pace"], SEED, host="inline")
+    assert outcome.is_excused
+    assert (outcome.failure.kind, outcome.failure.rule) == (Kind.SAFETY, req.CONDITIONAL_PUTS)

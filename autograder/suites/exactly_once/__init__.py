@@ -1,4 +1,13 @@
-"""The suite of the `exactly_once` lab. `harness.py` starts the system under test."""
+"""The suite of the `exactly_once` lab.
+
+| Module | Job |
+|---|---|
+| `requirements` | states the handout's rules |
+| `harness`, `fakes`, `memory` | start the system under test, inject faults and measure the server |
+| `generated` | generates a server's new, duplicate and old requests |
+| `clerk_audit`, `server_audit` | judge each program by the messages that it received and sent |
+| `causes` | chooses the rule and the program to blame for a failed check |
+"""
 
 MODULES = (
     "test_store",
@@ -12,15 +21,25 @@ MODULES = (
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
     "test_any_text",
+    "test_clerk_of_a_restarted_process",
     "test_clerks_of_two_processes",
     "test_copies_after_a_thousand_clerks",
+    "test_copies_after_other_clerks",
+    "test_copies_half_an_hour_late",
+    "test_far_server",
+    "test_given_up",
+    "test_last_request_of_a_killed_clerk",
+    "test_lost_request",
     "test_many_keys",
     "test_memory_of_gets",
     "test_memory_of_large_appends",
     "test_memory_of_large_puts",
     "test_memory_of_many_clerks",
     "test_memory_of_many_operations",
+    "test_paused_clerk",
     "test_quick",
+    "test_same_again",
+    "test_strange_requests",
     "test_two_hundred_losses",
 )
 

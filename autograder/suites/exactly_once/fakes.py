@@ -6,9 +6,9 @@ from typing import Any, NamedTuple
 
 import msgspec
 
-from autograder.suites.exactly_once.old_requests import OLD_REQUEST
 from autograder.suites.support import fake_clerk
 from autograder.suites.support.endpoints import error_body, send_reply
+from autograder.suites.support.requests import OLD_REQUEST
 from autograder.testing import Cluster, Member, Message, NodeFault
 from labs.node import CallTimeout, MalformedRequest
 from labs.node.messages import DECODE_ERRORS, decode_envelope

@@ -12,18 +12,18 @@ from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.clerk_checks import CLERK
-from autograder.suites.exactly_once.diagnosis import find_mistake
+from autograder.suites.exactly_once.causes import find_mistake
+from autograder.suites.exactly_once.clerk_audit import numbering_mistakes
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
-from autograder.suites.exactly_once.old_requests import OLD_REQUEST, explain_old_request
 from autograder.suites.support.appends import check_appends, unique
 from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times
+from autograder.suites.support.requests import OLD_REQUEST
 from autograder.suites.support.symptoms import Symptom
-from autograder.suites.support.wire import explain_failures
+from autograder.suites.support.wire import Wire, explain_failures
 from autograder.testing import (
     Cluster,
     First,
@@ -36,6 +36,7 @@ from autograder.testing import (
 from labs.node import RPCError
 
 SERVER = "exactly_once/server.py:Server"
+CLERK = "exactly_once/clerk.py:Clerk"
 CALLER = f"{Path(__file__).parent / 'apps' / 'callers.py'}:Caller"
 SERVERS = Path(__file__).parent / "apps" / "servers.py"
 FORGIVING, TIDY = f"{SERVERS}:Forgiving", f"{SERVERS}:Tidy"
@@ -87,7 +88,7 @@ class Clerk(ClerkHandle):
 
     def _describe_error(self, error: RPCError, expected: str) -> str:
         if error.code == OLD_REQUEST:
-            return f"OldRequest: {explain_old_request(self._cluster.trace, self.session.last)}"
+            return f"OldRequest ({error.text}); expected {expected}"
         return super()._describe_error(error, expected)
 
 
@@ -178,13 +179,30 @@ class Store:
 
     async def send_append(self, client: str, number: int, key: str, value: str) -> str | None:
         """Send one append request, and return the old value, or None after an error or a timeout."""
-        body = {"type": "append", "key": key, "value": value, "client": client, "number": number}
+        return await self.send(client, number, "append", key, value)
+
+    async def send(
+        self, client: str, number: int, type: str, key: str, value: str = ""
+    ) -> str | None:
+        """Send one request, and return the old value if it is an append that succeeds."""
+        body = {"type": type, "key": key, "client": client, "number": number}
+        if type != "get":
+            body["value"] = value
         self._unrecorded.add(key)
         try:
             old: str | None = (await self.cluster.call(self.server, body)).get("old")
         except RPCError:
             return None
         return old
+
+    async def must_repeat(self, client: str, number: int, key: str, value: str, old: str) -> None:
+        """Send a duplicate of a client's last append, which must return `old` again."""
+        again = await self.send_append(client, number, key, value)
+        outcome = "failed or had no reply" if again is None else f"returned {short(again)}"
+        requirement = req.ANSWERS_DUPLICATE if again is None else req.SAME_RESULT
+        requirement.check(
+            again == old, f"a duplicate of a clerk's last append {outcome}; expected {old!r} again"
+        )
 
     async def wait_for_value(self, reader: Clerk, key: str, value: str) -> None:
         """Poll a key until `reader` reads `value`, for at most 10 s."""
@@ -215,6 +233,12 @@ class Store:
         with req.LINEARIZABLE.checking():
             assert_linearizable(self.cluster.history, KeyValue)
 
+    async def audit_clerks(self) -> None:
+        """Check the history, and then the request IDs, which can be wrong without any effect on it."""
+        await self.check()
+        for mistake in numbering_mistakes(Wire(self.cluster, self.endpoint.id)):
+            raise mistake.without_harm().violation()
+
     async def verify(self) -> None:
         """Read the keys that were written last, and check all operations of this store's clerks."""
         await asyncio.sleep(_SETTLING_TIME if self.cluster.engine.virtual else 0)
@@ -230,8 +254,7 @@ class Store:
     def _operations(self) -> list[Operation]:
         clerks = {clerk.id for clerk in self.clerks}
         own = [each for each in self.cluster.history if each.client in clerks and each.args]
-        unknown = self._unrecorded | {o.args[0] for o in own if o.name == "append_in_vain"}
-        return [each for each in own if each.args[0] not in unknown]
+        return [each for each in own if each.args[0] not in self._unrecorded]
 
 
 async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:
@@ -257,10 +280,11 @@ async def start_clerks(
     processes: int = 2,
     server: Member | None = None,
     program: str = CLERK,
+    **options: str,
 ) -> Store:
     """Start the student's clerks in `processes` processes, with a `FakeServer` unless `server` is given."""
     endpoint = server or FakeServer(cluster)
-    sessions = await cluster.clients(clerks, program, processes, server=endpoint.id)
+    sessions = await cluster.clients(clerks, program, processes, server=endpoint.id, **options)
     store = Store(cluster, endpoint, [Clerk(cluster, session) for session in sessions])
     if clerks <= _FEW:
         verify_at_end(cluster, store.verify)

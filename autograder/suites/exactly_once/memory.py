@@ -5,16 +5,14 @@ from __future__ import annotations
 from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager
 from functools import partial
-from random import Random
 
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import Clerk, Store
-from autograder.suites.exactly_once.server_walks import DuplicateWalk, walk_server
-from autograder.suites.support.memory_walk import LeakMonitor, long_string
+from autograder.suites.support.leaks import check_no_leak, long_string
+from autograder.suites.support.scripts import log_step
 from autograder.testing import Requirement
 
 _BURST = 500  # clerks whose requests arrive together
-_LONG_KEY = long_string("key")
 
 
 @asynccontextmanager
@@ -59,59 +57,21 @@ def batches(clerks: list[Clerk], size: int = _BURST) -> Iterator[list[Clerk]]:
         yield clerks[first : first + size]
 
 
-class _MemoryWalk(DuplicateWalk):
-    """A walk with long strings, none of which the server needs in the end."""
+async def check_freed_by_next_request(store: Store) -> None:
+    """Check that a request of any type frees a long reply, and that its own long key is not kept."""
+    long_key = long_string("key")
 
-    def __init__(self, system: Store, number: int, monitor: LeakMonitor) -> None:
-        super().__init__(system, number)
-        self._monitor = monitor
+    async def append_and_proceed(n: int) -> None:
+        for type in ("get", "put", "append"):
+            client = f"{type} {n}".rjust(30, "_")
+            log_step(
+                store.cluster,
+                f"a new clerk appends to a long value, and calls {type} with a long key",
+            )
+            await store.send(client, 1, "put", "long", long_string(client))
+            await store.send(client, 2, "append", "long", ".")
+            await store.send(client, 3, type, long_key)
 
-    async def start(self, random: Random) -> None:
-        await super().start(random)
-        self._id = "{walk:_>24}/{clerk:_>5}"  # 30 characters, as the handout promises
-        self.values = "", "a", long_string(f"a{self.number}")
-        await self.run(self.new("c6", ("append", self.keys[0], long_string(f"b{self.number}"))))
-
-    async def verify(self) -> None:
-        random, key, new_key = Random(self.number), self.keys[0], f"new{self.number}"
-        for client in self.clients[1:]:
-            await self.run(self.new(client, ("append", key, ".")))
-        for each in [*self.model.contents]:
-            await self.run(self.new("c7", ("put", each, "")))
-        endings = (
-            *(("get", each) for each in (key, new_key, _LONG_KEY)),
-            *(("put", each, "") for each in (key, _LONG_KEY)),
-            *(("append", each, "") for each in (key, new_key)),
-        )
-        for client, last in {sent.client: sent for sent in self.outcomes}.items():
-            if last.command[0] == "append" and self.outcomes[last]:  # the server may keep the reply
-                await self.run(self.new(client, random.choice(endings)))
-                if random.random() < 0.5:
-                    await self._deliver(last)
-        await self._monitor.check()
-
-
-class _CrowdedWalk(DuplicateWalk):
-    """A walk whose last duplicates arrive while the server has to keep over 64 MiB of replies."""
-
-    async def verify(self) -> None:
-        await self.run(self.new("c6", ("put", "large", "-" * 2**20)))
-        await self.run(self.new("c7", ("append", "large", ".")))
-        self.log("65 other clerks each append '' to that key")  # which spares copies of the value
-        with self.system.lose_replies(65):
-            for n in range(65):
-                request = await self.send(self.new(f"c{200 + n}", ("append", "large", "")))
-                await request.ends_within(0.1)
-        await self.run(self.new("c8", ("append", "large", ".")))
-        await super().verify()
-
-
-async def walk_memory(store: Store, walks: int) -> None:
-    """Run walks that detect a key, value or reply that is freed too late, or a reply freed too early.
-
-    The server must be `TIDY`.
-    """
-    store.cluster.count_rounds()  # a leak adds up over the walks
-    monitor = LeakMonitor(partial(_idle_memory, store), req.BOUNDED_MEMORY)
-    await walk_server(store, partial(_MemoryWalk, monitor=monitor), walks, steps=4)
-    await walk_server(store, lambda system, n: _CrowdedWalk(system, walks + n), 1, steps=2)
+    await check_no_leak(
+        store.cluster, append_and_proceed, partial(_idle_memory, store), req.BOUNDED_MEMORY
+    )

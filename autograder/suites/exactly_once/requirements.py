@@ -133,13 +133,6 @@ NEW_NUMBER = Requirement(
     "Each operation of a clerk has a higher sequence number than the one before.",
     "exactly-once execution",
 )
-NEW_REQUEST_ID = Requirement(
-    CLERKS,
-    Kind.SAFETY,
-    "Each clerk has its own client ID, and each call has a higher sequence number than the one "
-    "before, even after a cancellation.",
-    "exactly-once execution",
-)
 NUMBERS_GETS = Requirement(
     NUMBERS,
     Kind.DEVIATION,

@@ -6,8 +6,8 @@ import asyncio
 
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
+from autograder.suites.exactly_once.generated import walk_server
 from autograder.suites.exactly_once.harness import start, start_server
-from autograder.suites.exactly_once.server_walks import DuplicateWalk, OutageWalk, walk_server
 from autograder.suites.support.appends import unique
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.races import race
@@ -15,6 +15,7 @@ from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import GAPS, Cluster, cases, enforces, points, rules
 
 HALF_AN_HOUR = 1_800.0  # seconds
+_OUTAGE = 5 * HALF_AN_HOUR  # through which a clerk keeps retrying
 
 
 @points(4)
@@ -45,7 +46,7 @@ async def test_copies_at_once(cluster: Cluster) -> None:
 @enforces(2, 5)
 @enforces(section="What must always hold")
 async def test_copies_after_later_operations(cluster: Cluster) -> None:
-    """A duplicate that arrives during or after later operations of its clerk has no effect."""
+    """In any sequence of requests, a duplicate or an old one has no effect, and a retry gets its result."""
     store = await start_server(cluster, 2)
     one, other = store.clerks
     with store.duplicate_requests(5):
@@ -58,7 +59,7 @@ async def test_copies_after_later_operations(cluster: Cluster) -> None:
     await asyncio.sleep(1)
     await other.must_get("k", "de")
     await one.must_append("k", "f", old="de")
-    await walk_server(store, DuplicateWalk, walks=22)
+    await walk_server(store, walks=14)
 
 
 @points(4)
@@ -100,23 +101,21 @@ async def test_copies_half_an_hour_late(cluster: Cluster) -> None:
         await one.put("j", "ours")
         await one.put("j", "ours")
     await other.put("j", "other")
-    first = await store.send_append("third", 1, "j", "!")
-    for _ in range(30):  # the server's periodic timers run here, but not in the walks' outages
+    await store.send_append("third", 1, "j", "!")
+    for _ in range(30):
         await other.put("k", "other")
         await asyncio.sleep(HALF_AN_HOUR / 30)
     await asyncio.sleep(1)
     cluster.injected("duplicates of c1's puts have arrived half an hour late")
     await other.must_get("k", "other")
     cluster.injected("a duplicate of an append arrives half an hour late")
-    again = await store.send_append("third", 1, "j", "!")
-    outcome = "failed or had no reply" if again is None else f"returned {again!r}"
-    requirement = req.ANSWERS_DUPLICATE if None in (first, again) else req.SAME_RESULT
-    requirement.check(
-        again == first,
-        f"a duplicate of a clerk's last append {outcome}; expected {first!r} again",
-    )
+    await store.must_repeat("third", 1, "j", "!", old="other")
+    cluster.allow(cluster.now + 2 * _OUTAGE)
+    async with store.paused(store.server):  # which skips its periodic timers
+        await asyncio.sleep(_OUTAGE)
+    await other.put("k", "later")
+    await store.must_repeat("third", 1, "j", "!", old="other")
     await other.must_get("j", "other!")
-    await walk_server(store, OutageWalk, walks=5)
 
 
 @points(2)

@@ -5,10 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.clerk_checks import walk_clerks
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import start, start_clerks
-from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.pauses import pause_points
 from autograder.suites.support.scripts import log_step
 from autograder.suites.support.stalls import end_after_stall
@@ -27,15 +25,15 @@ async def test_quick(cluster: Cluster) -> None:
     store = await start(cluster)
     (clerk,) = store.clerks
     began = cluster.now
-    for n in range(OPERATIONS // 2):
+    for n in range(OPERATIONS // 3):
         await clerk.put("k", str(n))
-        await clerk.get("k")
+        await clerk.append("k", "!")
+        await clerk.must_get("k", f"{n}!")
     took = cluster.now - began
     req.PACE.check(
         took <= TIME_LIMIT,
         f"{OPERATIONS} operations took {took:.1f} s; the limit is {TIME_LIMIT:g} s",
     )
-    await walk_clerks(cluster, 6, {Breach.SLOW: req.PACE})
 
 
 @points(1)
@@ -85,7 +83,7 @@ async def test_paused_server(cluster: Cluster) -> None:
 @points(1)
 @enforces(4)
 async def test_paused_clerk(cluster: Cluster) -> None:
-    """A clerk that was paused for a minute completes its pending operation and continues."""
+    """A clerk that is paused for a minute, at any point, completes its operation once and continues."""
     store = await start_clerks(cluster, 2)
     one, other = store.clerks
     with store.cut_replies(one):

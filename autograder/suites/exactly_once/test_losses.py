@@ -5,10 +5,8 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.clerk_checks import walk_clerks
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import start, start_clerks
-from autograder.suites.support.clerk_contract import Breach
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.rates import longest_gap, send_times
 from autograder.suites.support.stalls import end_after_stall
@@ -82,17 +80,17 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     await one.must_append("k", "a", old="", seconds=(VERY_MANY + 100) * LOSS_LIMIT)
     store.lose_requests(VERY_MANY // 4)
     await one.put("j", "a", VERY_MANY * LOSS_LIMIT)
-    await other.must_get("k", "a")
+    await one.must_get("k", "a")
+    await other.put("k", "b")
     store.lose_requests(VERY_MANY)
-    await one.must_get("k", "a", VERY_MANY * LOSS_LIMIT)
+    await one.must_get("k", "b", VERY_MANY * LOSS_LIMIT)
     store.lose_requests(1)
-    await one.must_get("k", "a", LOSS_LIMIT)
+    await one.must_get("k", "b", LOSS_LIMIT)
     types = "append", "put", "get"  # together, because a write may also send a get
     pause = longest_gap(sorted(time for type in types for time in send_times(cluster, type)))
     req.RETRY_INTERVAL.check(
         pause < LOSS_LIMIT, f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
     )
-    await walk_clerks(cluster, 8, {Breach.LONG_PAUSE: req.RETRY_INTERVAL}, extreme=True)
 
 
 @points(3)

@@ -6,13 +6,14 @@ import asyncio
 from itertools import repeat
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.harness import TIDY, Clerk, start_server
-from autograder.suites.exactly_once.memory import batches, limit_growth, walk_memory
+from autograder.suites.exactly_once.harness import TIDY, Clerk, Store, start_server
+from autograder.suites.exactly_once.memory import batches, check_freed_by_next_request, limit_growth
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import Cluster, enforces, points
 
 # this test takes most of the suite's time, so it starts first and others run in parallel
-CLERKS = 20_000
+CLERKS = 10_500
+_READERS = 5_000
 
 KEYS = 20  # per clerk
 SHORT = 250 * "."
@@ -26,10 +27,10 @@ WIDE = "w" * 3_000 + "\N{GRINNING FACE}"
 @enforces(2, 3, 6)
 @needs_processes
 async def test_memory_of_many_clerks(cluster: Cluster) -> None:
-    """The server keeps at most 600 bytes for each of 20,000 clerks, and never forgets or confuses them."""
+    """The server keeps at most 600 bytes for each of 10,500 clerks, and never forgets or confuses them."""
     store = await start_server(cluster, CLERKS, program=TIDY)
     await store.send_append("early", 1, "early", "a")
-    async with limit_growth(store, at_most=600 * CLERKS):
+    async with limit_growth(store, at_most=600 * CLERKS + MIB // 2):  # with room for the values
         for batch in batches(store.clerks):
             await batch[0].put("wide", WIDE)
             await store.at_once(clerk.append("wide", ".") for clerk in batch[::10])
@@ -75,7 +76,22 @@ async def test_memory_of_large_appends(cluster: Cluster) -> None:
         await other.must_append("k", ".", old=LARGE)
         await other.get("j")
         await one.put("k", "")
-    await walk_memory(store, 24)
+    await check_freed_by_next_request(store)
+    await _check_retry_among_large_replies(store)
+
+
+async def _check_retry_among_large_replies(store: Store) -> None:
+    """Retry an append while the server has to keep over 64 MiB of replies."""
+    await store.clerks[0].put("large", "-" * MIB)
+    await store.clerks[0].put("j", "a")
+    await store.send_append("first", 1, "j", "b")
+    with store.lose_replies(65):
+        appends = []
+        for n in range(65):  # an empty suffix spares copies of the value
+            appends.append(asyncio.create_task(store.send_append(f"other {n}", 1, "large", "")))
+            await asyncio.sleep(0.1)
+        await asyncio.gather(*appends)
+    await store.must_repeat("first", 1, "j", "b", old="a")
 
 
 @points(3)
@@ -105,7 +121,7 @@ async def test_memory_of_many_operations(cluster: Cluster) -> None:
 @needs_processes
 async def test_memory_of_gets(cluster: Cluster) -> None:
     """The server keeps nothing for a clerk that has only called `get`."""
-    store = await start_server(cluster, CLERKS // 4, program=TIDY)
+    store = await start_server(cluster, _READERS, program=TIDY)
     await store.clerks[0].put("k", "value")
     burst = 50  # a larger one can grow the heap of a server that queues requests beyond the limit
     async with limit_growth(

@@ -3,24 +3,23 @@
 from __future__ import annotations
 
 import asyncio
+from itertools import product
 
 from autograder.suites.exactly_once import requirements as req
-from autograder.suites.exactly_once.clerk_checks import (
-    check_numbers,
-    check_one_id_per_write,
-    walk_clerks,
-)
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import (
     CALLER,
+    CLERK,
+    DELIVERY_TIME,
     Clerk,
     run_concurrently,
     start,
     start_clerks,
 )
 from autograder.suites.support.appends import check_appends, unique
+from autograder.suites.support.cancellation import CANCELABLE, call_and_cancel
 from autograder.suites.support.stalls import end_after_stall
-from autograder.testing import Cluster, SessionLost, enforces, points, rules, within
+from autograder.testing import Cluster, SessionLost, enforces, points, rules
 
 # Enough for a collision among random client IDs of 16 bits. IDs of 32 bits collide in 1 of 1,300 runs,
 # which is one reason why `LONG` gives that test only a third of the seeds.
@@ -36,7 +35,9 @@ async def test_clerks_of_one_process(cluster: Cluster) -> None:
     for n in range(3):
         for clerk in store.clerks:
             await clerk.put("k", f"{clerk.id} {n}")
-            await clerk.must_append("k", "!", old=f"{clerk.id} {n}")
+            await clerk.must_get("k", f"{clerk.id} {n}")
+    for n, clerk in enumerate(store.clerks):
+        await clerk.must_append("j", "!", old=n * "!")
 
 
 @points(2)
@@ -54,19 +55,21 @@ async def test_clerks_that_come_and_go(cluster: Cluster) -> None:
 @enforces(3)
 @enforces(section="What must always hold")
 async def test_given_up(cluster: Cluster) -> None:
-    """A canceled operation is applied at most once, and every call is a new operation with a new number."""
-    store = await start_clerks(cluster, program=CALLER)
-    (caller,) = store.clerks
-    await caller.put("k", "a")
-    with store.cut_replies(caller):
-        append = caller.session.invoke("append_in_vain", "k", "b")
-        with req.ENDS_WHEN_CANCELED.checking():
-            await within(30, append, "an append that is canceled after 1 s ends")
-    await caller.must_append("k", "b", old="ab")
-    await caller.must_get("k", "abb")
-    await walk_clerks(cluster, 14, cancels=True)
-    check_one_id_per_write(cluster)
-    check_numbers(cluster)
+    """A canceled write is applied at most once, and each call has its clerk's ID and a higher number."""
+    store = await start_clerks(cluster, 2, program=CANCELABLE, clerk=CLERK)
+    caller, other = store.clerks
+    cuts, writes = (store.cut_replies, store.cut_requests), (caller.append, caller.put)
+    for n, (cut, canceled, write) in enumerate(product(cuts, ("append", "put"), writes)):
+        key = f"k{n}"
+        await caller.put(key, "a")
+        with cut(caller), req.ENDS_WHEN_CANCELED.checking():
+            await call_and_cancel(cluster, cluster.sessions[0], canceled, key, "b")
+        await other.append(key, "c")
+        await asyncio.sleep(DELIVERY_TIME)  # or the history would allow either order
+        await write(key, "b")
+        await caller.get(key)
+        await store.check()
+    await store.audit_clerks()
 
 
 @points(4)
@@ -85,8 +88,7 @@ async def test_clerk_of_a_restarted_process(cluster: Cluster) -> None:
     store = await start_clerks(cluster, 1)
     (clerk,) = store.clerks
     for n in range(3):
-        await clerk.put("k", str(n))
-        await clerk.must_append("k", "!", old=str(n))
+        await clerk.must_append("k", "a", old=n * "a")
         await cluster.restart(clerk.member)
 
 

@@ -11,12 +11,12 @@ from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import (
     FORGIVING,
     Clerk,
+    Store,
     run_concurrently,
     start,
     start_clerks,
     start_server,
 )
-from autograder.suites.exactly_once.server_walks import StrangeWalk, walk_server
 from autograder.suites.support.appends import unique
 from autograder.suites.support.provoked import invalid_requests
 from autograder.testing import Cluster, enforces, points
@@ -171,7 +171,26 @@ async def test_strange_requests(cluster: Cluster) -> None:
         await error_code_of(cluster.call(store.server, body))
     await clerk.must_append("k", "b", old="a")
     await clerk.must_get("k", "ab")
-    await walk_server(store, StrangeWalk, walks=6)
+    for first, last in product(("append", "put"), ("append", "put", "get")):
+        await _check_old_requests(store, first, last)
+
+
+async def _check_old_requests(store: Store, first: str, last: str) -> None:
+    """Let a request of type `last` overtake a duplicate of type `first`, and a canceled append."""
+    client = key = f"{first}-{last}"
+    await store.send(client, 1, "put", key, "a")
+    original = await store.send(client, 2, first, key, "b")
+    await store.send(client, 4, last, key, "c")
+    value = await store.clerks[0].get(key)
+    again = await store.send(client, 2, first, key, "b")
+    await store.clerks[0].must_get(key, value)
+    await store.send(client, 3, "append", key, "canceled")
+    await store.clerks[0].must_get(key, value)
+    req.OLD_RESULT.check(
+        again in (original, None),
+        f"an append returned {original!r}, and its duplicate returned {again!r} after that clerk's "
+        f"next {last}; expected the same value or OldRequest",
+    )
 
 
 async def error_code_of(call: Awaitable[Any]) -> int | None:

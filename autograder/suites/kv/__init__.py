@@ -1,4 +1,13 @@
-"""The suite of the `kv` lab, a versioned key/value store. `harness.py` starts the system under test."""
+"""The suite of the `kv` lab, a versioned key/value store.
+
+| Module | Job |
+|---|---|
+| `requirements` | states the handout's rules |
+| `harness`, `attempts` | start the system under test, and script the faults of a clerk's attempts |
+| `generated` | generates a server's requests and a clerk's overlapping calls |
+| `clerk_audit`, `server_audit` | judge each program by the messages that it received and sent |
+| `causes` | chooses the rule and the program to blame for a failed check |
+"""
 
 MODULES = (
     "test_versions",
@@ -13,9 +22,11 @@ MODULES = (
 # Tests that run with a third of the seeds; see `seeds.py`.
 LONG = (
     "test_any_text",
+    "test_busy_server",
     "test_canceled_calls",
     "test_clerk_changes_no_text",
     "test_clerks_of_different_servers",
+    "test_doubt_ends_with_its_put",
     "test_far_server",
     "test_keys_are_independent",
     "test_killed_clients",
@@ -29,6 +40,7 @@ LONG = (
     "test_paused_server",
     "test_server_hears_and_is_not_heard",
     "test_server_is_heard_and_does_not_hear",
+    "test_puts_of_others_are_seen",
     "test_silent_server_is_not_hammered",
     "test_two_hundred_losses",
 )

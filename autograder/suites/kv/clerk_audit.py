@@ -1,23 +1,43 @@
-"""A comparison of the outcome that a clerk reported with the replies that it had received."""
+"""The judge of a clerk, which compares each call's outcome with its requests and their replies.
+
+An unfounded outcome gets a safety label only if it is also false.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Iterable, Iterator
 from itertools import chain, groupby, pairwise
 
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.server_audit import arguments, describe_reply, describe_request, is_plain
+from autograder.suites.support.cancellation import CANCELED
 from autograder.suites.support.rates import longest_gap
 from autograder.suites.support.requests import MISMATCH, MISSING
-from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL
+from autograder.suites.support.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, is_pending
-from autograder.testing import Requirement
-from labs.node import CallTimeout, Unavailable
+from autograder.testing import Kind, Requirement
+from labs.node import CallTimeout, RPCError
 
 _MAX_FATES = 3  # groups of attempts that a message describes
 _PROMPT = 10_000  # microseconds for which a clerk must wait for a reply
+_RESULTS = {None, MISSING, MISMATCH}  # the codes of the replies that end a call
+
+
+def clerk_mistakes(wire: Wire, operations: Iterable[Operation]) -> Iterator[Mistake]:
+    """Yield the mistakes in these calls that no behavior of the server excuses."""
+    for operation in operations:
+        if operation.name in ("get", "put") and operation.error != CANCELED:
+            attempts = Attempts(wire, operation)
+            yield from filter(None, (attempts.wrong_request(), attempts.wrong_outcome()))
+
+
+def timing_mistakes(wire: Wire, operations: Iterable[Operation]) -> Iterator[Mistake]:
+    """Yield a mistake for each call that retried too late or too often."""
+    for operation in operations:
+        attempts = Attempts(wire, operation)
+        yield from filter(None, (attempts.long_pause(), attempts.high_rate()))
 
 
 class Attempts:
@@ -51,7 +71,7 @@ class Attempts:
     @property
     def has_outcome(self) -> bool:
         """Whether any attempt has promptly received a result or a rejection."""
-        return bool(self._prompt & {None, MISSING, MISMATCH})
+        return bool(self._prompt & _RESULTS)
 
     @property
     def is_unanswered(self) -> bool:
@@ -70,26 +90,44 @@ class Attempts:
         shown = [*gaps[:2], "...", *gaps[-3:]] if len(gaps) > 6 else gaps
         return f" Seconds between the attempts: {', '.join(shown)}." if gaps else ""
 
-    def mistake(self, is_inaccurate: Callable[[], bool]) -> Mistake | None:
-        """Return a mistake of the clerk that no behavior of the server excuses.
-
-        `is_inaccurate` returns whether the history is known not to be linearizable.
-        """
+    def wrong_outcome(self) -> Mistake | None:
+        """Return the mistake of a clerk whose outcome does not follow from its replies."""
         operation = self._operation
-        if (mistake := self._wrong_request()) or operation.returned is None:
-            return mistake
-        if operation.error not in (None, MISSING, MISMATCH):
+        if operation.returned is None:
+            return None
+        if operation.error not in _RESULTS:
             broken = self._wrong_error()
         else:
             broken = self._wrong_put() if operation.name == "put" else self._wrong_get()
-        if broken in (req.FRESH_READ, req.REPORTS_REPLY, req.MISSING_KEY):
-            for call in self._from_own_task:
-                if call.body.type == operation.name and not _matches(call, operation):
-                    return self._blame_request(req.OWN_REQUEST, call)
-        is_own_rejection = broken is req.REPORTS_REPLY and operation.error and not self.calls
-        if is_own_rejection and not is_inaccurate():
-            broken = req.ONLY_PUT
-        return self._blame_outcome(broken, operation.returned) if broken else None
+        if broken is None:
+            return None
+        mistake = self._blame_outcome(broken, operation.returned)
+        if broken.kind is not Kind.SAFETY:
+            return mistake
+        if not self._is_true(operation.returned):
+            return self._other_request() or mistake
+        if operation.name == "get":  # the clerk may know the entry from its other calls
+            return None
+        return mistake.without_harm() if self.calls else mistake._replace(requirement=req.ONLY_PUT)
+
+    def _is_true(self, returned: int) -> bool:
+        """Return whether the outcome agrees with the puts that the server has applied."""
+        operation = self._operation
+        applied = (call for call, reply in self._wire.replies if reply.type == "put_ok")
+        puts = [call for call in applied if call.body.key == operation.args[0]]
+        first = sum((put.answered or 0) < operation.invoked for put in puts)
+        last = sum((put.arrived or 0) <= returned for put in puts)
+        versions = range(first, last + 1)  # of the key during the call
+        if operation.name == "get":
+            entries = [(puts[n - 1].body.value, n) if n else None for n in versions]
+            return (operation.result and tuple(operation.result)) in entries
+        if operation.error is None:
+            return any(put in self.calls for put in puts[:last])
+        has_reason = bool(self._codes) or [*versions] != [operation.args[2]]
+        return has_reason and not any(put in self.calls for put in puts)
+
+    def _blame(self, broken: Requirement, proof: str, moment: int | None = None) -> Mistake:
+        return Mistake(broken, proof, self._operation.client, moment, evidence=(self._operation,))
 
     def _blame_outcome(self, broken: Requirement, now: int) -> Mistake:
         operation = self._operation
@@ -97,20 +135,32 @@ class Attempts:
         if operation.error is not None:
             outcome = f"raised {Body(code=operation.error).name}"
         proof = f"{self} The {operation.name} then {outcome}."
-        if broken is req.NO_MAYBE_WITHOUT_RETRY:
-            lost = (c.operation for c in self._wire.calls if c.lost and c.sent < now)
-            if others := [each for each in lost if each and each.node == operation.node]:
-                proof += (
-                    f" Another operation, {others[-1].client}'s {others[-1]}, had lost a message."
-                )
-        return Mistake(broken, proof, operation.client, now)
+        lost = (call.operation for call in self._wire.calls if call.lost and call.sent < now)
+        retried = [each for each in lost if each and each.node == operation.node]
+        if concurrent := [each for each in self._wire.cluster.history if _overlap(each, operation)]:
+            proof += f" The same clerk ran {concurrent[-1]} concurrently."
+        elif retried and broken is req.NO_MAYBE_WITHOUT_RETRY:
+            proof += (
+                f" Another operation, {retried[-1].client}'s {retried[-1]}, had lost a message."
+            )
+        return self._blame(broken, proof, now)
 
-    def _wrong_request(self) -> Mistake | None:
+    def _other_request(self) -> Mistake | None:
+        """Return the mistake of a call that has sent the request of another call."""
+        operation = self._operation
+        sent = [call for call in self._from_own_task if call.body.type == operation.name]
+        others = [call for call in sent if not _matches(call, operation)]
+        return self._blame_request(req.OWN_REQUEST, others[0]) if others else None
+
+    def wrong_request(self) -> Mistake | None:
+        """Return the mistake of a clerk that has sent a request for which no caller had asked."""
         operation, history = self._operation, self._wire.cluster.history
         for call in (each for each in self._from_own_task if each.body.type == operation.name):
             if call.message.dest != self._wire.server:
                 return self._blame_request(req.OWN_SERVER, call)
-            if not any(_matches(call, each) for each in chain([operation], history)):
+            is_probe = operation.name == "get" and self.calls
+            asked = (each.args for each in chain([operation], history))
+            if not is_probe and arguments(call.body) not in asked:
                 strings = zip(operation.args[:2], arguments(call.body), strict=False)
                 is_unusual = any(given != sent and not is_plain(given) for given, sent in strings)
                 return self._blame_request(
@@ -122,9 +172,7 @@ class Attempts:
         client = self._operation.client
         verb = "retried with" if self._times[0] < call.sent else "sent"
         request = f"{describe_request(call.body)} to {call.message.dest}"
-        return Mistake(
-            broken, f"For {self._operation}, {client} {verb} {request}.", client, call.sent
-        )
+        return self._blame(broken, f"For {self._operation}, {client} {verb} {request}.", call.sent)
 
     def long_pause(self) -> Mistake | None:
         """Return the mistake of a clerk that has waited too long for its next attempt."""
@@ -132,43 +180,55 @@ class Attempts:
         if pause <= MAX_RETRY_INTERVAL + 0.1 or (self.has_outcome and not self._operation.returned):
             return None
         proof = f"{self}{self.timing} The clerk was silent for {pause:.1f} s."
-        return Mistake(req.RETRY_INTERVAL, proof, self._operation.client)
+        return self._blame(req.RETRY_INTERVAL, proof)
+
+    def high_rate(self) -> Mistake | None:
+        """Return the mistake of a clerk that has sent too many attempts in a second."""
+        for first, last in zip(self.calls, self.calls[MAX_REQUEST_RATE:], strict=False):
+            if (span := (last.sent - first.sent) / 1e6) < 0.99:  # timers may round a period down
+                proof = f"{self} It sent {MAX_REQUEST_RATE + 1} requests in {span:.2f} s."
+                return self._blame(req.REQUEST_RATE, proof)
+        return None
 
     def _wrong_error(self) -> Requirement | None:
-        error, is_put = self._operation.error, self._operation.name == "put"
-        is_open = is_put and None in self._replies and any(call.arrived for call in self.calls)
-        if error == Unavailable.code and is_open:
+        """Judge `Maybe`, or any other error that is not a rejection."""
+        error, is_put = self._operation.error or 0, self._operation.name == "put"
+        last = self._replies[-1] if self.calls else None
+        is_refused = last is not None and last.code not in _RESULTS
+        if (
+            is_put
+            and is_refused
+            and None in self._replies
+            and RPCError.from_code(error, "").definite
+        ):
             return req.OPEN_AFTER_UNAVAILABLE
-        if error in self._codes:
+        if last and error == last.code:
             return None
         if error == MAYBE and not is_put:
             return req.NO_MAYBE_FOR_GET
-        if error == CallTimeout.code or self.is_unanswered:
+        if error == CallTimeout.code or not (is_refused or _RESULTS & {*self._codes}):
             return req.KEEPS_RETRYING
-        if error != MAYBE or not self.calls:
-            is_doubt = is_put and MISMATCH in self._codes and len(self.calls) > 1
-            return req.NO_OTHER_ERROR if is_doubt else None
+        if error == MAYBE:
+            return self._needless_maybe(is_refused)
+        return None if is_refused else req.RIGHT_ERROR
+
+    def _needless_maybe(self, is_refused: bool) -> Requirement | None:
         if self._replies[-1] == Body("put_ok") or None in self._prompt:
-            return req.NO_MAYBE_AFTER_SUCCESS
-        return req.NO_MAYBE_WITHOUT_RETRY if len(self.calls) == 1 else None
+            return req.NO_MAYBE_AFTER_SUCCESS if None in self._replies else req.RIGHT_ERROR
+        if len(self.calls) > 1:
+            return None
+        return req.RIGHT_ERROR if is_refused else req.NO_MAYBE_WITHOUT_RETRY
 
     def _wrong_put(self) -> Requirement | None:
         error, codes = self._operation.error, self._codes
         if error in codes and error != MISMATCH:
             return None
         if MISMATCH in codes and (None in self._replies or None in codes):
-            if error and self.extra and not self._is_applied():  # a Get can prove the rejection
-                return req.NO_OTHER_ERROR
             return req.REPORTS_REPLY if None in self._prompt else req.MAYBE_AFTER_RETRY
         if error in codes:
             return None
         return (
             req.RIGHT_REJECTION if error and {MISSING, MISMATCH} & {*codes} else req.REPORTS_REPLY
-        )
-
-    def _is_applied(self) -> bool:
-        return any(
-            reply.type == "put_ok" and call in self.calls for call, reply in self._wire.replies
         )
 
     def _wrong_get(self) -> Requirement | None:
@@ -206,6 +266,13 @@ class Attempts:
 def _matches(call: Call, operation: Operation) -> bool:
     request = call.body.type, arguments(call.body)
     return request == (operation.name, operation.args) and is_pending(operation, call.sent)
+
+
+def _overlap(one: Operation, other: Operation) -> bool:
+    """Return whether two different calls of one clerk were in progress at the same time."""
+    first, second = sorted((one, other), key=lambda operation: operation.invoked)
+    is_concurrent = first.returned is None or second.invoked < first.returned
+    return one is not other and one.client == other.client and is_concurrent
 
 
 def _fate(call: Call, reply: Body | None, retry: int) -> str:

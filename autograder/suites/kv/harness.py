@@ -3,15 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
-from autograder.checkers import VersionedStore
+from msgspec.structs import replace
+
+from autograder.checkers import Operation, VersionedStore
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.diagnosis import by_task, explain_result_type, find_mistake
+from autograder.suites.kv.attempts import Attempt, ScriptedAttempts
+from autograder.suites.kv.causes import explain_result_type, find_mistake
+from autograder.suites.kv.clerk_audit import clerk_mistakes, timing_mistakes
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
-from autograder.suites.support.final_checks import verify_at_end
+from autograder.suites.support.final_checks import heal, verify_at_end
 from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
 from autograder.suites.support.versioned_clerk import (
@@ -20,8 +26,8 @@ from autograder.suites.support.versioned_clerk import (
     Clerk,
     Result,
 )
-from autograder.suites.support.wire import explain_failures
-from autograder.testing import Cluster, Member, assert_linearizable
+from autograder.suites.support.wire import Wire, explain_failures, most_serious
+from autograder.testing import Cluster, Member, Requirement, Violation, assert_linearizable
 
 RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the network heals
 OUTAGE = 20.0  # seconds for which the server is unreachable
@@ -30,6 +36,15 @@ RETRIED = Result.APPLIED, Result.MAYBE
 # The outcomes of a put that is sent once with a wrong version. Only `test_doubt_ends_with_its_put`
 # rejects a clerk that always raises Maybe for it.
 STALE = Result.REJECTED, Result.MAYBE
+# Many tests enforce the rules of these slips, so each slip fails only the tests that name it.
+_SLIPS = {
+    req.NO_MAYBE_AFTER_SUCCESS,
+    req.NO_MAYBE_WITHOUT_RETRY,
+    req.RIGHT_REJECTION,
+    req.ONLY_PUT,
+    req.RETRY_INTERVAL,
+    req.REQUEST_RATE,
+}
 _FINAL_READS = 10  # keys
 SERVER = "kv/server.py:KVServer"
 CLERK = "kv/clerk.py:Clerk"
@@ -48,10 +63,11 @@ class Store:
         self.cluster = cluster
         self.endpoint = server  # the student's server or a fake
         self.clerks = clerks
-        explain_failures(cluster, server.id, find_mistake)
+        self._verified = 0  # operations
+        self._explain = explain_failures(cluster, server.id, find_mistake)
         cluster.trace.diagnoses.append(partial(explain_result_type, cluster, server.id))
         cluster.trace.watchers.append(LivelockMonitor(cluster))
-        verify_at_end(cluster, self._verify)
+        verify_at_end(cluster, self.verify)
 
     @property
     def server(self) -> Member:
@@ -62,17 +78,40 @@ class Store:
     def check(self) -> None:
         """Check that the history is linearizable."""
         with req.LINEARIZABLE.checking():
-            assert_linearizable(by_task(self.cluster.history), VersionedStore)
+            assert_linearizable(_by_task(self.cluster.history), VersionedStore)
 
-    async def _verify(self) -> None:
-        """Let late requests arrive, read the last keys from the student's server, and check it all."""
+    def audit_clerks(self, *slips: Requirement) -> None:
+        """Check that each call's outcome follows from its replies, and that none has these slips."""
+        wire, history = Wire(self.cluster, self.endpoint.id), self.cluster.history
+        mistakes = *clerk_mistakes(wire, history), *timing_mistakes(wire, history)
+        tolerated = _SLIPS - {*slips}
+        if mistake := most_serious(each for each in mistakes if each.requirement not in tolerated):
+            raise mistake.violation()
+
+    async def verify(self) -> None:
+        """End the faults, read the last keys from the student's server, and check the history."""
+        if self._verified == len(self.cluster.history):
+            return
         if isinstance(self.endpoint, Member):
+            await heal(self.cluster)
             await asyncio.sleep(MAX_RETRY_INTERVAL if self.cluster.engine.virtual else 0)
             reader = Clerk(self.cluster, FakeClerk(self.cluster, "reader", self.endpoint))
             keys = dict.fromkeys(each.args[0] for each in self.cluster.history)
             for key in [*keys][-_FINAL_READS:]:
                 await reader.get(key)
-        self.check()
+        self._verified = len(self.cluster.history)
+        try:
+            self.check()
+        except Violation as error:  # the broken rule decides whether a final check costs points
+            raise self._explain(error) or error from None
+
+    @contextmanager
+    def scripted(self, script: Sequence[Attempt]) -> Iterator[ScriptedAttempts]:
+        """Apply the faults in `script` to the next attempts during the block."""
+        assert isinstance(self.endpoint, FakeStore), "only a fake store follows a script"
+        rule = ScriptedAttempts(self.endpoint, script)
+        with self.cluster.network.rule(rule, what=rule.what):
+            yield rule
 
     def requests(self, *types: str) -> int:
         """Count the requests of these types that have been sent."""
@@ -117,6 +156,21 @@ class Store:
     def _count(self, kind: str, types: tuple[str, ...]) -> int:
         messages = (e.message for e in self.cluster.trace.events if e.kind == kind)
         return sum(message is not None and message.type in types for message in messages)
+
+
+def _by_task(history: Iterable[Operation]) -> Iterator[Operation]:
+    """Yield the operations, with a new client name for each that overlaps another of its clerk.
+
+    A clerk may run several operations at once, but a client of the checker may not.
+    """
+    busy_until: dict[str, int | None] = {}
+    for index, operation in enumerate(history):
+        end = busy_until.get(operation.client, 0)
+        if end is None or operation.invoked < end:
+            yield replace(operation, client=f"{operation.client} (call {index + 1})")
+        else:
+            busy_until[operation.client] = operation.returned
+            yield operation
 
 
 async def start(cluster: Cluster, clerks: int = 1, processes: int = 2) -> Store:

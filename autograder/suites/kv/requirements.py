@@ -174,9 +174,6 @@ NO_MAYBE_WITHOUT_RETRY = Requirement(
     Kind.DEVIATION,
     "A put that was sent once and rejected raises the server's error, and not Maybe.",
 )
-NO_OTHER_ERROR = Requirement(
-    MAYBE, Kind.DEVIATION, "If a retry receives PreconditionFailed, the put raises Maybe."
-)
 RIGHT_ERROR = Requirement(
     MAYBE,
     Kind.DEVIATION,

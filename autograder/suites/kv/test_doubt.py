@@ -4,33 +4,21 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
-from dataclasses import replace
 from itertools import product
 from random import Random
-from typing import Any
 
-from autograder.checkers import MAYBE
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.attempts import Attempt, ScriptedAttempts, expected_outcome
+from autograder.suites.kv.attempts import Attempt
+from autograder.suites.kv.generated import overlap_calls
 from autograder.suites.kv.harness import (
     CALLER,
     CLERK,
     RECOVERY_LIMIT,
-    RETRIED,
     STALE,
     Store,
     start_clerks,
 )
-from autograder.suites.kv.walks import (
-    CONTRACT,
-    WITH_REFUSALS,
-    BusyWalk,
-    CancelingWalk,
-    ConcurrentWalk,
-    walk_clerks,
-)
-from autograder.suites.support.clerk_contract import Breach
-from autograder.suites.support.clerk_walk import CANCELABLE
+from autograder.suites.support.cancellation import CANCELABLE, call_and_cancel
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Clerk, Result
@@ -46,11 +34,10 @@ from autograder.testing import (
     rules,
     within,
 )
-from labs.node import RPCError
 
 SMALL_DELAY = 0.002  # seconds within which a message arrives
 LATE = 1.2  # seconds; longer than the first timeout that the handout recommends
-_SLOW_RETRIES = 600.0  # seconds for ten attempts, even if the backoff has no limit
+_LONG_REFUSAL = (Attempt.UNAVAILABLE,) * 55  # more attempts than a clerk may make in a second
 FAILED_ATTEMPTS = (Attempt.UNAVAILABLE, Attempt.REQUEST_LOST, Attempt.REPLY_LOST)
 
 
@@ -74,13 +61,14 @@ async def test_overtaken_put(cluster: Cluster) -> None:
     store = await start_clerks(cluster, clerks=2)
     one, two = store.clerks
     await two.must_put("x", "old", 0)
-    lost = First(1, is_request)
-    cluster.network.rule(lost)
-    put = asyncio.create_task(one.must_put("x", "mine", 1, Result.MAYBE))
-    await within(RECOVERY_LIMIT, lost.reached.wait(), f"{one.id} sends a request")
-    await two.must_put("x", "theirs", 1)
-    await put
-    await one.must_get("x", "theirs", 2)
+    for version, theirs in enumerate(("mine", "theirs"), 1):  # an equal value proves nothing
+        lost = First(1, is_request)
+        cluster.network.rule(lost)
+        put = asyncio.create_task(one.must_put("x", "mine", version, Result.MAYBE))
+        await within(RECOVERY_LIMIT, lost.reached.wait(), f"{one.id} sends a request")
+        await two.must_put("x", theirs, version)
+        await put
+        await one.must_get("x", theirs, version + 1)
     late = OvertakenByRetry()  # a clerk whose first timeout is longer than `LATE` receives PutOk
     with cluster.network.rule(late, what=late.what):
         put = asyncio.create_task(one.must_put("y", "mine", 0, Result.MAYBE, Result.APPLIED))
@@ -133,20 +121,22 @@ async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
 @enforces(2, 3, 4)
 async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     """Each call of a clerk has its own outcome, even if another one is equal, concurrent or retried."""
-    store = await start_clerks(cluster, clerks=2, processes=1)
-    for _ in cluster.rounds(1):  # which a minimized run may skip
-        await _check_later_and_equal_puts(cluster, store.clerks[0])
-    also = Breach.MAYBE_WITHOUT_RETRY, Breach.WRONG_REJECTION
-    await walk_clerks(store, 24, also, walk=ConcurrentWalk)
-
-
-async def _check_later_and_equal_puts(cluster: Cluster, clerk: Clerk) -> None:
+    store = await start_clerks(cluster, clerks=2)
+    clerk = store.clerks[0]
     with cluster.network.rule(First(2, is_reply)):
         await clerk.must_put("x", "a", 0, Result.MAYBE)
-    await clerk.must_put("x", "b", 0, Result.REJECTED)
+    await clerk.must_put("x", "a", 0, Result.REJECTED)
     for version in (2, -1):
         await clerk.must_put("x", "b", version, Result.REJECTED)
         await clerk.must_put("y", "b", version, Result.MISSING)
+    await store.clerks[1].must_put("x", "c", 1)
+    await clerk.must_put("x", "b", 2)
+    await overlap_calls(store)
+    store.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY, req.RIGHT_REJECTION)
+    await _check_equal_puts(clerk)  # last, because the audit can't tell their requests apart
+
+
+async def _check_equal_puts(clerk: Clerk) -> None:
     twins = await asyncio.gather(clerk.put("w", "same", 0), clerk.put("w", "same", 0))
     if {*twins} != {Result.APPLIED, Result.REJECTED}:
         raise req.DOCUMENTED_OUTCOME.broken(
@@ -164,23 +154,17 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
     store = await start_clerks(cluster, clerks=3, processes=1)
     one, two, three = store.clerks
     await three.must_put("y", "a", 0)
-    three.tolerates_maybe = await three.must_put("y", "b", 0, *STALE) is Result.MAYBE
+    usual = await three.must_put("y", "b", 0, *STALE)
     cluster.network.rule(First(4, is_put_of_x), what="the next 4 puts of x are lost")
     puts = [asyncio.create_task(clerk.put("x", clerk.id, 0)) for clerk in (one, two)]
     for n in range(30):
         if all(put.done() for put in puts):
             break
-        await three.must_put("y", "b", 0, Result.REJECTED)
+        await three.must_put("y", "b", 0, Result.REJECTED, usual)
         await three.must_get("y", "a", 1)
         await asyncio.sleep(0.02 * 1.1**n)
-    results = sorted(result.value for result in await asyncio.gather(*puts))
-    expected = sorted(result.value for result in (Result.APPLIED, Result.MAYBE))
-    req.DOCUMENTED_OUTCOME.check(
-        results == expected
-        or ({*results} == {Result.MAYBE.value} and store.requests("put_ok") == 2),
-        f"of two puts with the same version, one {' and one '.join(results)}; "
-        "expected one to succeed and the other to raise Maybe",
-    )
+    await asyncio.gather(*puts)
+    store.audit_clerks()
 
 
 @points(2)
@@ -197,35 +181,20 @@ async def test_clerks_of_different_servers(cluster: Cluster) -> None:
 @enforces(3, 4)
 async def test_busy_server(cluster: Cluster) -> None:
     """After `Unavailable`, a clerk raises an accurate error or retries, neither too late nor too often."""
-    server = FakeStore(cluster)
-    store = await start_clerks(cluster, server=server)
+    store = await start_clerks(cluster)
     [clerk] = store.clerks
-    also = await _breaches_to_report(cluster, store) if cluster.engine.virtual else set()
     await clerk.must_put("x", "a", 0)
     scripts = [(Attempt.UNAVAILABLE,), *product(FAILED_ATTEMPTS, repeat=2)]
+    if cluster.engine.virtual:
+        scripts += _LONG_REFUSAL, (Attempt.REPLY_LOST, *_LONG_REFUSAL)
     for n in cluster.rounds(len(scripts)):
-        script = scripts[n]
-        clerk.timeout = len(script) * MAX_RETRY_INTERVAL + 1
-        await check_attempts(
-            cluster, clerk, ScriptedAttempts(server, script), "put", f"{n}", "a", 0
-        )
-        await check_attempts(cluster, clerk, ScriptedAttempts(server, script), "get", "x")
-    await walk_clerks(store, 10, also, WITH_REFUSALS, BusyWalk)
-
-
-async def _breaches_to_report(cluster: Cluster, store: Store) -> set[Breach]:
-    """Omit the breaches that occur even without `Unavailable`, because other tests report them."""
-    [clerk] = store.clerks
-    also = {Breach.HIGH_RATE, Breach.LONG_PAUSE, Breach.MAYBE_AFTER_SUCCESS}
-    clerk.timeout = _SLOW_RETRIES
-    with cluster.network.rule(First(9, is_request)):
-        if await clerk.must_put("y", "a", 0, *RETRIED) is Result.MAYBE:
-            also.remove(Breach.MAYBE_AFTER_SUCCESS)
-    with cluster.network.rule(First(9, is_request)):
-        await clerk.must_get("y", "a", 1)
-    if max(map(store.longest_pause, ("get", "put"))) > MAX_RETRY_INTERVAL + 0.1:
-        also.remove(Breach.LONG_PAUSE)
-    return also
+        clerk.timeout = len(scripts[n]) * MAX_RETRY_INTERVAL + 1
+        cluster.allow(cluster.now + 3 * clerk.timeout)
+        with store.scripted(scripts[n]):
+            await clerk.outcome_of("put", f"{n}", "a", 0)
+        with store.scripted(scripts[n]):
+            await clerk.outcome_of("get", "x")
+    store.audit_clerks(req.RETRY_INTERVAL, req.REQUEST_RATE)
 
 
 @optional
@@ -235,33 +204,14 @@ async def test_canceled_calls(cluster: Cluster) -> None:
     """If the application cancels a call, the clerk's later operations still have accurate outcomes."""
     server = FakeStore(cluster)
     [session] = await cluster.clients(1, CANCELABLE, clerk=CLERK, server=server.id)
-    store = Store(cluster, server, [Clerk(cluster, session)])
-    await walk_clerks(store, 10, contract=replace(CONTRACT, cancels=True), walk=CancelingWalk)
-
-
-async def check_attempts(
-    cluster: Cluster, clerk: Clerk, rule: ScriptedAttempts, name: str, *args: Any
-) -> None:
-    """Run an operation whose attempts follow `rule`, and check the outcome that the clerk reports."""
-    reply = None if name == "put" else ["a", 1]
-    with cluster.network.rule(rule, what=rule.what):
-        outcome = await clerk.outcome_of(name, *args)
-    if expected := expected_outcome(rule.so_far, outcome, reply):
-        attempts = ", then one that ".join(attempt.value for attempt in rule.so_far)
-        when = f"after an attempt that {attempts}" if attempts else "without sending a request"
-        raise req.DOCUMENTED_OUTCOME.broken(
-            f"{clerk.id}: {when}, its {name} {describe_outcome(outcome)}; expected {expected}",
-            [clerk.session.last],
-        )
-
-
-def describe_outcome(outcome: Any) -> str:
-    """Describe an operation's result or error, for example as "raised Maybe"."""
-    if not isinstance(outcome, RPCError):
-        return "returned normally" if outcome is None else f"returned {outcome}"
-    if outcome.code == MAYBE:
-        return "raised Maybe"
-    return f"raised {type(outcome).__name__} ({outcome})"
+    [clerk] = Store(cluster, server, [Clerk(cluster, session)]).clerks
+    for version in range(0, 10, 2):
+        with cluster.network.cut({server.id}, {clerk.address}):
+            await call_and_cancel(cluster, session, "put", "x", "canceled", version)
+            await call_and_cancel(cluster, session, "get", "x")
+        await clerk.must_put("x", "stale", version, *STALE)
+        await clerk.must_put("x", "next", version + 1)
+        await clerk.must_get("x", "next", version + 2)
 
 
 def is_put_of_x(message: Message) -> bool:

@@ -44,6 +44,7 @@ async def test_slow_server(cluster: Cluster) -> None:
     cluster.slow(store.server, 0.3)
     end_after_stall(cluster, lambda: cluster.slow(store.server, 0), OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 6) for clerk in store.clerks))
+    await store.verify()
 
 
 @points(2)
@@ -92,6 +93,7 @@ async def test_killed_clients(cluster: Cluster) -> None:
         random_updates(cluster, store.clerks[2], 8, "xy"),
         random_updates(cluster, store.clerks[3], 8, "xy"),
     )
+    await store.verify()
 
 
 async def crash_during_put(cluster: Cluster, clerk: Clerk, arrives: bool) -> None:
@@ -114,7 +116,7 @@ def is_put_by(clerk: Clerk, message: Message) -> bool:
 @points(2)
 @enforces(2)
 async def test_nonsense(cluster: Cluster) -> None:
-    """A malformed request gets error 12 and an unknown request gets error 10; neither has any effect."""
+    """A malformed or unknown request, or a negative version, gets the right error and has no effect."""
     store = await start_server(cluster)
     [clerk] = store.clerks
     await clerk.must_put("x", "a", 0)

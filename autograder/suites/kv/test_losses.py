@@ -6,9 +6,6 @@ import asyncio
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import OUTAGE, RECOVERY_LIMIT, RETRIED, start_clerks
-from autograder.suites.kv.walks import TrafficWalk, walk_clerks
-from autograder.suites.support.clerk_contract import Breach
-from autograder.suites.support.clerk_walk import ExtremeWalk
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.versioned_clerk import MAX_RETRY_INTERVAL, Result
 from autograder.testing import Cluster, First, enforces, is_reply, is_request, points, within
@@ -16,7 +13,6 @@ from autograder.testing import Cluster, First, enforces, is_reply, is_request, p
 MANY = 200
 VERY_MANY = 1_100  # enough retries to exceed the recursion limit or overflow a doubling timeout
 _WARM_UP = 30  # operations after which an adaptive timeout is short
-SLACK = 0.1  # seconds that a clerk may need to send a retry, in addition to the retry interval
 
 
 @points(3)
@@ -73,32 +69,20 @@ async def test_lost_get(cluster: Cluster) -> None:
 @enforces(3)
 @needs_virtual_time
 async def test_two_hundred_losses(cluster: Cluster) -> None:
-    """A clerk keeps retrying at least every five seconds, even after hundreds of losses in a row."""
+    """A clerk retries at least every five seconds, and reports the usual outcome after 1,100 losses."""
     cluster.allow(2 * (VERY_MANY + MANY) * MAX_RETRY_INTERVAL)
     store = await start_clerks(cluster, clerks=2)
     getter, putter = store.clerks
     getter.timeout = putter.timeout = (VERY_MANY + 1) * MAX_RETRY_INTERVAL
+    with cluster.network.rule(First(1, is_request)):
+        usual = await putter.must_put("y", "a", 0, *RETRIED)
     with cluster.network.rule(First(VERY_MANY, is_request)):
-        result = await putter.must_put("x", "a", 0, *RETRIED)
-    if result is Result.MAYBE:  # which costs points here only if `test_lost_request` would miss it
-        with cluster.network.rule(First(1, is_request)):
-            req.NO_MAYBE_AFTER_SUCCESS.check(
-                await putter.must_put("y", "a", 0, *RETRIED) is Result.MAYBE,
-                f"{putter.id}'s put raised Maybe after {VERY_MANY} lost requests, but not after one",
-                at_fault=putter.id,
-            )
+        await putter.must_put("x", "a", 0, Result.APPLIED, usual)
     with cluster.network.rule(First(MANY, is_reply)):
         await putter.must_put("x", "b", 1, Result.MAYBE)
-    with cluster.network.rule(First(VERY_MANY, is_reply)):
+    with cluster.network.rule(First(VERY_MANY, is_request)):
         await getter.must_get("x", "b", 2)
-    for name in ("get", "put"):
-        pause = store.longest_pause(name)
-        req.RETRY_INTERVAL.check(
-            pause <= MAX_RETRY_INTERVAL + SLACK,
-            f"a clerk waited {pause:.1f} s between two {name} requests; "
-            f"the limit is {MAX_RETRY_INTERVAL:g} s",
-        )
-    await walk_clerks(store, 8, {Breach.LONG_PAUSE}, walk=ExtremeWalk)
+    store.audit_clerks(req.RETRY_INTERVAL)
 
 
 @points(2)
@@ -124,4 +108,3 @@ async def test_silent_server_is_not_hammered(cluster: Cluster) -> None:
     cut.remove()
     both = asyncio.gather(get, put)
     await within(RECOVERY_LIMIT, both, "both operations return after the partition heals")
-    await walk_clerks(store, 3, {Breach.HIGH_RATE, Breach.LONG_PAUSE}, walk=TrafficWalk, steps=1)

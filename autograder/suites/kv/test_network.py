@@ -54,6 +54,7 @@ async def test_unreliable_network_and_many_clients(cluster: Cluster) -> None:
     store = await start(cluster, clerks=5)
     end_after_stall(cluster, cluster.network.unreliable().remove, OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 20) for clerk in store.clerks))
+    await store.verify()
 
 
 @points(3)
@@ -63,6 +64,7 @@ async def test_late_replies(cluster: Cluster) -> None:
     store = await start(cluster, clerks=4)
     end_after_stall(cluster, cluster.network.long_reordering().remove, OPERATION_TIMEOUT)
     await asyncio.gather(*(random_updates(cluster, clerk, 8) for clerk in store.clerks))
+    await store.verify()
 
 
 @points(2)
@@ -115,15 +117,11 @@ async def test_far_server(cluster: Cluster) -> None:
     await clerk.must_put("x", "a", 0)
     usual = await clerk.must_put("x", "refused", 0, *STALE)
     for seconds in LATENCIES:
-        before = store.requests("put")
         slow = First(DELAYED, lambda message: True, delays=(seconds,))
         with cluster.network.rule(slow, what=f"the next {DELAYED} messages take {seconds:g} s"):
-            result = await clerk.must_put("x", "refused", 0, *STALE)
-        if result not in (Result.REJECTED, usual) and store.requests("put") == before + 1:
-            raise req.DOCUMENTED_OUTCOME.broken(
-                f"{clerk.id}: its put was sent once and raised Maybe; expected PreconditionFailed",
-                [clerk.session.last],
-            )
+            await clerk.must_put("x", "refused", 0, *STALE)
+    if usual is Result.REJECTED:
+        store.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY)
     await clerk.must_get("x", "a", 1)
 
 

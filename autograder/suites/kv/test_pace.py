@@ -5,15 +5,13 @@ from __future__ import annotations
 import asyncio
 import itertools
 from collections.abc import Awaitable, Callable
+from functools import partial
 
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, STALE, start, start_clerks
-from autograder.suites.kv.walks import PaceWalk, walk_clerks
-from autograder.suites.support.clerk_contract import Breach
+from autograder.suites.kv.harness import RECOVERY_LIMIT, RETRIED, STALE, start
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, enforces, points, rules, within
 
-OPERATIONS = 100
 _COUNTED = 40  # gets and puts whose requests are counted
 MIN_RATE = 200  # operations per second for one clerk without losses; each takes about 0.7 ms
 EXTRA_DELAY = 0.0044  # seconds added to each message, so that a round trip takes just under 10 ms
@@ -47,38 +45,39 @@ async def test_pace(cluster: Cluster) -> None:
     """When no messages are lost, a clerk completes at least 200 sequential operations per second."""
     store = await start(cluster)
     [clerk] = store.clerks
-    begin = cluster.now
-    for version in range(OPERATIONS):
-        await clerk.must_put("x", str(version), version)
-        await clerk.must_get("x", str(version), version + 1)
-    taken = cluster.now - begin
-    req.PACE.check(
-        taken * MIN_RATE <= 2 * OPERATIONS,
-        f"{2 * OPERATIONS} operations took {taken:.2f} s with no message lost; "
-        f"the limit is {2 * OPERATIONS / MIN_RATE:g} s",
-    )
-    begin, limit = cluster.now, 0.0
-    for done in range(3, MIN_RATE + 3, 3):  # a clerk that starts slowly has a second to catch up
-        await _fail_three_ways(clerk, "x")
-        taken, limit = cluster.now - begin, done / MIN_RATE + 0.01
-        if done >= ENOUGH and taken <= limit:
+    await _check_pace(cluster, "puts and gets", partial(_put_and_get, clerk))
+    await _check_pace(cluster, "rejected puts and gets", partial(_fail_three_ways, clerk))
+
+
+async def _check_pace(cluster: Cluster, what: str, step: Callable[[int], Awaitable[None]]) -> None:
+    """Repeat a step until its operations are on schedule, for which a slow starter has a second."""
+    begin, before = cluster.now, len(cluster.history)
+    for n in range(MIN_RATE):
+        await step(n)
+        done, taken = len(cluster.history) - before, cluster.now - begin
+        if done >= ENOUGH and taken <= done / MIN_RATE + 0.01:
             return
-    raise req.PACE.broken(
-        f"{done} rejected puts and gets of a missing key took {taken:.2f} s with no message lost; "
-        f"the limit is {limit:g} s"
-    )
+        req.PACE.check(
+            done < MIN_RATE,
+            f"{done} {what} took {taken:.2f} s with no message lost; the limit is 1 s",
+        )
 
 
-async def _fail_three_ways(clerk: Clerk, existing: str) -> None:
-    for key, version in ((existing, 0), ("missing", 1)):
-        await clerk.must_put(key, "a", version, *STALE, Result.MISSING)
+async def _put_and_get(clerk: Clerk, version: int) -> None:
+    await clerk.must_put(clerk.id, str(version), version)
+    await clerk.must_get(clerk.id, str(version), version + 1)
+
+
+async def _fail_three_ways(clerk: Clerk, n: int) -> None:
+    for key, version in ((clerk.id, 0), ("missing", 1)):
+        await clerk.must_put(key, str(n), version, *STALE, Result.MISSING)
     await clerk.must_miss("missing")
 
 
 @points(1)
 @enforces(3)
 async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
-    """A clerk does 3 operations in 2 s if every tenth message is lost, and regains its pace afterward."""
+    """After an outage, a clerk does 3 operations in 2 s at 10% loss, and 200 per second without loss."""
     store = await start(cluster, clerks=2)
     getter, putter = store.clerks
     await putter.must_put("x", "a", 0)
@@ -101,28 +100,9 @@ async def test_pace_on_an_unreliable_network(cluster: Cluster) -> None:
         f"expected at least {SECONDS * MIN_LOSSY_RATE:g} each",
     )
     if cluster.engine.virtual:
-        store.check()
-        cluster.trace.diagnoses.clear()  # they assume that every clerk calls this server
         cluster.network.heal()
-        await _walk_for_pace(cluster)
-
-
-async def _walk_for_pace(cluster: Cluster) -> None:
-    """Check that a clerk returns to its pace after faults. Other tests report one that never had it."""
-    store = await start_clerks(cluster)
-    [clerk] = store.clerks
-    begin = cluster.now
-    await clerk.must_put("z", "a", 0)
-    await clerk.must_get("z", "a", 1)
-    await _fail_three_ways(clerk, "z")
-    also = {Breach.SLOW} if (cluster.now - begin) * MIN_RATE <= 5 else set()
-    before = store.requests("get", "put")
-    with cluster.network.rule(rules.delay(EXTRA_DELAY, EXTRA_DELAY)):
-        await clerk.must_put("z", "b", 1, *RETRIED)
-        await clerk.must_get("z", "b", 2)
-    if store.requests("get", "put") == before + 2:
-        also.add(Breach.EXTRA_REQUEST)
-    await walk_clerks(store, 4, also, walk=PaceWalk)
+        for clerk in store.clerks:
+            await _check_pace(cluster, "later puts and gets", partial(_put_and_get, clerk))
 
 
 async def count_operations(cluster: Cluster, operation: Callable[[int], Awaitable[object]]) -> int:

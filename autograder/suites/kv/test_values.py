@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+from functools import partial
 
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import (
     RECOVERY_LIMIT,
     RETRIED,
     TIDY,
+    Store,
     start_clerks,
     start_server,
 )
-from autograder.suites.kv.walks import walk_memory
 from autograder.suites.support import races
+from autograder.suites.support.leaks import check_no_leak, long_string
 from autograder.suites.support.marks import needs_processes, needs_virtual_time
+from autograder.suites.support.scripts import log_step
 from autograder.suites.support.store_models import TEXTS
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import Cluster, First, enforces, is_request, optional, points
@@ -29,8 +32,8 @@ SIMILAR_KEYS = (
 MIB = 1 << 20
 CLIENTS, KEYS = 4_000, 200
 CLERKS = 100
-MANY_KEYS = 4_200  # enough to overflow a cache of 4,096 keys
-_MANY_VERSIONS = 1_030  # of one key
+MANY_KEYS = 1_100  # enough to overflow a cache of 1,024 keys
+_MANY_VERSIONS = 300  # of one key; more than fit in a byte
 HOUR = 3_600.0  # seconds
 DELIVERY_TIME = 0.001  # seconds until a put has reached the server
 # After these rounds, the server's heap is large enough for a round's concurrent requests and
@@ -67,6 +70,9 @@ async def test_keys_are_independent(cluster: Cluster) -> None:
                 await clerk.must_put(key, "again", 0, Result.REJECTED, Result.MISSING)
             await clerk.must_get(key, f"{key} {puts[key] - 1}", puts[key])
 
+    for key, value, version in (("x", "same", 0), ("y", "same", 0), ("x", "new", 1)):
+        await store.clerks[0].must_put(key, value, version)
+    await store.clerks[0].must_get("y", "same", 1)
     await asyncio.gather(*map(put_all, keys, store.clerks))
     for first in range(CLERKS, len(keys), CLERKS):
         async with cluster.one_step(store.server):
@@ -95,7 +101,7 @@ async def test_any_text(cluster: Cluster) -> None:
 @points(3)
 @enforces(3, 5)
 async def test_clerk_changes_no_text(cluster: Cluster) -> None:
-    """A clerk passes on keys and values unchanged, whatever they contain, up to 1 MiB."""
+    """A clerk passes on any key or value of up to 1 MiB unchanged, and retries it on time."""
     store = await start_clerks(cluster, clerks=2)
     one, two = store.clerks
     for key, value in zip(TEXTS, reversed(TEXTS), strict=True):
@@ -130,6 +136,7 @@ async def test_large_values(cluster: Cluster) -> None:
     keys = ["k" * MIB, f"{'a':k>{MIB}}", f"{'a':k^{MIB}}"]
     for key in keys:
         await one.must_put(key, key if key is keys[0] else "a", 0)
+    await store.verify()
 
 
 @points(3)
@@ -161,7 +168,27 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
         f"{KEYS} keys; they came from {puts:,} clients, and {rounds * REJECTED_PUTS:,} other puts "
         f"were rejected; the limit is {MAX_GROWTH / 1e3:.0f} kB",
     )
-    await walk_memory(store, 24)
+    await check_no_leak(
+        cluster, partial(_overwrite, store), partial(_memory, store), req.BOUNDED_MEMORY
+    )
+
+
+async def _overwrite(store: Store, n: int) -> None:
+    writer, reader, last = store.clerks[3 * n : 3 * n + 3]
+    key, value = f"long {n}", long_string(str(n))
+    log_step(store.cluster, f"a long value is put twice under {key!r}, read and overwritten")
+    for version in (0, 1):
+        await writer.must_put(key, value, version)
+    await reader.must_get(key, value, 2)
+    await last.must_put(key, "", 2)
+    log_step(store.cluster, "puts of that value with an old and a future version are rejected")
+    for version in (0, 1_000):
+        await last.must_put(key, value, version, Result.REJECTED, Result.MISSING)
+
+
+async def _memory(store: Store) -> int:
+    await store.cluster.ask(store.server, "collect_garbage_for_the_test")
+    return store.cluster.memory(store.server)
 
 
 @optional
@@ -169,4 +196,11 @@ async def test_memory_of_many_clients(cluster: Cluster) -> None:
 @needs_processes
 async def test_memory_of_missing_keys(cluster: Cluster) -> None:
     """A get or a rejected put of a missing key leaves nothing in the server's memory."""
-    await walk_memory(await start_server(cluster, clerks=CLERKS, program=TIDY), 10, misses=True)
+    store = await start_server(cluster, program=TIDY)
+    [clerk] = store.clerks
+
+    async def miss(n: int) -> None:
+        await clerk.must_put(long_string(str(n)), "a", 3, Result.MISSING, Result.REJECTED)
+        await clerk.must_miss(long_string(str(n)))
+
+    await check_no_leak(cluster, miss, partial(_memory, store), req.BOUNDED_MEMORY)

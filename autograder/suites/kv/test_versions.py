@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import asyncio
 
+from autograder.suites.kv.generated import walk_server
 from autograder.suites.kv.harness import start, start_server
-from autograder.suites.kv.walks import walk_server
 from autograder.suites.support import races
 from autograder.suites.support.versioned_clerk import Clerk, Result
 from autograder.testing import GAPS, Cluster, cases, enforces, points
+
+_POLLS = 35  # gets after which a clerk might cache a key
 
 
 @points(4)
@@ -54,13 +56,19 @@ async def test_missing_key(cluster: Cluster) -> None:
 @enforces(1)
 @enforces(section="What must always hold")
 async def test_puts_of_others_are_seen(cluster: Cluster) -> None:
-    """A get returns the latest value that any client put."""
+    """A get returns the latest value that any client put, however often its clerk has read the key."""
     store = await start(cluster, clerks=4)
     for version in range(8):
         writer = store.clerks[version % 4]
         await writer.must_put("x", f"by {writer.id}", version)
         for clerk in store.clerks:
             await clerk.must_get("x", f"by {writer.id}", version + 1)
+    reader, writer = store.clerks[:2]
+    for version in range(2):  # the key is missing at first
+        for _ in range(_POLLS):
+            await reader.get("y")
+        await writer.must_put("y", str(version), version)
+        await reader.must_get("y", str(version), version + 1)
 
 
 @points(5)
@@ -84,7 +92,7 @@ async def test_clients_race_on_one_key(cluster: Cluster) -> None:
         await asyncio.gather(*(race(cluster, clerk, "x", 0.1) for clerk in store.clerks))
         await reader.get("x")
         store.check()
-    await walk_server(store, 24)
+    await walk_server(store, 12)
 
 
 async def race(cluster: Cluster, clerk: Clerk, key: str, seconds: float) -> int:

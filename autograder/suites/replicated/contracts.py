@@ -9,9 +9,9 @@ from typing import Any
 
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.services import KVGroup
+from autograder.suites.support.cancellation import CANCELABLE
 from autograder.suites.support.clerk_contract import Breach, ClerkContract
 from autograder.suites.support.clerk_walk import (
-    CANCELABLE,
     LOST_REPLY,
     ClerkWalk,
     run_clerk_walks,

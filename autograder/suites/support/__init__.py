@@ -3,10 +3,10 @@
 | Modules | Contents |
 |---|---|
 | `walks`, `pauses`, `scripts` | generated scenarios, and their steps in words |
-| `clerk_walk`, `clerk_contract`, `scripted_store` | the walk for the clerk of any store lab |
+| `clerk_walk`, `clerk_contract`, `scripted_store` | the walk for a clerk of a replica group |
 | `server_walk`, `store_models` | the walk for the server of any store lab, and the models of both walks |
+| `leaks`, `cancellation` | a check that a server frees long strings, and calls that are canceled |
 | `traffic` | the client operation to which each message belongs |
-| `memory_walk` | a check that a server frees the long strings of its walks |
 | `final_checks` | the verification at the end of every run |
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
 | `stalls`, `livelock` | the end of random faults before a deadline, and of a clerk that ignores replies |

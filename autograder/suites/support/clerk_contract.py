@@ -22,7 +22,6 @@ from autograder.suites.support.requests import (
 )
 from autograder.suites.support.store_models import Command, StoreModel, VersionedModel
 from autograder.testing import Requirement, Session
-from labs.node import RPCError
 
 PROMPT = 0.01  # seconds for which any clerk waits for a reply
 _REJECTIONS = {MISSING, MISMATCH}
@@ -38,10 +37,8 @@ class Breach(enum.Enum):
     WRONG_READ = "a get returned something that the key did not hold during the call"
     WRONG_OUTCOME = "a write reported an outcome that it had not received"
     CHANGED_REQUEST = "the clerk sent a write that no caller had asked for"
-    OTHER_REQUEST = "a call retried another call's request; cited only to explain another breach"
     # Only where the server does not deduplicate:
     MISSING_MAYBE = "a put reported a rejection although another attempt was in doubt"
-    FALSE_REFUSAL = "a put raised another definite error although an attempt was in doubt"
     # Only where it does:
     REUSED_ID = "a new write had the client name and number of an earlier one, or a lower number"
     CHANGED_ID = "the attempts at one write had different client names or numbers"
@@ -51,10 +48,6 @@ class Breach(enum.Enum):
     MAYBE_WITHOUT_RETRY = "a put was sent once and rejected, and raised Maybe"
     MAYBE_AFTER_REFUSALS = "a put raised Maybe although all its earlier attempts were refused"
     MAYBE_DESPITE_ID = "a rejected or retried put raised Maybe, although the server deduplicates"
-    LONG_PAUSE = "the clerk waited for more than `max_pause` between two attempts"
-    HIGH_RATE = "the clerk sent more than `max_rate` requests for one operation in a second"
-    EXTRA_REQUEST = "an operation without faults took more than one request"
-    SLOW = "the operations without faults were slower than `min_pace`"
 
 
 @dataclass(frozen=True)
@@ -65,34 +58,27 @@ class ClerkContract:
         requirements: The requirement to cite for each breach. Any other breach is tolerated.
         store: The class of the model.
         deduplicates: Whether writes have a client name and a number, so that there is no `Maybe`.
-        refusal: The error of a server that has not executed a request, if the lab has one.
-        may_raise_refusal: Whether an operation may end at a refusal, with an accurate error.
+        refusal: The error of a server that has not executed a request.
         deposes: Whether a server may reply with `Deposed`.
         overlaps: Whether several tasks may use one clerk concurrently.
         cancels: Whether calls may be canceled. The sessions must then be of `CANCELABLE`.
-        max_pause: The limit on the seconds between two attempts.
-        max_rate: The limit on the requests per second for one operation.
-        min_pace: The required operations per second without faults.
+        max_rate: The requests per second for one operation, which set the length of a long outage.
         patience: The seconds after the last fault within which an operation must end.
     """
 
     requirements: Mapping[Breach, Requirement]
     store: type[StoreModel] = VersionedModel
     deduplicates: bool = False
-    refusal: int | None = UNAVAILABLE
-    may_raise_refusal: bool = False
+    refusal: int = UNAVAILABLE
     deposes: bool = False
     overlaps: bool = False
     cancels: bool = False
-    max_pause: float = 5.0
     max_rate: int = 50
-    min_pace: int = 100
     patience: float = 30.0
 
     def __post_init__(self) -> None:
         needed = {Breach.OVERDUE, Breach.GAVE_UP, Breach.WRONG_ERROR, Breach.WRONG_READ}
         needed |= {Breach.WRONG_OUTCOME, Breach.CHANGED_REQUEST}
-        needed |= {Breach.FALSE_REFUSAL} if self.may_raise_refusal else set()
         ids = {Breach.REUSED_ID, Breach.CHANGED_ID}
         needed |= ids if self.deduplicates else {Breach.MISSING_MAYBE}
         if missing := needed - {*self.requirements}:
@@ -243,23 +229,16 @@ def _check_error(contract: ClerkContract, call: ClerkCall) -> Breaches:
     assert isinstance(outcome, int)
     may_doubt = call.command[0] == "put" and not contract.deduplicates
     results = [*filter(is_result, call.replies)]
-    is_refused = contract.may_raise_refusal and any(
-        each.reply == contract.refusal
-        and (call.twins or each.received > attempts[-1].sent - PROMPT)
-        for each in attempts
-    )
-    if outcome == TIMEOUT or not (results or is_refused):
+    if outcome == TIMEOUT or not results:
         yield Breach.GAVE_UP, "the clerk to retry until it receives a result or a rejection"
     elif outcome == MAYBE and may_doubt:
         if not call.twins:
             yield from _check_maybe(call)
     elif outcome == MAYBE and call.command[0] == "put" and (attempts[1:] or results != [OK]):
         yield Breach.MAYBE_DESPITE_ID, _either(results)
-    elif outcome == MAYBE or not is_refused:
+    else:
         is_open = may_doubt and OK not in results and call.is_in_doubt
-        yield Breach.WRONG_ERROR, "Maybe" if is_open else _either(results or call.replies)
-    elif may_doubt and call.is_in_doubt and RPCError.from_code(outcome, "").definite:
-        yield Breach.FALSE_REFUSAL, "a retry or an indefinite error, such as Maybe"
+        yield Breach.WRONG_ERROR, "Maybe" if is_open else _either(results)
 
 
 def _check_maybe(call: ClerkCall) -> Breaches:

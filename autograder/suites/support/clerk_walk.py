@@ -5,12 +5,11 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from itertools import cycle, groupby
-from pathlib import Path
+from itertools import groupby
 from random import Random
 
 from autograder.checkers.history import format_call
-from autograder.suites.support.clerk_contract import Breach, ClerkContract
+from autograder.suites.support.clerk_contract import ClerkContract
 from autograder.suites.support.requests import DEPOSED, describe
 from autograder.suites.support.scripted_store import Fate, ScriptedStore
 from autograder.suites.support.store_models import Command, draw_keys, draw_values
@@ -19,17 +18,12 @@ from autograder.testing import Cluster, Session
 
 NewWalk = Callable[[ScriptedStore, Sequence[Session], int], Walk]
 
-CANCELABLE = f"{Path(__file__).parents[1]}/support/apps/cancelable.py:Clerk"
 LOST_REQUEST = Fate("a lost request", executes=())
 LOST_REPLY = Fate("a lost reply", replies=())
-LARGE = "-" * 2**20
 _UNHURRIED = Fate("a reply after 9 ms", replies=(0.0085,))
 _DELAYS = 0.03, 0.08, 0.15, 0.3, 0.7, 1.2, 3.0  # seconds, on both sides of the usual timeouts
 _IN_FLIGHT = 0.002  # seconds for a round trip
 _CROWD = 12  # concurrent calls
-_BACKED_OFF = 6  # losses after which a typical timeout has reached its limit
-_BURST = 10  # calls in a row
-_POLLS = 35  # gets after which a clerk might cache a key
 _DAY = 86_400.0  # seconds
 
 
@@ -39,7 +33,7 @@ class ClerkWalk(Walk):
     def __init__(self, store: ScriptedStore, clerks: Sequence[Session], number: int) -> None:
         super().__init__(store.cluster)
         self.store, self.contract, self.clerks, self.number = store, store.contract, clerks, number
-        self.clerk = clerks[number % len(clerks[:3])]  # any others only join crowds
+        self.clerk = clerks[number % len(clerks)]
         self._new_keys = 0
         self._commands: list[Command] = []
 
@@ -50,7 +44,9 @@ class ClerkWalk(Walk):
     @action(2, always=True)
     async def call(self, random: Random) -> None:
         """Run an operation without faults."""
-        await self._run_once(self._draw(random), random.choice(([], [], [_UNHURRIED])))
+        await self.store.finish(
+            self.begin(self._draw(random), random.choice(([], [], [_UNHURRIED])))
+        )
 
     @action(3, always=True)
     async def call_with_faults(self, random: Random) -> None:
@@ -128,7 +124,11 @@ class ClerkWalk(Walk):
     async def crowd(self, random: Random) -> None:
         """Start many operations at once."""
         if self.contract.overlaps:
-            await self.run_crowd(random, _CROWD, losses=1)
+            fate = random.choice((LOST_REQUEST, LOST_REPLY))
+            self.log(f"{self.clerk} starts {_CROWD} calls at once, each with {fate.text}")
+            keys = (f"{self.keys[0]} {n}" for n in range(_CROWD))
+            commands = [self.store.model.draw(random, key, "a") for key in keys]
+            await self.store.finish(*(self.store.start(self.clerk, c, [fate]) for c in commands))
 
     @action(3)
     async def cancel(self, random: Random) -> None:
@@ -159,12 +159,7 @@ class ClerkWalk(Walk):
         await self.store.finish(*tasks)
 
     async def verify(self) -> None:
-        await self._run_once(("get", self.keys[0]))
-        if Breach.SLOW in self.contract.requirements:
-            await self._check_pace()
-        if Breach.EXTRA_REQUEST in self.contract.requirements:  # a timeout may have adapted
-            for command in self._commands[-2:]:
-                await self._run_once(command, [_UNHURRIED])
+        await self.store.finish(self.begin(("get", self.keys[0])))
 
     def begin(
         self,
@@ -179,44 +174,6 @@ class ClerkWalk(Walk):
         self.log(f"meanwhile, {step}" if is_concurrent else step)
         self._commands.append(command)
         return self.store.start(clerk or self.clerk, command, fates)
-
-    async def run_crowd(self, random: Random, size: int, losses: int) -> None:
-        """Run concurrent operations on different keys, each of which loses its first attempts."""
-        fates = [random.choice((LOST_REQUEST, LOST_REPLY))] * losses
-        clerks = cycle([self.clerk] if self.contract.overlaps else self.clerks)
-        who = f"{self.clerk} starts" if self.contract.overlaps else "different clerks start"
-        self.log(f"{who} {size} calls at once, each with {_describe(fates) or 'no fault'}")
-        commands = [self.store.model.draw(random, f"{self.keys[0]} {n}", "a") for n in range(size)]
-        await self.store.finish(*(self.store.start(next(clerks), each, fates) for each in commands))
-
-    async def run_with_slow_server(self, random: Random, delay: float) -> None:
-        """Run a write and a get whose replies are all late, which raises an adaptive timeout."""
-        fates = [Fate(f"a reply delayed by {delay:g} s", replies=(delay,))] * _BACKED_OFF
-        for command in self._write_and_get(random, self.keys[0], "a"):
-            await self.store.finish(self.begin(command, fates))
-
-    def _write_and_get(self, random: Random, key: str, value: str) -> list[Command]:
-        return [self.store.model.write(random, key, value), ("get", key)]
-
-    async def _run_once(self, command: Command, fates: Sequence[Fate] = ()) -> None:
-        before = self.store.requests
-        await self.store.finish(self.begin(command, fates))
-        if (sent := self.store.requests - before) > 1:
-            self.store.report(Breach.EXTRA_REQUEST, f"took {sent} requests; expected one")
-            await self.store.finish()
-
-    async def _check_pace(self) -> None:
-        """Repeat the walk's calls until they are on schedule, which forgives a slow first call."""
-        self.log(f"{self.clerk} repeats these calls in a loop, without faults")
-        began, pace = self.cluster.now, self.contract.min_pace
-        for done in range(1, pace + 1):
-            command = self._commands[done % len(self._commands)]
-            await self.store.finish(self.store.start(self.clerk, command, ()))
-            if done >= _BURST and self.cluster.now - began <= done / pace:
-                return
-        problem = f"was the last of {pace} operations that took {self.cluster.now - began:.2f} s"
-        self.store.report(Breach.SLOW, f"{problem}; the limit is 1 s")
-        await self.store.finish()
 
     async def _await_attempts(self, task: asyncio.Task[None], number: int) -> None:
         """Wait until this many more requests have arrived, or the operation has ended or stalled."""
@@ -244,7 +201,7 @@ class ClerkWalk(Walk):
 
     def _refusals(self, delay: float = 0.0) -> list[Fate]:
         code, late = self.contract.refusal, f" after {delay:g} s" if delay else ""
-        return [] if code is None else [Fate(f"{describe(code)}{late}", (), (delay,), code)]
+        return [Fate(f"{describe(code)}{late}", (), (delay,), code)]
 
     def _faults(self, random: Random) -> list[Fate]:
         return [self._fault(random) for _ in range(random.choice((1, 1, 2, 2, 3, 4)))]
@@ -264,38 +221,6 @@ class ClerkWalk(Walk):
             late.append(Fate("Deposed (not executed)", (), error=DEPOSED))
             rare.append(Fate(f"Deposed (executed {delay:g} s later)", (delay,), error=DEPOSED))
         return random.choice(4 * common + 2 * late + rare)
-
-
-class ExtremeWalk(ClerkWalk):
-    """Walks that end with an outage, in the first few with all clerks, long strings or a slow server."""
-
-    async def verify(self) -> None:
-        random, key, value = Random(self.number), self.keys[0], "a"
-        match self.number:
-            case 1:
-                await self.run_crowd(random, len(self.clerks), _BACKED_OFF)
-            case 2:
-                value = LARGE
-            case 3:
-                key = LARGE[: len(LARGE) // 2]
-            case 4 | 5:
-                for delay in (0.7, 1.5, 3.0, 4.5):
-                    await self.run_with_slow_server(random, delay)
-            case 6:
-                for _ in range(2):  # the key is missing at first
-                    await self._poll(random, "hot")
-        fates = [LOST_REPLY, *[LOST_REQUEST] * (_BACKED_OFF - 1)]
-        for command in self._write_and_get(random, key, value):
-            await self.store.finish(self.begin(command, fates))
-        self._write(random, self.keys[0], "new")  # in case the clerk has cached the value
-        await super().verify()
-
-    async def _poll(self, random: Random, key: str) -> None:
-        self.log(f"{self.clerk} calls {format_call('get', key)} {_POLLS} times")
-        for _ in range(_POLLS):
-            await self.store.finish(self.store.start(self.clerk, ("get", key), ()))
-        self._write(random, key, f"v{self.store.requests}")
-        await self.store.finish(self.begin(("get", key)))
 
 
 def _describe(fates: Sequence[Fate]) -> str:

@@ -5,11 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from collections.abc import Sequence
-from itertools import permutations
 from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
-from autograder.cluster.runner.violation import mistake_then_symptom
 from autograder.suites.support.clerk_contract import (
     Attempt,
     Breach,
@@ -32,7 +30,6 @@ from autograder.testing import Cluster, Event, Message, Session, Violation
 from labs.node import MalformedRequest, RPCError
 
 _SLACK = 0.1  # seconds that a clerk may need to send a retry
-_RECENT = 20  # calls
 # A clerk is in a livelock after this many replies without a fault or the end of a call.
 _MAX_RESULTS, _MAX_REFUSALS = 20, 1_000
 
@@ -77,7 +74,6 @@ class ScriptedStore:
         self._attempts: dict[tuple[str, int | None], tuple[Attempt, Fate]] = {}
         self._ids: set[tuple[str, int]] = set()
         self._table: dict[str, tuple[int, Outcome]] = {}
-        self._active = 0.0  # the time of the last request or reply
         self._violation: Violation | None = None
         self._note_progress()
 
@@ -118,7 +114,6 @@ class ScriptedStore:
             left = max(self._progress, self.resumed) + patience - self.cluster.now
             if left <= 0 and self.pending:
                 call = next(iter(self.pending))
-                self._check_pause(call, self.cluster.now)
                 problem = f"was still waiting after {patience:g} s without a fault"
                 raise self._failure(Breach.OVERDUE, f"{problem}; expected it to end", call)
             await asyncio.wait(waiting, timeout=max(left, _SLACK), return_when="FIRST_EXCEPTION")
@@ -146,23 +141,9 @@ class ScriptedStore:
     def _failure(self, breach: Breach, predicate: str, call: ClerkCall) -> Violation:
         operation, clerk = self.cluster.history[call.index], call.clerk.id
         sentence = f"{operation_name(clerk, *call.command)} {predicate}\n{call.describe_attempts()}"
-        if Breach.OTHER_REQUEST in self.contract.requirements and (mix_up := self._find_mix_up()):
-            breach, sentence = Breach.OTHER_REQUEST, mistake_then_symptom(mix_up, sentence)
         return self.contract.requirements[breach].broken(
             sentence, [operation], at_fault=clerk, moment=operation.returned
         )
-
-    def _find_mix_up(self) -> str:
-        """Describe a recent call whose last request was that of another call."""
-        for call, other in permutations((each for each in self._calls[-_RECENT:] if each.sent), 2):
-            is_own = other.sent[0] == other.command  # so no shared task sends all requests
-            is_lookup = other.command == ("get", call.command[1])  # a put may read its own key
-            if is_own and call.sent[-1] == other.command != call.command and not is_lookup:
-                name = operation_name(call.clerk.id, *call.command)
-                return (
-                    f"{name} sent {format_call(*other.command)}, which is another call's request."
-                )
-        return ""
 
     def _note_progress(self) -> None:
         self._progress, self._results, self._refusals = self.cluster.now, 0, 0
@@ -179,9 +160,7 @@ class ScriptedStore:
             return
         if event.kind == "send" and message.dest in self.servers:
             self._on_send(message, event.now / 1e6)
-            self._active = event.now / 1e6
         elif event.kind == "deliver" and message.src in self.servers:
-            self._active = event.now / 1e6
             attempt, _ = self._attempts.get((message.dest, message.in_reply_to), (None, None))
             if attempt and attempt.reply is None:
                 attempt.reply, attempt.received = _outcome_of(message.body), event.now / 1e6
@@ -217,10 +196,8 @@ class ScriptedStore:
             self._ids.add(attempt.id)
         if calls := [call for call in equal if call in self.pending]:
             sender = origin if origin and origin in calls else calls[0]
-            self._check_pause(sender, now)
             for call in calls:
                 call.attempts.append(attempt)
-            self._check_rate(sender, now)
             is_lookup = (
                 is_get and origin and origin not in calls and origin.command[1] == command[1]
             )
@@ -229,23 +206,6 @@ class ScriptedStore:
                 self._note_progress()
         self._attempts[message.src, message.msg_id] = attempt, fate
         self.cluster.notify()
-
-    def _check_pause(self, call: ClerkCall, now: float) -> None:
-        """Check the time since a call's last attempt, or since any, if it may be waiting for a twin."""
-        if not call.attempts:
-            return
-        last, limit = call.attempts[-1], self.contract.max_pause
-        pause = now - max(last.sent, last.received, self.resumed, self._active if call.twins else 0)
-        if pause > limit + _SLACK:
-            problem = f"sent no request for {pause:.1f} s; expected a retry within {limit:g} s"
-            self.report(Breach.LONG_PAUSE, problem, call)
-
-    def _check_rate(self, call: ClerkCall, now: float) -> None:
-        limit = self.contract.max_rate * (1 + len(call.twins))
-        # A period of exactly 1 / limit is allowed, even if the timers round it down.
-        if len(call.attempts) > limit and (span := now - call.attempts[-limit - 1].sent) < 0.99:
-            problem = f"sent {limit + 1} requests in {span:.2f} s; the limit is {limit} per second"
-            self.report(Breach.HIGH_RATE, problem, call)
 
     # ---- the servers' end ------------------------------------------------------------------------
 

@@ -124,7 +124,7 @@ class Clerk(ClerkHandle):
             put = self._cluster.history.last(self.id, "put", (key, value, version))
             if self.tolerates_maybe and is_harmless_maybe(self._cluster, put):
                 return result
-            expected = " or ".join(EXPECTED[item] for item in allowed)
+            expected = " or ".join(EXPECTED[item] for item in dict.fromkeys(allowed))
             problem = f"{result.value}; expected {expected}"
             raise self._failure(_put_symptom(result, allowed), problem, "put", key, value, version)
         return result

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from itertools import accumulate
 from typing import NamedTuple
 
@@ -85,6 +85,19 @@ class Mistake(NamedTuple):
     at_fault: str = ""
     moment: int | None = None
     leads: bool = False  # whether the proof precedes even a check's message about an operation
+    evidence: tuple[Operation, ...] = ()
+
+    def violation(self) -> Violation:
+        """Return the failure to raise if no other check has failed."""
+        return self.requirement.broken(
+            self.proof, self.evidence, at_fault=self.at_fault, moment=self.moment
+        )
+
+    def without_harm(self, kind: Kind = Kind.DEVIATION) -> Mistake:
+        """Return the mistake without a safety label, for a run in which no result was wrong."""
+        if self.requirement.kind is not Kind.SAFETY:
+            return self
+        return self._replace(requirement=replace(self.requirement, kind=kind, guarantee=""))
 
 
 def most_serious(mistakes: Iterable[Mistake | None]) -> Mistake | None:
@@ -238,8 +251,8 @@ def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
 
 def explain_failures(
     cluster: Cluster, server: str, find: Callable[[Wire, Exception], Mistake | None]
-) -> None:
-    """If a `Violation` or a deadline ends the run, report the mistake that `find` sees behind it."""
+) -> Callable[[Exception], Exception | None]:
+    """Install and return a diagnosis that reports the mistake that `find` sees behind a failure."""
 
     def explain(error: Exception) -> Exception | None:
         is_check = isinstance(error, AssertionError if record_of(error) else Violation)
@@ -258,3 +271,4 @@ def explain_failures(
         )
 
     cluster.trace.diagnoses.append(explain)
+    return explain

@@ -1,13 +1,9 @@
-"""A client application through which tests call the student's clerk, cancel its calls or replace it."""
-
-import asyncio
-from contextlib import suppress
+"""A client application through which tests call the student's clerk or replace it."""
 
 from labs.node import Node
 from labs.node.hosts.load import load
 
 Clerk = load("exactly_once/clerk.py:Clerk")
-CANCEL_AFTER = 1.0  # seconds
 
 
 class Caller:
@@ -29,11 +25,6 @@ class Caller:
     async def append(self, key: str, value: str) -> str:
         """Append to the value of a key, and return the old value."""
         return str(await self._clerk.append(key, value))
-
-    async def append_in_vain(self, key: str, value: str) -> None:
-        """Start an append, and cancel it if it has not returned after one second."""
-        with suppress(asyncio.TimeoutError):
-            await asyncio.wait_for(self._clerk.append(key, value), CANCEL_AFTER)
 
     async def change_clerks(self) -> None:
         """Discard the clerk and create a new one."""

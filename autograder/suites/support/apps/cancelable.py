@@ -7,6 +7,7 @@ from labs.node import Node, RPCError
 from labs.node.hosts.load import load
 from labs.node.hosts.sessions import current_invocation
 
+_CANCELED = 1099  # an indefinite error that no clerk raises
 _timeouts: dict[int | None, asyncio.Timeout] = {}  # by the operation's index in the history
 
 
@@ -42,7 +43,7 @@ async def _run(call: Any) -> Any:
             return await call
     except TimeoutError:
         if timeout.expired():
-            raise RPCError("the application canceled the call") from None
+            raise RPCError.from_code(_CANCELED, "the application canceled the call") from None
         raise
     finally:
         _timeouts.pop(operation, None)

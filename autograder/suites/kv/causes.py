@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-from functools import cache
+from collections.abc import Iterable
+from itertools import chain
 
-from msgspec.structs import replace
-
-from autograder.checkers import Operation, VersionedStore, check
+from autograder.checkers import Operation
 from autograder.cluster.runner.violation import record_of, timed_out
 from autograder.suites.kv import requirements as req
-from autograder.suites.kv.clerk_audit import Attempts
+from autograder.suites.kv.clerk_audit import (
+    Attempts,
+    clerk_mistakes,
+    timing_mistakes,
+)
 from autograder.suites.kv.server_audit import (
     arguments,
     describe_request,
@@ -20,7 +22,7 @@ from autograder.suites.kv.server_audit import (
 from autograder.suites.support.requests import RequestFailed
 from autograder.suites.support.symptoms import OperationFailed, Symptom
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, most_serious
-from autograder.testing import Cluster, NodeFault, Requirement, Verdict
+from autograder.testing import Cluster, NodeFault, Requirement
 
 _DELAYS = {
     Symptom.OVERDUE: req.FINISHES,
@@ -32,19 +34,18 @@ _DELAYS = {
 
 def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     """Return the mistake behind a failed check, or None to keep the check's own record."""
+    if (record := record_of(error)) and record.at_fault:
+        return None
     cluster = wire.cluster
     clerks = [session.id for session in cluster.sessions if session.member.running]
     if slow := cites(error, req.ONE_REQUEST, req.PACE, req.LOSSY_PACE):
         return wire.blame_pace(slow, req.SERVER_REPLIES)
     history = [operation for operation in cluster.history if operation.client in clerks]
-    if cites(error, req.RETRY_INTERVAL):  # a clerk that has given up is silent too
-        return _clerk_mistake(wire, history) or _long_pause(wire, history)
-    if cites(error, req.REQUEST_RATE):
-        busiest = sorted(history, key=lambda operation: -len(Attempts(wire, operation).calls))
-        return _delay(wire, req.REQUEST_RATE, busiest)
+    if cites(error, req.RETRY_INTERVAL, req.REQUEST_RATE):  # a silent clerk may have given up
+        return most_serious(chain(clerk_mistakes(wire, history), timing_mistakes(wire, history)))
     if cites(error, req.REJECTS_INVALID):
         return server_mistake(wire)
-    if record_of(error) and not cites(error, req.LINEARIZABLE, req.DOCUMENTED_OUTCOME):
+    if record and not cites(error, req.LINEARIZABLE, req.DOCUMENTED_OUTCOME):
         return None
     return _audit(wire, error, history)
 
@@ -59,12 +60,11 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
     delay = _DELAYS.get(symptom) if symptom else None
     if symptom is None and timed_out(error):
         suspects, delay = [each for each in history if each.returned is None], req.FINISHES
-    mistakes = (
-        _clerk_mistake(wire, suspects),
-        _long_pause(wire, (each for each in suspects if each.returned is None)),
-        server_mistake(wire),
-        _error_reply(wire, evidence_of(error)),
-        _clerk_mistake(wire, history),
+    mistakes = chain(
+        clerk_mistakes(wire, suspects),
+        (Attempts(wire, each).long_pause() for each in suspects if each.returned is None),
+        [server_mistake(wire), _error_reply(wire, evidence_of(error))],
+        clerk_mistakes(wire, history),
     )
     if mistake := most_serious(mistakes):
         is_earlier = any(
@@ -75,8 +75,6 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
         return _delay(wire, delay, suspects) if clerks else Mistake(req.SERVER_REPLIES)
     if symptom is None:
         return None
-    if symptom is Symptom.WRONG_VALUE and _is_inaccurate(wire):
-        return Mistake(req.LINEARIZABLE)
     if not suspects:
         return Mistake(req.DOCUMENTED_OUTCOME)
     failed, attempts = suspects[0], Attempts(wire, suspects[0])
@@ -96,29 +94,6 @@ def explain_result_type(cluster: Cluster, server: str, error: Exception) -> Exce
     return broken.broken(f"{error}\n{attempts}", pending, at_fault=client)
 
 
-def by_task(history: Iterable[Operation]) -> Iterator[Operation]:
-    """Yield the operations, with a new client name for each that overlaps another of its clerk.
-
-    A clerk may run several operations at once, but a client of the checker may not.
-    """
-    busy_until: dict[str, int | None] = {}
-    for index, operation in enumerate(history):
-        end = busy_until.get(operation.client, 0)
-        if end is None or operation.invoked < end:
-            yield replace(operation, client=f"{operation.client} (call {index + 1})")
-        else:
-            busy_until[operation.client] = operation.returned
-            yield operation
-
-
-def _is_inaccurate(wire: Wire) -> bool:
-    return check(by_task(wire.cluster.history), VersionedStore).verdict is Verdict.FAIL
-
-
-def _long_pause(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:
-    return most_serious(Attempts(wire, operation).long_pause() for operation in operations)
-
-
 def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> Mistake:
     if not suspects:
         return wire.blame_delay(requirement, req.SERVER_REPLIES, "")
@@ -127,12 +102,6 @@ def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> M
         return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client)
     mistake = wire.blame_delay(requirement, req.SERVER_REPLIES, suspects[0].client)
     return mistake._replace(proof=mistake.proof or f"{attempts}{attempts.timing}")
-
-
-def _clerk_mistake(wire: Wire, operations: Iterable[Operation]) -> Mistake | None:
-    known = (operation for operation in operations if operation.name in ("get", "put"))
-    is_inaccurate = cache(lambda: _is_inaccurate(wire))
-    return most_serious(Attempts(wire, operation).mistake(is_inaccurate) for operation in known)
 
 
 def _error_reply(wire: Wire, evidence: Iterable[Operation]) -> Mistake | None:

@@ -1,16 +1,14 @@
-"""Walks that send the student's server new, duplicate, old and invalid requests."""
+"""Walks that send the student's server new, duplicate and old requests."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 from random import Random
 
-from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.harness import DELIVERY_TIME, Store
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.pending import operation_name
-from autograder.suites.support.requests import Outcome, Request, call, describe, is_result
+from autograder.suites.support.requests import Outcome, Request, call, is_result
 from autograder.suites.support.server_walk import Sent, ServerWalk
 from autograder.suites.support.store_models import AppendModel
 from autograder.suites.support.walks import action, run_walks
@@ -141,9 +139,6 @@ class DuplicateWalk(ServerWalk):
                 await self._deliver(sent)
         await super().verify()
 
-    def check_old(self, sent: Sent, outcome: Outcome | None) -> None:
-        """Accept any reply to an old request, because no clerk waits for it."""
-
     async def _deliver_delayed(self) -> None:
         # The server cannot recognize an old request of a clerk from which it has had only gets.
         writers = {sent.client for sent in self.outcomes if sent.command[0] != "get"}
@@ -161,64 +156,12 @@ class DuplicateWalk(ServerWalk):
         for _ in range(copies):
             request = await self.send(sent)
             if sent.number < self._numbers[sent.client]:
-                self.check_old(sent, await _optional_outcome(request))
+                await _optional_outcome(request)  # no clerk waits for it, so any reply will do
             elif sent.command[0] == "get":
                 allowed = dict.fromkeys((self.model.outcome(sent.command), self.outcomes[sent]))
                 self.outcomes[sent] = await request.expect(*allowed, within=self.reply_limit)
             else:
                 await self._expect(request, sent, self.outcomes[sent], "that was its first reply")
-
-
-class OutageWalk(DuplicateWalk):
-    """A walk with long outages. A clerk retries through any outage, so its entry must never expire."""
-
-    @action(3, always=True)
-    async def idle(self, random: Random) -> None:
-        """Deliver nothing for a long time."""
-        await self._wait(random.choice((2, 11, 30, 30)))
-
-    async def verify(self) -> None:
-        await self._wait(30 * self.number)
-        await super().verify()
-
-    async def _wait(self, minutes: int) -> None:
-        self.log(f"{minutes} minutes pass")
-        self.cluster.allow(self.cluster.now + 60 * minutes + 3_600)
-        async with self.system.paused(self.system.server):  # which skips its periodic timers
-            await asyncio.sleep(60 * minutes)
-        await asyncio.sleep(DELIVERY_TIME)
-
-
-class StrangeWalk(DuplicateWalk):
-    """A walk with invalid numbers, which also checks the results of old requests."""
-
-    @action(2, always=True)
-    async def send_invalid(self, random: Random) -> None:
-        """Send requests of another clerk, whose numbers are below 1 or far ahead."""
-        number = random.choice((-2, 10**15, 10**18 + self.number))
-        for n, command in enumerate((("put", "j", ""), ("append", "j", ""), ("get", "j"))):
-            sent = Sent("c6", number + n, command)
-            self.log(f"{sent} with number {sent.number}")
-            await _optional_outcome(await self.send(sent))
-
-    async def verify(self) -> None:
-        """Let a request overtake a duplicate and a canceled write. The walks cycle through the types."""
-        key = self.keys[0]
-        commands = ("append", key, "a"), ("put", key, "b"), ("get", key)
-        await self.run(self.new("c7", commands[1]))
-        await self.run(first := self.new("c7", commands[self.number % 2]))
-        self._delayed += first, self.new("c7", ("append", key, "canceled"))
-        await self.run(self.new("c7", commands[self.number % 3]))
-        await super().verify()
-
-    def check_old(self, sent: Sent, outcome: Outcome | None) -> None:
-        first = self.outcomes.get(sent)
-        if sent.command[0] == "append" and isinstance(outcome, str) and first is not None:
-            req.OLD_RESULT.check(
-                outcome == first,
-                f"{operation_name(sent.client, *sent.command)} returned {describe(first)}, and its "
-                f"old duplicate returned {describe(outcome)}; expected the same value or OldRequest",
-            )
 
 
 async def _optional_outcome(request: Request) -> Outcome | None:
@@ -227,9 +170,7 @@ async def _optional_outcome(request: Request) -> Outcome | None:
     return None
 
 
-async def walk_server(
-    store: Store, walk: Callable[[Store, int], DuplicateWalk], walks: int, steps: int = 14
-) -> None:
+async def walk_server(store: Store, walks: int) -> None:
     """Run walks on the student's server, unless time is real."""
     if store.cluster.engine.virtual:
-        await run_walks(store.cluster, lambda number: walk(store, number), walks, steps)
+        await run_walks(store.cluster, lambda number: DuplicateWalk(store, number), walks, steps=14)

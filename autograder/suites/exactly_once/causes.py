@@ -1,0 +1,77 @@
+"""The choice of the rule and the program to blame for a failed run, from the messages on the wire."""
+
+from __future__ import annotations
+
+from itertools import chain
+
+from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.suites.exactly_once import requirements as req
+from autograder.suites.exactly_once.clerk_audit import call_mistakes, numbering_mistakes
+from autograder.suites.exactly_once.server_audit import server_mistakes
+from autograder.suites.support.last_requests import describe_requests
+from autograder.suites.support.requests import OLD_REQUEST, RequestFailed, is_result
+from autograder.suites.support.symptoms import OperationFailed, Symptom
+from autograder.suites.support.wire import (
+    Mistake,
+    Wire,
+    cites,
+    evidence_of,
+    is_pending,
+    most_serious,
+)
+from autograder.testing import Kind
+
+# The checks of results, which an earlier wrong reply may explain.
+_RESULTS = req.LINEARIZABLE, req.TAKES_EFFECT, req.SAME_RESULT, req.IGNORES_OLD, req.OLD_RESULT
+_ERRORS = req.ANSWERS_DUPLICATE, req.NO_ERROR
+
+
+def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
+    """Return the mistake behind a failed check, or None to keep the check's own record."""
+    symptom = error.symptom if isinstance(error, OperationFailed) else None
+    sessions, evidence = wire.cluster.sessions, evidence_of(error)
+    clerk = evidence[0].client if evidence else ""
+    if (record := record_of(error)) and record.at_fault:
+        return None
+    if cites(error, req.PACE):
+        return wire.blame_pace(req.PACE, req.SERVER_REPLIES)
+    if record and not cites(error, *_RESULTS, *_ERRORS):
+        return None
+    requests = describe_requests(wire, evidence[0]) if evidence else ""
+    if symptom is Symptom.GAVE_UP:
+        is_relayed = any(reply.code == evidence[0].error for _, reply in wire.replies)
+        return Mistake(req.KEEPS_RETRYING, requests, "" if is_relayed else clerk)
+    if timed_out(error) or symptom is Symptom.OVERDUE:
+        if sessions:
+            # After an error reply, the server may be at fault.
+            suspect = "" if any(reply.code for _, reply in wire.replies[-1:]) else clerk
+            delay = wire.blame_delay(req.RETRY_INTERVAL, req.SERVER_REPLIES, suspect)
+            return delay._replace(proof=delay.proof or requests)
+        had_invalid = any(call.body.number < 1 for call in wire.calls)
+        return Mistake(req.SURVIVES_INVALID if had_invalid else req.SERVER_REPLIES)
+    if mistake := _audit(wire, error, symptom):
+        return mistake
+    if symptom is Symptom.UNDOCUMENTED_ERROR:
+        return Mistake(req.NEW_OPERATION if evidence[0].error == OLD_REQUEST else req.NO_ERROR)
+    if isinstance(error, RequestFailed):
+        broken = req.NO_ERROR if _is_error_reply(error) else req.LINEARIZABLE
+        return Mistake(broken, at_fault=wire.server)
+    return Mistake(req.LINEARIZABLE) if symptom else None
+
+
+def _audit(wire: Wire, error: Exception, symptom: Symptom | None) -> Mistake | None:
+    """Check the clerks first, because a correct server mishandles a request with a wrong ID."""
+    own = (call for call in wire.calls if call.message.src in wire.cluster.members)
+    if not all(call.operation and is_pending(call.operation, call.sent) for call in own):
+        return None  # requests from a clerk's long-lived task can't be matched to their operations
+    for mistake in chain(numbering_mistakes(wire), call_mistakes(wire)):
+        if mistake.requirement.kind is Kind.SAFETY:  # no other mistake changes an outcome
+            has_only_raised = symptom is Symptom.UNDOCUMENTED_ERROR
+            return mistake.without_harm(Kind.ERROR) if has_only_raised else mistake
+    return most_serious(server_mistakes(wire, _is_error_reply(error)))
+
+
+def _is_error_reply(error: Exception) -> bool:
+    if isinstance(error, RequestFailed):
+        return not is_result(error.outcome)
+    return bool(cites(error, *_ERRORS))

@@ -1,0 +1,152 @@
+"""A search for the replies in a failed run that a correct server could not have sent."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from typing import NamedTuple
+
+from autograder.checkers.history import format_call, short
+from autograder.suites.exactly_once import requirements as req
+from autograder.suites.support.requests import OLD_REQUEST
+from autograder.suites.support.wire import (
+    Body,
+    Mistake,
+    Wire,
+)
+from autograder.testing import Requirement
+
+OPERATIONS = ("get", "put", "append")
+
+
+class _Exchange(NamedTuple):
+    """A reply of the server. `status` is "new", "duplicate" or "old"."""
+
+    position: int
+    now: int
+    client: str
+    request: Body
+    reply: Body
+    status: str
+
+    @property
+    def result(self) -> str:
+        return self.reply.value or self.reply.old
+
+    def __str__(self) -> str:
+        name = "OldRequest" if self.reply.code == OLD_REQUEST else self.reply.name
+        result = short(self.result) if name in ("GetOk", "AppendOk") else name
+        status = "" if self.status == "new" else f" ({self.status})"
+        return f"{self.client}'s {describe_request(self.request)}{status}: {result}"
+
+
+def _exchanges(wire: Wire) -> Iterator[_Exchange]:
+    """Yield the replies of the student's server to valid requests, and to those of the student's clerks."""
+    sends = (e for e in wire.cluster.trace.events if e.kind == "send" and e.node == wire.server)
+    times = (e.now for e in sends if e.message and e.message.in_reply_to is not None)
+    latest: dict[str, int] = {}
+    answered: set[Body] = set()
+    for position, (now, (call, reply)) in enumerate(zip(times, wire.replies, strict=False)):
+        request = call.body
+        if request.type in OPERATIONS and (
+            call.operation or (request.client and request.number > 0)
+        ):
+            latest[request.client] = max(latest.get(request.client, 0), request.number)
+            status = "duplicate" if request in answered else "new"
+            status = "old" if request.number < latest[request.client] else status
+            client = call.sender if call.operation else request.client.lstrip("_")
+            client = (
+                f"clerk {client}" if client == request.client and not call.operation else client
+            )
+            yield _Exchange(position, now, client, request, reply, status)
+            if reply.code is None:
+                answered.add(request)
+
+
+def server_mistakes(wire: Wire, all_errors: bool) -> Iterator[Mistake]:
+    """Replay the requests in the order of the server's replies, and yield the wrong replies.
+
+    Without `all_errors`, an error reply counts only if a clerk has raised that error.
+    """
+    log = [*_exchanges(wire)] if wire.server in wire.cluster.members else []
+    raised = {(operation.client, operation.error) for operation in wire.cluster.history}
+    originals: dict[Body, _Exchange] = {}
+    writes: dict[str, _Exchange] = {}  # the latest one of each key
+    uncertain: dict[str, bool] = defaultdict(bool)  # a failed write may have been applied
+    ignored: dict[str, list[_Exchange]] = defaultdict(list)  # since the key was last read
+    for each in log:
+        request, code = each.request, each.reply.code
+        if (
+            code is not None
+            and each.status != "old"
+            and ((each.client, code) in raised or all_errors)
+        ):
+            broken = req.ACCEPTS_NEW if code == OLD_REQUEST else req.NO_ERROR
+            yield _blame(wire, log, broken if each.status == "new" else req.ANSWERS_DUPLICATE, each)
+            uncertain[request.key] |= request.type != "get" and each.status == "new"
+        elif request.type != "get" and each.status != "new":
+            ignored[request.key].append(each)
+            # No clerk waits for an old request, so a wrong result for it explains no failure.
+            if each.status != "old" and code is None and each.result != originals[request].result:
+                yield _blame(wire, log, req.SAME_RESULT, each, correct=originals[request].result)
+        elif code is None:
+            write, copies = writes.get(request.key), ignored.pop(request.key, [])
+            value = write.result + write.request.value if write else ""
+            if request.type != "put" and each.result != value and not uncertain[request.key]:
+                context = [write, each] if write else [each]
+                copies.sort(key=lambda copy: copy.status == "old")  # rule 2 covers both
+                if copy := next((c for c in copies if _shows(each, value, c.request.value)), None):
+                    broken = req.IGNORES_OLD if copy.status == "old" else req.IGNORES_DUPLICATE
+                    yield _blame(wire, log, broken, copy, *context, correct=value)
+                is_plain = not copies and len({other.client for other in log}) == 1
+                broken = req.RIGHT_VALUE if is_plain else req.LINEARIZABLE
+                yield _blame(wire, log, broken, each, *context, correct=value)
+            if request.type != "get":
+                originals[request] = writes[request.key] = each
+
+
+def _shows(read: _Exchange, correct: str, written: str) -> bool:
+    """Return whether a wrong result looks like the effect of another write of `written`."""
+    is_repeated = bool(written) and read.result.count(written) > correct.count(written)
+    return read.result != correct + read.request.value and (read.result == written or is_repeated)
+
+
+def _blame(
+    wire: Wire,
+    log: list[_Exchange],
+    broken: Requirement,
+    suspect: _Exchange,
+    *context: _Exchange,
+    correct: str | None = None,
+) -> Mistake:
+    """List a mishandled request with its original, the requests before it, and its effect."""
+    before = [each for each in log if each.position < suspect.position]
+    original = [each for each in before if each.request == suspect.request][:1]
+    own = [each for each in before if each.client == suspect.client][-1:]
+    others = [] if original and context else before[-1:]
+    shown = sorted({*original, *own, *others, suspect, *context}, key=lambda each: each.position)
+    rows = "\n".join(map(str, shown))
+    if any(each.request.number < 1 for each in shown):
+        return Mistake(broken, f"A clerk sent a number below 1, and {wire.server} replied:\n{rows}")
+    if broken is req.SAME_RESULT:
+        first = {each.request: each.result for each in reversed(log)}
+        right = [
+            e.result
+            for e in log
+            if e.status == "duplicate" and e.reply.old == first[e.request] != ""
+        ]
+        if right and not correct:
+            rows += f"\nIt did repeat a result that was not empty: {short(right[0])}."
+    expected = "succeed" if correct is None else f"be {short(correct)}"
+    proof = f"Related replies of {wire.server}; the last one should {expected}:\n{rows}"
+    return Mistake(broken, proof, wire.server, moment=suspect.now)
+
+
+def arguments(request: Body) -> tuple[str, ...]:
+    """Return the arguments of the clerk's method for a request."""
+    return (request.key,) if request.type == "get" else (request.key, request.value)
+
+
+def describe_request(request: Body) -> str:
+    """Describe a request, for example as "get('k') number 2"."""
+    return f"{format_call(request.type, *arguments(request))} number {request.number}"
