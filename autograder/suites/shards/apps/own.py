@@ -14,7 +14,9 @@ SUITES = Path(__file__).parents[2]
 Ordered: Any = load(f"{SUITES}/support/apps/ordered_raft.py:Ordered")
 WRONG_GROUP = load("shards/messages.py:WrongGroup").code
 Log: Any = load(f"{SUITES}/support/apps/watched_rsm.py:Log")
-ASK_TIMEOUT = 1.0  # seconds
+# Seconds that rule 7 of lab `replicated` allows for finding a new leader. A `Group` that is canceled
+# earlier may begin each search at the same server, and never reach the leader.
+ASK_TIMEOUT = 5.0
 
 
 class OwnLog(Log):  # type: ignore[misc]
@@ -48,7 +50,7 @@ class OwnGroups:
         self._known: dict[Sequence[str], Any] = {}
 
     async def ask(self, servers: Sequence[str], request: Any) -> Any:
-        """Return the leader's reply. Raise its error, or `CallTimeout` after a second without one."""
+        """Return the leader's reply. Raise its error, or `CallTimeout` after `ASK_TIMEOUT`."""
         names = tuple(servers)
         if names not in self._known:
             self._known[names] = load("replicated/clerk.py:Group")(self._node, names)
