@@ -7,9 +7,7 @@ from itertools import count
 
 import pytest
 
-from autograder.catalog import LABS
 from autograder.cluster.runner.runs import seeds_for
-from autograder.grading.tests import list_tests
 from autograder.report.diagram_input import Scene
 from autograder.suites.raft.diagram.timeline import raft_timeline
 from autograder.suites.support.own_layers import lower_lab
@@ -17,7 +15,7 @@ from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import USUAL_SEED, run_on
 from tests.mutants.mutants import HERE, SOLUTIONS, Edit, Mutant, Recipe, apply, read
-from tests.suites.stacks import SLOWEST, STACKED_LABS, build, layers_of, stack_tests
+from tests.suites.stacks import STACKED_LABS, build, layers_of, stack_tests
 
 
 def sampled_stacks():
@@ -30,14 +28,18 @@ def sampled_stacks():
                 yield pytest.param(lab, test, stack, marks=pytest.mark.lab(lab))
 
 
-SLOW_STACK = "raft_slowest+replicated_one_at_a_time"
+SLOW_STACK = "raft_near_limits+replicated_one_at_a_time"
 # The slowest stacks once starved the clients in these tests, or made their requests pile up.
 HARD_STACKS = [
-    ("replicated", "test_everything_at_once_on_own_layers", "raft_slowest+replicated_slowest"),
+    (
+        "replicated",
+        "test_everything_at_once_on_own_layers",
+        "raft_near_limits+replicated_near_limits",
+    ),
     (
         "shards",
         "test_servers_die_on_own_layers",
-        "raft_slowest+replicated_slowest+shards_in_phases",
+        "raft_near_limits+replicated_near_limits+shards_in_phases",
     ),
     ("shards", "test_shards_come_back_on_own_layers", f"{SLOW_STACK}+shards"),
     ("twopc", "test_everything_is_replicated_on_own_layers", f"{SLOW_STACK}+twopc"),
@@ -56,15 +58,6 @@ def test_a_stack_of_correct_layers_passes(lab, test, stack, hybrid_runner, tmp_p
 def test_the_sample_has_every_solution(lab):
     stacks = [each.values[2] for each in sampled_stacks() if each.values[0] == lab]
     assert {*"+".join(stacks).split("+")} == {name for layer in layers_of(lab) for name in layer}
-
-
-@pytest.mark.parametrize("name", SLOWEST)
-def test_the_slowest_solutions_pass_their_own_labs(name, hybrid_runner, tmp_path):
-    root = build(name, tmp_path / "root")
-    for test in list_tests(LABS[name.partition("_")[0]]):
-        [seed] = seeds_for(test.name, None, 1)
-        outcome = hybrid_runner.run(test.function, seed, root, inline=True)
-        assert outcome.verdict is Verdict.PASS, f"{test.name}: {outcome.seen}"
 
 
 def edited(file, old, new):

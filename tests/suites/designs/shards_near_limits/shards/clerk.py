@@ -7,6 +7,8 @@ from labs.node import CallTimeout, KeyDoesNotExist, RPCError
 from shards.config import KEY, Config, shard_of
 from shards.messages import Get, Put, WrongGroup
 
+PAUSE = 0.95  # rule 6 allows 1 s to find a shard, or 3 s with two timeouts
+
 
 class Clerk:
     def __init__(self, node, store, ask):
@@ -41,7 +43,7 @@ class Clerk:
                     raise
                 self.last[shard] = servers
                 return answer
-            await asyncio.sleep(0.1)
+            await asyncio.sleep(PAUSE)
 
     async def places(self, shard):
         try:

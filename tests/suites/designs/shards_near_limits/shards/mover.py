@@ -1,11 +1,14 @@
 """Moves one shard after another, and looks at the store before each thing that it does there."""
 
+import asyncio
 from dataclasses import replace
 
 from labs.node import CallTimeout, KeyDoesNotExist, RPCError
 from shards.config import KEY, SHARDS, Config
 from shards.messages import Delete, Freeze, Install
 from shards.spread import spread
+
+PAUSE = 3.8  # rule 7 allows 5 s, which includes a timeout and the remaining steps
 
 
 class Mover:
@@ -32,7 +35,7 @@ class Mover:
             try:
                 return await self.ask(servers, request)
             except CallTimeout:
-                continue
+                await asyncio.sleep(PAUSE)
         return None
 
     async def carry(self, config, version, shard):

@@ -1,6 +1,7 @@
-"""Commands are collected for 15 ms, then written to the disk and sent as one batch.
+"""A Raft whose timers are near the handout's limits.
 
-Time-outs are long, heartbeats as rare as they may be, and a follower is told at once what is committed.
+The leader collects commands, then writes and sends them as one batch. It announces each commit at once,
+but the followers apply it late.
 """
 
 import asyncio
@@ -20,9 +21,11 @@ from raft.messages import (
     Vote,
 )
 
-COLLECT = 0.015  # seconds
-HEARTBEAT = 0.19
-TIMEOUT = 1.0, 1.8
+TIMEOUT = 2.3, 2.95  # rule 1 allows 3 s
+CANDIDATE_TIMEOUT = 0.4, 1.0  # 5 s for an election, which includes two split votes
+HEARTBEAT = 0.19  # rule 2 allows 0.2 s
+COLLECT = 0.027  # rule 3 allows the leader 30 ms to apply a command
+APPLY_DELAY = 1.7  # and the followers 2 s, which may include the wait for a heartbeat
 LARGEST = 30  # entries in a message
 
 
@@ -59,8 +62,15 @@ class Raft(Part):
             self.log.begin(index, self.log.term_at(index), snapshot)
 
     def commit(self, index: int) -> None:
-        self.commit_index = max(self.commit_index, index)
-        while self.done < self.commit_index:
+        if index > self.commit_index:
+            self.commit_index = index
+            if self.leads:
+                self.apply(index)
+            else:
+                asyncio.get_running_loop().call_later(APPLY_DELAY, self.apply, index)
+
+    def apply(self, index: int) -> None:
+        while self.done < index:
             self.done += 1
             entry = self.log.entries[self.done]
             if entry.command is not None:
@@ -68,7 +78,7 @@ class Raft(Part):
                     self.machine.apply(Place(self.done, entry.term), entry.command)
 
     def set_alarm(self) -> asyncio.TimerHandle:
-        seconds = self.node.random.uniform(*TIMEOUT)
+        seconds = self.node.random.uniform(*(TIMEOUT if self.votes is None else CANDIDATE_TIMEOUT))
         return asyncio.get_running_loop().call_later(seconds, self.stand)
 
     def snooze(self) -> None:
@@ -89,6 +99,7 @@ class Raft(Part):
             self.snooze()
             return
         self.votes = {self.node.id}
+        self.snooze()
         last = self.log.last
         request = RequestVote(self.term, self.node.id, last, self.log.term_at(last))
         for peer in self.peers:
@@ -157,7 +168,7 @@ class Raft(Part):
             return Installed(self.term)
         self.follow(request.term)
         index = request.last_included_index
-        if index > self.done:
+        if index > self.commit_index:
             self.log.begin(index, request.last_included_term, request.data)
             self.commit_index = self.done = index
             self.machine.restore(index, request.data)
