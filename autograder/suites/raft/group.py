@@ -9,13 +9,20 @@ from pathlib import Path
 from typing import Any, NamedTuple, TypeVar
 
 from autograder.checkers.history import short
-from autograder.cluster.network import InstalledRule
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
 from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.invariants import Figure3
 from autograder.suites.raft.timing import APPLY_LIMIT, ELECTION_LIMIT, LOSSY_ELECTION_LIMIT
-from autograder.testing import Cluster, Member, Message, Requirement, SessionLost, Violation
+from autograder.testing import (
+    Cluster,
+    InstalledRule,
+    Member,
+    Message,
+    Requirement,
+    SessionLost,
+    Violation,
+)
 
 ResultT = TypeVar("ResultT")
 MEMBER = f"{Path(__file__).parent}/apps/member.py:Member"
