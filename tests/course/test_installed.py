@@ -20,6 +20,7 @@ from autograder.project import ENTRY_MODULE, METADATA_FILES
 from autograder.version import STAMP_FILE, current_version, version_stamp
 from tests.course.classes import environment
 from tests.course.solution_lines import leaks
+from tests.helpers import STARTUP
 
 SOURCES = ("autograder", "labs", ENTRY_MODULE, "README.md", "setup.py", *METADATA_FILES)
 NAME = "distributed-systems-course"
@@ -55,7 +56,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Path:
     (base / "source" / STAMP_FILE).write_bytes(version_stamp())
     pip("wheel", base / "source", "--wheel-dir", base / "wheels")
     (wheel,) = (base / "wheels").iterdir()
-    pip("install", wheel, "--target", base / "site")
+    pip("install", wheel, "--no-compile", "--target", base / "site")
     return base / "site"
 
 
@@ -71,7 +72,7 @@ def run_module(
     site: Path, folder: Path, module: str, *arguments: str, code: int = 0
 ) -> subprocess.CompletedProcess[str]:
     """Run a module of the installed package in a directory, and check its exit code."""
-    env = {**environment(), "PYTHONPATH": str(site), "COLUMNS": "200"}
+    env = {**environment(), "PYTHONPATH": f"{site}{os.pathsep}{STARTUP}", "COLUMNS": "200"}
     done = subprocess.run(
         [sys.executable, "-m", module, *arguments],
         cwd=folder, env=env, capture_output=True, text=True, timeout=300, stdin=subprocess.DEVNULL,
@@ -120,6 +121,7 @@ def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None
     assert f"autograder: {current_version()}" in failed.stdout
 
 
+@pytest.mark.usefixtures("short_lock_suite")
 def test_instructor_commands_work(site: Path, work: Path) -> None:
     shutil.copytree(work / "labs" / "lock", work / "submitted" / "ann" / "lock")
     run_module(site, work, "autograder", "grade-class", "submitted", "--lab", "lock")
@@ -154,7 +156,7 @@ def test_gossip_test_runs_a_students_node(site: Path, work: Path) -> None:
 def test_package_installs_from_a_git_repository(tmp_path: Path) -> None:
     if not (REPOSITORY / ".git").exists():
         pytest.skip("not a Git clone")
-    pip("install", f"git+file://{REPOSITORY}", "--target", tmp_path / "site")
+    pip("install", f"git+file://{REPOSITORY}", "--no-compile", "--target", tmp_path / "site")
     done = run_module(tmp_path / "site", tmp_path, "autograder", "labs")
     assert all(f"{lab.name}: {lab.title}" in done.stdout for lab in LABS.values())
     done = run_module(tmp_path / "site", tmp_path, "autograder", "--version")
@@ -174,8 +176,8 @@ def needed(name: str) -> Iterator[str]:
 
 
 def bytes_of(name: str) -> int:
-    """Return the size of an installed package."""
-    files = metadata.files(name) or ()
+    """Return the size of an installed package without its bytecode, which only some installers write."""
+    files = [file for file in metadata.files(name) or () if file.suffix != ".pyc"]
     return sum(os.path.getsize(path) for file in files if (path := file.locate()).is_file())  # type: ignore[union-attr]
 
 
