@@ -8,9 +8,10 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
+from urllib.parse import urlsplit
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser, Locator, Page, Route
+    from playwright.sync_api import Browser, Locator, Page, Request
 
 WIDE, PHONE, HEIGHT = 1280, 390, 900
 PYTHON_TIMEOUT = 300_000  # milliseconds for Python to load and run on a busy machine
@@ -105,17 +106,20 @@ class Session:
 @contextmanager
 def open_session(browser: Browser, address: str, width: int, **options: Any) -> Iterator[Session]:
     """Open a session that can reach only the site, and fail at the end if it collected errors."""
+    # Requests for other hosts end at the site's server. Intercepting them would turn off the
+    # browser's cache, and double the cost of opening a page.
+    options["proxy"] = {"server": address, "bypass": urlsplit(address).netloc}
     context = browser.new_context(viewport={"width": width, "height": HEIGHT}, **options)
     context.set_default_timeout(30_000)
     with context:
         session = Session(context.new_page(), address)
         page, errors = session.page, session.errors
 
-        def block(route: Route) -> None:
-            errors.append(f"external request: {route.request.url}")
-            route.abort()
+        def report_if_external(request: Request) -> None:
+            if not request.url.startswith((address, "data:", "blob:")):
+                errors.append(f"external request: {request.url}")
 
-        context.route(re.compile(f"^(?!{re.escape(address)}|data:|blob:)"), block)
+        context.on("request", report_if_external)
         page.on(
             "console", lambda log: errors.append(log.text) if log.type in _CONSOLE_ERRORS else None
         )

@@ -12,7 +12,7 @@ import pytest
 
 from book.tooling.cache_key import CELL
 from tests.book.session import PHONE, WIDE, Session, open_session
-from tests.book.site import BOOK, chapters
+from tests.book.site import BOOK, chapters, served
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -78,6 +78,14 @@ def test_the_audit_finds_faint_text_after_similar_readable_text(laptop: Session)
     )
     found = [re.search(r">(\w+)</p>", each)[1] for each in laptop.accessibility_violations()]
     assert found == ["faint", "dim"]
+
+
+def test_a_session_reports_and_diverts_an_external_request(laptop: Session, tmp_path: Path) -> None:
+    (tmp_path / "elsewhere.html").touch()
+    with served(tmp_path) as other:
+        response = laptop.page.goto(f"{other}elsewhere.html")
+    assert response.status == 404
+    assert f"external request: {other}elsewhere.html" in laptop.errors
 
 
 def test_dark_theme_persists_across_pages(browser: Browser, address: str) -> None:
