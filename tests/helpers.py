@@ -59,12 +59,13 @@ def run_on(
 def recording(active: Runner) -> Iterator[list[list[bytes]]]:
     """Yield a list that gets the trace and the history of each cluster that the runner runs."""
     runs: list[list[bytes]] = []
-    run_variant, folder = active._run_variant, re.escape(active.folder()).encode()
+    run_variant = active._run_variant
+    folder = re.compile(re.escape(active.folder()).encode() + rb"/\w+")
 
     def run_and_record(*arguments):
         outcome = run_variant(*arguments)
         lines = [*outcome.trace.lines(), *(repr(each).encode() for each in outcome.history)]
-        runs.append([re.sub(folder + rb"/\w+", b"FOLDER", line) for line in lines])
+        runs.append([folder.sub(b"FOLDER", line) for line in lines])
         return outcome
 
     with patch.object(active, "_run_variant", run_and_record):

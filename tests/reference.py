@@ -6,25 +6,34 @@ inline, which is cheaper, unless only processes can judge the test. `--prefer-in
 seed like the others. `--short` is for the fast tier: it leaves out every long test that is not the first of
 its module, and every variant but a test's first.
 
-A long test has only one seed, so these runs also require that it ignores the network profile.
+The suites are expensive, so these runs also check three of their properties. A long test has only one
+seed, so it must ignore the network profile. And without `--prefer-inline`, a test must inject the faults
+that the book's guarantee table claims for it, and must need no file that a handout of its lab lacks.
 """
 
 from __future__ import annotations
 
 from collections.abc import Generator
+from contextlib import nullcontext
 from dataclasses import replace
+from pathlib import Path
 from unittest.mock import patch
 
 import pytest
 
 from autograder.cluster.network import Network
+from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.runner.variants import variants_of
 from autograder.grading.suite_session import suite_session, worker_cpu
 from autograder.suites.seeds import LONG
 from autograder.suites.support.marks import needs_processes
+from autograder.testing import suite_of
+from autograder.verdict import Verdict
 from tests.helpers import first_difference, recording
 from tests.mutants.runner import HybridRunner
+from tests.suites.claimed_faults import false_claims
+from tests.suites.handed_out import only_files_of
 
 
 class _ReferenceRunner(Runner):
@@ -33,16 +42,26 @@ class _ReferenceRunner(Runner):
         self._stage = HybridRunner(settings.root, core)
         self._inline = Runner(replace(settings, host="inline"))
         self._process_runs = process_runs
+        self.lab = ""  # of the current test
 
     def _require_same_run_inline(
         self, test: Test, seed: int, on_processes: list[list[bytes]]
     ) -> None:
         if needs_processes.mark in getattr(test, "pytestmark", ()):
             return
-        with recording(self._inline) as inline:
+        lab = self.lab
+        # The other tests may use the student's lower labs. `test_export.py` runs them without those.
+        is_alone = test.__name__ in suite_of(lab) and not fallback_of(test)
+        with only_files_of(lab) if is_alone else nullcontext(), recording(self._inline) as inline:
             self._inline.run_once(test, seed)
         difference = first_difference(on_processes, inline)
         assert not difference, f"seed {seed} runs differently on the two hosts: {difference}"
+
+    def run_once(self, test: Test, seed: int, root: Path | None = None) -> Outcome:
+        outcome = super().run_once(test, seed, root)
+        if outcome.verdict is Verdict.PASS:
+            assert false_claims(self.lab, test.__name__, outcome.trace.events) == []
+        return outcome
 
     def run(self, test: Test, run_seeds: list[int]) -> list[Outcome]:
         with recording(self) as runs:
@@ -92,6 +111,7 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, None, None]:
+    suite_session(item.config).runner.lab = item.path.parent.name
     if not _is_long(item):
         return (yield)
     refusal = AssertionError("a test in LONG must not depend on the network profile")

@@ -13,12 +13,14 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY
+from autograder.cluster.runner.decorators import fallback_of
 from autograder.course.distribution import export
 from autograder.course.distribution.export import write_handout
 from autograder.course.distribution.suite_files import without_other_suites
 from autograder.course.errors import CourseError
 from autograder.course.stubs import StubsError
 from autograder.course.submissions.students import lab_dependencies
+from autograder.grading.tests import list_tests
 from autograder.suites import lock
 from tests.course.classes import autograder, environment
 from tests.course.solution_lines import leaks, revealing_lines, revealing_runs
@@ -182,11 +184,15 @@ def run_in(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 @pytest.mark.slow
 @pytest.mark.parametrize("lab", LABS)
 def test_suite_of_each_lab_runs_without_the_others(lab, tmp_path, monkeypatch):
+    """For the tests that are only collected here, `tests/reference.py` checks which files they open."""
     monkeypatch.setattr(export, "check", lambda *_, **options: [])  # `make stubs` has checked them
     write_handout(tmp_path, [LABS[lab]])
     for file in LABS[lab].files:
         shutil.copyfile(REPOSITORY / "solutions" / file, tmp_path / "labs" / file)
-    done = run_in(tmp_path, "pytest", "labs", "-q", "--host", "inline", "--seeds", "1")
+    first, *others = list_tests(LABS[lab], optional=True)
+    tests = [first, *(test for test in others if fallback_of(test.function) or not test.counts)]
+    selection = " or ".join(test.name for test in tests)
+    done = run_in(tmp_path, "pytest", "labs", "-q", "--host=inline", "--seeds=1", "-k", selection)
     assert done.returncode == 0, done.stdout
     assert str(REPOSITORY) not in done.stdout
 
