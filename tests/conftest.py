@@ -18,6 +18,8 @@ pytest_plugins = ["tests.prerequisites", "tests.tiers", "tests.watchdog"]
 # Without COLUMNS, captured reports are not wrapped, so tests can search them for long phrases.
 os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")  # readline sets it without updating `os.environ`
+# Tests run pytest in students' directories, where these development plugins would double its startup time.
+os.environ.setdefault("PYTEST_ADDOPTS", "-p no:hypothesispytest -p no:anyio")
 
 if find_spec("hypothesis"):  # absent when the golden test runs with only the grader's dependencies
     from hypothesis import HealthCheck, settings

@@ -80,6 +80,7 @@ def test_all_labs_are_graded_by_default(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("verbose", [False, True])
+@pytest.mark.usefixtures("short_lock_suite")
 def test_several_labs_get_a_summary_and_a_total(tmp_path: Path, verbose: bool) -> None:
     shutil.copytree(REPOSITORY / "solutions" / "lock", tmp_path / "lock")
     shutil.copytree(REPOSITORY / "labs" / "lease", tmp_path / "lease")

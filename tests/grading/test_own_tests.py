@@ -211,6 +211,7 @@ def test_unit_test_in_the_book_passes_only_if_the_log_is_durable(work: Path) -> 
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("short_lock_suite")
 def test_grade_of_a_lab_directory_ignores_own_tests_and_only_warns(work: Path) -> None:
     lock = work / "labs" / "lock"
     shutil.copytree(SOLUTIONS / "lock", lock)

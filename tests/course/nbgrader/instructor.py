@@ -19,7 +19,8 @@ if __name__ == "__main__":
     gc.set_threshold(50_000)
     atexit.register(gc.freeze)
 
-from nbgrader import apps
+from alembic.script import ScriptDirectory
+from nbgrader import api, apps, dbutil
 from nbgrader.api import Gradebook
 
 COMMANDS = {
@@ -131,6 +132,8 @@ def submission(found: Any) -> dict[str, Any]:
 
 def main() -> None:
     """Run the steps in order."""
+    # For each new gradebook, nbgrader would get this from another process, which imports nbgrader again.
+    api.get_alembic_version = ScriptDirectory(dbutil.ALEMBIC_DIR).get_current_head
     for name, *arguments in json.loads(sys.argv[1]):
         if name in COMMANDS:
             command(name, *arguments)

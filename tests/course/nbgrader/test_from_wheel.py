@@ -56,7 +56,6 @@ def test_a_lab_is_added_and_autograded(account):
     """The short cycle, without a browser, which `.ci/versions` repeats on other versions."""
     account(".").run("-m", "nbgrader", "quickstart", "cs451")
     course = account("cs451")
-    course.variables["SHORT_LOCK_SUITE"] = ""  # grade with the real suite
     course.run("-m", "autograder", "add-lab", "lock")
     write_root(course.folder, {"course.toml": "seeds = 1"})
     course.steps(["generate_assignment", "lock"])

@@ -88,6 +88,7 @@ def errors(cell: Any) -> list[Any]:
     return [output for output in cell.outputs if output.output_type == "error"]
 
 
+@pytest.mark.usefixtures("short_lock_suite")
 def test_a_solution_in_the_cells_passes_its_checks(labs: Path) -> None:
     checks = ("test_holders", "test_own_store")
     notebook = execute(solve(released(*checks)), labs / "lock")
@@ -198,6 +199,7 @@ def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> No
     assert boards[-1].count("FAIL") < tests
 
 
+@pytest.mark.usefixtures("short_lock_suite")
 def test_validate_tests_the_copy_that_counts_and_changes_no_file(tmp_path: Path) -> None:
     solution = (REPOSITORY / "solutions/lock/lock.py").read_text("utf-8")
     stub = (GIVEN / "lock/lock.py").read_text("utf-8")
