@@ -35,7 +35,7 @@ install = @sh .ci/environment '$(PYTHON)' $(1)
 labs    = $(addprefix --lab=,$(LAB))
 
 .PHONY: help environment grade test test-all test-fast test-slow test-lab quick lint layers format types stubs
-.PHONY: scripts snapshots unit reference book serve bench soak address release clean
+.PHONY: scripts snapshots prices unit reference book serve bench soak address release clean
 .NOTPARALLEL:
 
 help: ## List these targets
@@ -108,6 +108,10 @@ stubs: ## Check that labs/ is up to date with solutions/
 
 snapshots: environment ## Regenerate the snapshot files of wording tests; review their diff
 	@$(PY) -m pytest tests -m snapshot --snapshot-update
+
+prices: ## Regenerate the scores of common mistakes, optionally in one LAB; review their diff
+	$(call install,grader)
+	@$(PY) -m tests.mutants.prices $(LAB)
 
 unit: environment ## Run the tests in tests/ from both tiers; select some with ARGS='-k clock'
 	@echo '== tests'

@@ -1,0 +1,78 @@
+"""Regenerates `prices.md`, the scores of common mistakes: `python -m tests.mutants.prices [LAB]...`.
+
+The table's first column selects the mutants, so add a mistake by adding a row with its name.
+"""
+
+from __future__ import annotations
+
+import io
+import re
+import tempfile
+from collections.abc import Iterator
+from contextlib import closing, redirect_stdout
+from pathlib import Path
+
+import click
+import msgspec
+
+from autograder.catalog import LABS
+from autograder.cluster.runner.runs import Outcome, seeds_for
+from autograder.grading.tests import ListedTest, lab_verdict, list_tests, undecided
+from autograder.verdict import TestVerdict, Verdict
+from tests.mutants.mutants import HERE, SOLUTIONS, Mutant, apply, read
+from tests.mutants.runner import HybridRunner
+
+TABLE = HERE / "prices.md"
+_ROW = re.compile(r"^\| `(\w+/\w+)` \|.*", re.MULTILINE)
+
+
+def committed_rows() -> dict[str, str]:
+    """Return the table's rows by mutant."""
+    return {row[1]: row[0] for row in _ROW.finditer(TABLE.read_text(encoding="utf-8"))}
+
+
+def measure_row(name: str, scratch: Path) -> str:
+    """Run a mutant's whole suite, and return its row."""
+    mutant = read(HERE / f"{name}.toml")
+    return row_of(mutant, [*verdicts(mutant.lab, apply(mutant, SOLUTIONS, scratch / name))])
+
+
+def verdicts(lab: str, root: Path) -> Iterator[TestVerdict]:
+    """Run each test with points on its first public seed, inline if possible, which is cheaper."""
+    with closing(HybridRunner(root, None)) as runner:
+        for test in list_tests(LABS[lab]):
+            [seed] = seeds_for(test.name, None, 1)
+            outcome = runner.run(test.function, seed, root, inline=True)
+            assert outcome.verdict is not Verdict.UNKNOWN, f"{test.name}: {outcome.seen}"
+            assert not outcome.is_stuck, f"{test.name}: {outcome.seen}"
+            yield _verdict(test, outcome)
+
+
+def _verdict(test: ListedTest, outcome: Outcome) -> TestVerdict:
+    blank = msgspec.structs.replace(undecided(test, ""), findings=outcome.findings)
+    if outcome.verdict is Verdict.PASS or outcome.is_excused:
+        return msgspec.structs.replace(blank, verdict=Verdict.PASS, points=test.points)
+    return msgspec.structs.replace(blank, verdict=Verdict.FAIL, failure=outcome.failure)
+
+
+def row_of(mutant: Mutant, tests: list[TestVerdict]) -> str:
+    """Return the row for a mutant's verdicts."""
+    grade = lab_verdict(LABS[mutant.lab], {test.name: test for test in tests}, str)
+    guarantees = "; ".join(sorted(grade.broken_guarantees))
+    return f"| `{mutant}` | {mutant.recipe.title} | {grade.points:g} | {guarantees} |"
+
+
+@click.command(help=__doc__)
+@click.argument("labs", nargs=-1, type=click.Choice(list(LABS)))
+def main(labs: tuple[str, ...]) -> None:
+    with tempfile.TemporaryDirectory() as scratch:
+        for name, old in committed_rows().items():
+            if not labs or name.partition("/")[0] in labs:
+                with redirect_stdout(io.StringIO()):  # some suites print statistics
+                    new = measure_row(name, Path(scratch))
+                click.echo(new)
+                TABLE.write_text(TABLE.read_text("utf-8").replace(old, new), "utf-8")
+
+
+if __name__ == "__main__":
+    main()
