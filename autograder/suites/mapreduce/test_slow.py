@@ -184,9 +184,10 @@ async def _reassign_after_lost_replies(cluster: Cluster) -> None:
 async def test_slow_worker_finishes_late(cluster: Cluster) -> None:
     """The output is correct even if a worker finishes a map task long after it was reassigned."""
     job = Job(cluster, texts(cluster, 3), lenient=True)
-    await job.start(1, **{"map #3": 13})
-    await job.begun("map", 3)
-    await job.add_replacement(reduce=0.3)
+    await job.start(1, **{"map #3": REASSIGN_LIMIT + 1})
+    slow = await job.begun("map", 3)
+    await job.add_replacement(reduce=0.6)
+    await job.begun_again(slow, within=REASSIGN_LIMIT)
     await job.finish()
 
 
