@@ -11,11 +11,12 @@ Each mutant is a file `tests/mutants/LAB/NAME.toml`:
     old = "text that occurs exactly once in the solution"
     new = "its replacement"
 
-`breaks` lists the rules that the bug breaks, by `Rule.key`, and a failure must cite one of them. A
-rule of a lower lab is written as "raft: 6". These lists are model-labelled. A mutant with
-`safe = true` only stalls, wastes or deviates, so it must get no safety failure. If the bug itself
-causes an error in the program, `crashes` lists the types of the exceptions, with "other" for an
-error without one, such as an infinite loop.
+`breaks` lists the rules that the bug breaks, by `Rule.key`, and a failure must cite one of them. At
+least one test in `caught_by` must declare one of them with `@enforces`. A rule of a lower lab is
+written as "raft: 6". These lists are model-labelled. A mutant with `safe = true` only stalls, wastes
+or deviates, so it must get no safety failure. If the bug itself causes an error in the program,
+`crashes` lists the types of the exceptions, with "other" for an error without one, such as an
+infinite loop.
 
 With `processes = true`, the mutant never runs on the inline host. With `design = "NAME"`, the edits
 apply to the alternative solution `tests/suites/designs/NAME` instead of the reference. A mutant for

@@ -11,6 +11,7 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.grading.suite_session import worker_cpu
+from autograder.grading.tests import enforced_rules
 from autograder.testing import Failure, Kind, Outcome, Rule, Verdict, suite_of
 from tests.mutants import runner
 from tests.mutants.diagnosis import misdiagnosis
@@ -69,6 +70,18 @@ def test_every_mutant_names_the_rules_that_it_breaks(lab: str) -> None:
     for mutant in mutants_of(lab):
         assert mutant.recipe.breaks or mutant.recipe.crashes, str(mutant)
         assert keys.issuperset(mutant.recipe.breaks), str(mutant)
+
+
+@by_lab
+def test_every_mutant_fails_a_test_of_a_rule_that_it_breaks(lab: str) -> None:
+    declared = {
+        name: enforced_rules(test, lab) for name, test in suite_of(lab, optional=True).items()
+    }
+    for mutant in mutants_of(lab):
+        if broken := {rule.key for rule in LABS[lab].rules}.intersection(mutant.recipe.breaks):
+            assert any(broken.intersection(declared[name]) for name in mutant.recipe.caught_by), (
+                mutant
+            )
 
 
 # --- the mutation tools -----------------------------------------------------------------------

@@ -20,6 +20,7 @@ TIME_LIMIT = 3.0  # seconds for all `OPERATIONS` in sequence: ten times the time
 
 @points(2)
 @enforces(4)
+@enforces(section="What must always hold")
 async def test_quick(cluster: Cluster) -> None:
     """When no messages are lost or delayed, a clerk completes at least 100 operations per second."""
     store = await start(cluster)

@@ -20,7 +20,7 @@ LOSS_LIMIT = 5.0 + 0.5
 
 
 @points(2)
-@enforces(4)
+@enforces(2, 4)
 async def test_lost_request(cluster: Cluster) -> None:
     """A clerk whose request is lost retries within five seconds."""
     store = await start_clerks(cluster)

@@ -65,6 +65,7 @@ async def test_memory_of_large_puts(cluster: Cluster) -> None:
 
 @points(4)
 @enforces(6)
+@enforces(section="What must always hold")
 @needs_processes
 async def test_memory_of_large_appends(cluster: Cluster) -> None:
     """The server keeps no large request, and each large reply exactly until its clerk's next request."""

@@ -52,7 +52,7 @@ async def test_clerks_that_come_and_go(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(3)
+@enforces(3, 6)
 @enforces(section="What must always hold")
 async def test_given_up(cluster: Cluster) -> None:
     """A canceled write is applied at most once, and each call has its clerk's ID and a higher number."""

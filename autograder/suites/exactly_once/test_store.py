@@ -73,7 +73,7 @@ async def test_put_append_get(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(1)
+@enforces(1, 2)
 async def test_absent_key(cluster: Cluster) -> None:
     """A key that has never been set has the empty string as its value, for `append` too."""
     store = await start_server(cluster, number=NANOSECONDS)

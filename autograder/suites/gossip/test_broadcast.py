@@ -133,7 +133,7 @@ async def test_broadcast_with_torn_writes(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(5, section="Broadcast")
+@enforces(3, 5, section="Broadcast")
 async def test_broadcast_makes_no_storm(cluster: Cluster) -> None:
     """Without new broadcasts, each node sends at most 20 messages per second, even in a partition."""
 

@@ -69,6 +69,7 @@ async def test_efficient_log_committed_offsets(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 2, section="Logs")
+@enforces(4, section="General rules")
 async def test_efficient_log_on_a_poor_network(cluster: Cluster) -> None:
     """No log entry is lost or duplicated when messages between nodes are lost, delayed or duplicated."""
     load = Load(nodes=3, concurrency=9, rate=150, time_limit=4, timeout=2)
@@ -94,6 +95,7 @@ async def test_efficient_log_through_cuts(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 4, 5, section="Logs")
+@enforces(4, section="General rules")
 @with_generated_scenarios(NODE, nodes=2, backlog=300)
 async def test_efficient_log_when_nodes_crash(cluster: Cluster) -> None:
     """After a crash, both nodes accept sends, and have every acknowledged message and commit once.

@@ -51,7 +51,7 @@ async def test_lin_kv_log_on_two_nodes(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(2, 3, section="Logs")
+@enforces(2, 3, 5, section="Logs")
 async def test_lin_kv_log_committed_offsets(cluster: Cluster) -> None:
     """An offset committed at one node is listed by the other, and never decreases.
 
@@ -68,6 +68,7 @@ async def test_lin_kv_log_committed_offsets(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 2, section="Logs")
+@enforces(4, section="General rules")
 async def test_lin_kv_log_on_a_poor_network(cluster: Cluster) -> None:
     """A message is appended at most once, even if store requests are lost, delayed or duplicated."""
     load = Load(nodes=2, concurrency=8, rate=150, time_limit=4, timeout=2)
@@ -95,6 +96,7 @@ async def test_lin_kv_log_through_cuts(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1, 4, 5, section="Logs")
+@enforces(4, section="General rules")
 @with_generated_scenarios(NODE, nodes=2, backlog=130)
 async def test_lin_kv_log_when_nodes_crash(cluster: Cluster) -> None:
     """A crash, even in the middle of a send, loses no acknowledged data and blocks no other node.

@@ -79,7 +79,7 @@ async def test_refused_transaction(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(3, 4, section="Transactions")
+@enforces(1, 3, 4, section="Transactions")
 @with_generated_scenarios(STORE, nodes=1, walks=7)
 async def test_crashes(cluster: Cluster) -> None:
     """Acknowledged transactions survive a crash, and others are applied completely or not at all.

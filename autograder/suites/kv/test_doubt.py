@@ -119,6 +119,7 @@ async def test_missing_key_at_a_retry(cluster: Cluster) -> None:
 
 @points(3)
 @enforces(2, 3, 4)
+@enforces(section="What must always hold")
 async def test_doubt_ends_with_its_put(cluster: Cluster) -> None:
     """Each call of a clerk has its own outcome, even if another one is equal, concurrent or retried."""
     store = await start_clerks(cluster, clerks=2)
@@ -178,7 +179,7 @@ async def test_clerks_of_different_servers(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(3, 4)
+@enforces(1, 3, 4)
 async def test_busy_server(cluster: Cluster) -> None:
     """After `Unavailable`, a clerk raises an accurate error or retries, neither too late nor too often."""
     store = await start_clerks(cluster)

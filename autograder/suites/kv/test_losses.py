@@ -66,7 +66,7 @@ async def test_lost_get(cluster: Cluster) -> None:
 
 
 @points(4)
-@enforces(3)
+@enforces(3, 4)
 @needs_virtual_time
 async def test_two_hundred_losses(cluster: Cluster) -> None:
     """A clerk retries at least every five seconds, and reports the usual outcome after 1,100 losses."""

@@ -46,7 +46,7 @@ MAX_GROWTH = 128_000  # bytes: 40 per client after the warm-up; correct servers 
 
 
 @points(3)
-@enforces(1, 5)
+@enforces(1, 2, 5)
 @needs_virtual_time
 async def test_keys_are_independent(cluster: Cluster) -> None:
     """Each of many similar keys has its own value and version, and still has them an hour later."""

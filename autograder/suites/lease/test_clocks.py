@@ -14,7 +14,7 @@ SHORT_LEASE = 2.0  # seconds
 
 
 @points(5)
-@enforces(1, 6)
+@enforces(1, 2, 6)
 async def test_calendar_jumps_forward(cluster: Cluster) -> None:
     """A lease lasts until it is released, even if either client's wall clock jumps a day ahead."""
     holders = await start(cluster, ThrottlingStore(cluster), clients=2, latency=STORE_LATENCY)

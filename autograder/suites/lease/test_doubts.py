@@ -43,7 +43,7 @@ _RACES = {
 
 
 @points(5)
-@enforces(1, 4)
+@enforces(1, 3, 4)
 async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     """The lease has one holder at a time, over hundreds of holds, even if each call gets `Maybe`.
 

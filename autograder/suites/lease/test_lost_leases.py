@@ -138,7 +138,7 @@ def delay_applied_puts(seconds: float) -> Policy:
 
 
 @points(2)
-@enforces(3)
+@enforces(1, 3, 5)
 @needs_virtual_time
 async def test_still_after_the_put(cluster: Cluster) -> None:
     """A client that stalls at any message neither blocks the next holder nor takes its lease or token."""

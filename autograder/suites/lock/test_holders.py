@@ -120,7 +120,7 @@ async def test_killed_after_the_release(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(1, 5)
+@enforces(1, 2, 5)
 @needs_virtual_time
 async def test_far_away_from_the_store(cluster: Cluster) -> None:
     """However long its messages take, a lock has one holder at a time, and `release` frees it."""
@@ -222,7 +222,7 @@ async def _release_after_the_next_holder(schedule: Schedule) -> None:
 
 
 @optional
-@enforces(5)
+@enforces(1, 5)
 @needs_virtual_time
 async def test_release_given_up(cluster: Cluster) -> None:
     """Repeating a canceled `release` frees the lock, and no later call takes it from the next holder."""

@@ -75,6 +75,7 @@ async def visit_both(sections: CriticalSections, client: Client) -> None:
 
 
 @points(3)
+@enforces(1)
 @enforces(section="What must always hold")
 async def test_the_store_says_who_holds_a_lock(cluster: Cluster) -> None:
     """The store's contents identify the holder: they differ for any two clients that hold the lock.

@@ -98,7 +98,7 @@ async def test_acquire_was_done(cluster: Cluster) -> None:
 
 
 @points(6)
-@enforces(1, 3)
+@enforces(1, 2, 3)
 async def test_acquire_was_refused(cluster: Cluster) -> None:
     """When clients race for the lock and their puts raise `Maybe`, one wins and the others try again.
 

@@ -84,7 +84,7 @@ async def test_killed_while_writing_late(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(3, 5)
+@enforces(1, 3, 5)
 @enforces(section="What must always hold")
 @needs_crash_points
 async def test_killed_before_renaming(cluster: Cluster) -> None:
@@ -154,7 +154,7 @@ async def test_killed_while_idle(cluster: Cluster) -> None:
 
 
 @optional
-@enforces(3, 5)
+@enforces(1, 3, 5)
 @needs_crash_points
 async def test_restarted_worker(cluster: Cluster) -> None:
     """A worker that restarts under the same node ID is not misled by its own unfinished files."""

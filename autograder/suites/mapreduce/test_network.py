@@ -67,7 +67,7 @@ async def test_many_losses(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(6, 7)
+@enforces(2, 5, 6, 7)
 async def test_long_silence(cluster: Cluster) -> None:
     """The job completes although a node is cut off, or the coordinator is paused for 13 s at any point.
 

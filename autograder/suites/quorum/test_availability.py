@@ -98,7 +98,7 @@ async def test_replica_fails_between_phases(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(7)
+@enforces(4, 7)
 async def test_retries_during_an_outage(cluster: Cluster) -> None:
     """Without a quorum, an operation retries at least every 2 s and at most 50 times per second.
 

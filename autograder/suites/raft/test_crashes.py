@@ -100,7 +100,7 @@ async def test_log_survives(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(6)
+@enforces(5, 6)
 @enforces(section=INVARIANTS)
 @variants(
     scenario={

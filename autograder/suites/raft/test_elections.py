@@ -58,7 +58,7 @@ async def test_silence_starts_an_election(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(2)
+@enforces(1, 2)
 async def test_heartbeats_keep_followers_quiet(cluster: Cluster) -> None:
     """§5.2: a server that receives a heartbeat or grants a vote every 0.05 s starts no election."""
     harness = await start(cluster)
@@ -233,6 +233,7 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
 
 
 @points(3)
+@enforces(1, 4)
 @enforces(section=INVARIANTS)
 async def test_one_vote_a_term(cluster: Cluster) -> None:
     """§5.2: in each term, a server votes for the first candidate that asks, and for no other.
@@ -265,6 +266,7 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
 
 
 @points(2)
+@enforces(1)
 @enforces(section=INVARIANTS)
 async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
     """§5.1: a server that receives a request with a later term adopts that term before it replies."""

@@ -105,6 +105,7 @@ async def test_only_what_agrees_is_committed(cluster: Cluster, state: State) -> 
 
 
 @points(2)
+@enforces(1)
 @enforces(section=INVARIANTS)
 @variants(state=IN_MEMORY)
 async def test_longest_log_of_the_last_term_wins(cluster: Cluster, state: State) -> None:
@@ -131,6 +132,7 @@ async def test_terms_with_entries(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1)
+@enforces(section=INVARIANTS)
 async def test_refused_candidate(cluster: Cluster) -> None:
     """§5.2: a rejected candidate neither delays a server's election nor makes it a leader."""
     harness = await start(cluster)
@@ -178,7 +180,7 @@ async def test_majority_commits(cluster: Cluster, scenario: Scenario) -> None:
 
 
 @points(1)
-@enforces(2, 3)
+@enforces(2, 3, 5)
 async def test_commands_do_not_wait(cluster: Cluster) -> None:
     """§5.3: a leader sends a command at once, and a silent follower does not delay the others.
 
@@ -398,6 +400,7 @@ async def _acknowledgments_of_an_old_term(cluster: Cluster) -> None:
 
 
 @points(1)
+@enforces(1, 4)
 @enforces(section=INVARIANTS)
 @variants(
     scenario={"elected twice": _acknowledgments_of_an_old_term}

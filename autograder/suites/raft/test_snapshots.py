@@ -184,7 +184,7 @@ _IN_ONE_STATE: dict[str, Check] = {
 
 
 @points(1)
-@enforces(7)
+@enforces(2, 4, 5, 7)
 @enforces(section=INVARIANTS)
 @variants(
     scenario={

@@ -103,7 +103,7 @@ async def _write_from_many_clients(group: OnceGroup, number: int = _OTHER_CLIENT
 
 
 @points(3)
-@enforces(1)
+@enforces(1, 5)
 @enforces(section=_INVARIANTS)
 async def test_next_leader_knows_what_was_answered(cluster: Cluster) -> None:
     """A duplicate is not executed again and gets the original reply, even from a later leader."""

@@ -237,7 +237,7 @@ async def _entry_follows_the_snapshot(group: KVGroup) -> None:
 
 
 @points(2)
-@enforces(1, 2, 3, 4, 5)
+@enforces(1, 2, 3, 4, 5, 6)
 @variants(size={"a group of three": 3, "a group of one": 1})
 async def test_rules_hold_after_snapshots(cluster: Cluster, size: int) -> None:
     """A server that has taken, restored or installed a snapshot replies as a fresh one does.

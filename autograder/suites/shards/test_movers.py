@@ -167,7 +167,7 @@ async def _overtake(
 
 
 @points(1)
-@enforces(7, 9)
+@enforces(1, 7, 9)
 @variants(doubtful={"no put raises Maybe": False, "puts raise Maybe": True})
 async def test_late_mover_undoes_nothing(cluster: Cluster, doubtful: bool) -> None:
     """Wherever a controller is paused, it completes its change and preserves the changes of others.

@@ -39,6 +39,7 @@ _SAME_REPLY = "that was the reply to the original"
 
 @points(2)
 @enforces(2)
+@enforces(section=_INVARIANTS)
 async def test_only_shards_that_are_here(cluster: Cluster) -> None:
     """A group serves only its installed shards, and replies with WrongGroup for all others.
 
@@ -243,7 +244,7 @@ async def test_refused_stays_refused(cluster: Cluster) -> None:
 
 
 @points(2)
-@enforces(3)
+@enforces(2, 3)
 async def test_wrong_group_is_no_answer(cluster: Cluster) -> None:
     """A put that got WrongGroup is executed when it is sent again to a group that has the shard."""
     a, b = await start_groups(cluster, "A", "B")

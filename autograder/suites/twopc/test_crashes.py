@@ -63,7 +63,7 @@ async def test_recovery_without_client(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(7, 8, 10)
+@enforces(6, 7, 8, 10)
 async def test_coordinator_snapshots(cluster: Cluster) -> None:
     """A coordinator that restarts from a snapshot knows its open transactions and its past outcomes."""
     peers = await scripted_peers.start(cluster)

@@ -50,7 +50,7 @@ async def test_failover(cluster: Cluster) -> None:
 
 
 @points(3)
-@enforces(8, 12)
+@enforces(6, 8, 12)
 @needs_virtual_time
 async def test_failover_without_client(cluster: Cluster) -> None:
     """The next leader finishes the open transactions, even if it led before and no client retries."""
