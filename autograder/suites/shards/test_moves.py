@@ -17,6 +17,7 @@ from autograder.suites.support.fake_store import unreliable
 from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.own_group import watch_rsm
 from autograder.suites.support.own_layers import on_own_layers, uses_own_layers
+from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, Message, enforces, fallback, optional, points, rules
 
 _OWN = Path(__file__).parent / "apps" / "own.py"
@@ -104,14 +105,17 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
 
 
 async def _crash_leaders(group: Group, is_own: bool) -> None:
-    """Crash and restart the group's leader repeatedly, until canceled.
+    """Crash and restart the group's leader repeatedly, until canceled or until an operation stalls.
 
     A real Raft's leader is sometimes partitioned instead. With `is_own`, the faults end after a few,
     because the student's lower layers may be too slow to make progress between them.
     """
-    random = group.cluster.random
+    random, stalled = group.cluster.random, asyncio.Event()
+    end_after_stall(group.cluster, stalled.set, group.operation_limit)
     for _ in range(_OWN_FAULTS) if is_own else count():
         await asyncio.sleep(random.uniform(0.3, 1.5))
+        if stalled.is_set():
+            return
         leader = await group.wait_for_leader()
         if uses_own_layers(group.cluster) and random.random() < 0.5:
             with group.split_off(leader):
