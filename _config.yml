@@ -71,7 +71,7 @@ sphinx:
       - ["py:.*", '(_?asyncio|collections\.abc|pathlib|random|typing)\..+']
       - ["py:.*", '(.+\.)?[A-Z]\w*[a-z]T']
       # Internal types, which some signatures mention, have no entry either.
-      - ["py:class", '(autograder\.(cluster|maelstrom|suites)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|FastPath|State|Exploration|Scenario']
+      - ["py:class", '(autograder\.(cluster|maelstrom|suites|verdict)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|FastPath|State|Exploration|Scenario']
     html_math_renderer: mathml
     html_static_path: [static]
     html_css_files: [site.css] # only the front page links front.css
