@@ -9,6 +9,9 @@ from zipfile import ZipFile
 
 import pytest
 
+from autograder.catalog import LABS
+from autograder.cluster.runner.decorators import cite_rules
+from autograder.grading.tests import list_tests
 from tests.book.figures import opened
 from tests.book.session import WIDE, open_session
 from tests.book.test_puzzles import PROMPT, figure, follow
@@ -40,14 +43,16 @@ def test_saved_code_results_and_progress_are_restored(browser, address, saved, t
         assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/18"]
         summary = tab.text("#summary").strip()
         assert summary == "3 of 18 required tests passed"  # and not "before your last edit"
+        current = {test.name: test for test in list_tests(LABS["kv"])}
         for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
             tab.page.get_by_role("button", name=f"{test['name']}, ").click()
             shown = tab.page.locator("#details").text_content()
-            assert test["guarantee"].replace("`", "") in shown
+            assert current[test["name"]].promise.replace("`", "") in shown
             assert test["observed"] in shown
             assert f"{test['points']} of {test['max_points']} point" in shown
             linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
-            assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", test["rule"])
+            rules = cite_rules(current[test["name"]].function, "kv")
+            assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", rules)
             assert tab.page.locator("#details .observed").count() == (test["verdict"] == "FAIL")
 
 
