@@ -234,10 +234,13 @@ def pytest_pyfunc_call(pyfuncitem: pytest.Function) -> bool | None:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]
-) -> Generator[None, Any, pytest.TestReport]:
+) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Report a violated guarantee as plain text, without pytest's prefix."""
-    report: pytest.TestReport = yield
-    problem = call.excinfo.value if call.excinfo is not None else None
-    if isinstance(problem, pytest.fail.Exception) and not problem.pytrace and is_cluster_test(item):
-        report.longrepr = str(problem)
+    error = call.excinfo
+    is_plain = error and isinstance(error.value, pytest.fail.Exception) and not error.value.pytrace
+    if not (error and is_plain and is_cluster_test(item)):
+        return (yield)
+    error.traceback = error.traceback[-2:]  # pytest is slow to filter frames that nobody will see
+    report = yield
+    report.longrepr = str(error.value)
     return report
