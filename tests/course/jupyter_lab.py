@@ -13,6 +13,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from tests.helpers import STARTUP
+
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Locator, Page
 
@@ -30,6 +32,7 @@ OPTIONS = (
 )
 SETTINGS = {
     "apputils-extension/notification": {"fetchNews": "false", "checkForUpdates": False},
+    "codemirror-extension/plugin": {"defaultConfig": {"cursorBlinkRate": 0}},  # saves redrawing
     # An automatic save that overlaps with the test's own can open the dialog "File Changed".
     "docmanager-extension/plugin": {"autosave": False},
     "notebook-extension/tracker": {"windowingMode": "none"},  # keeps every cell in the page
@@ -45,8 +48,12 @@ def jupyter_lab(folder: Path, home: Path) -> Iterator[int]:
         file.parent.mkdir(parents=True, exist_ok=True)
         file.write_text(json.dumps(values))
     server = subprocess.Popen(
-        [sys.executable, "-m", "jupyter", "lab", *OPTIONS, f"--ServerApp.root_dir={folder}"],
-        env={**os.environ, **{place: str(home / place) for place in places}},
+        [sys.executable, "-m", "jupyterlab", *OPTIONS, f"--ServerApp.root_dir={folder}"],
+        env={
+            **os.environ,
+            "PYTHONPATH": str(STARTUP),
+            **{place: str(home / place) for place in places},
+        },
         stdout=subprocess.DEVNULL,
         stderr=subprocess.PIPE,
         text=True,
@@ -80,20 +87,13 @@ class OpenNotebook:
         return self.cell(text).locator(".jp-OutputArea")
 
     def type(self, text: str, source: str) -> None:
-        """Replace a cell's source key by key, and run it."""
+        """Replace a cell's source, and run it."""
         self.cell(text).locator(".cm-content").click()
         # For 200 ms after a focus, CodeMirror ignores a selection at the start of the editor.
         self.page.wait_for_timeout(250)
         keyboard = self.page.keyboard
         keyboard.press("Control+a")
-        for number, line in enumerate(source.splitlines()):
-            for key in (
-                ("Enter", "Shift+Home") if number else ()
-            ):  # selects the automatic indentation
-                keyboard.press(key)
-            code = line.lstrip()
-            keyboard.insert_text(line.removesuffix(code))
-            keyboard.type(code)
+        keyboard.insert_text(source)  # at once, because JupyterLab redraws after each key
         keyboard.press("Shift+Enter")
 
     def menu(self, *labels: str) -> None:
