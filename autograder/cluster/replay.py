@@ -18,7 +18,7 @@ from autograder.cluster import rules, seeds
 from autograder.cluster.replay_plan import Delays, Plan
 from autograder.cluster.trace import Message
 
-_JSON_STRING = re.compile(rb'"(?:[^"\\]|\\.)*"')
+_JSON_STRING = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"')
 _ON_TIME: Delays = (0,)
 
 
