@@ -11,6 +11,7 @@ from textwrap import dedent
 from unittest.mock import patch
 
 from autograder.catalog import GIVEN
+from autograder.cluster.hosts.zygote import Zygotes
 from autograder.cluster.network_profile import NetworkProfile, seed_for_run
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 
@@ -37,6 +38,25 @@ def runner(root: Path, host: str = "process", clock: str = "virtual") -> Iterato
 
 
 SHARED_RUNNERS: dict[str, Runner] = {}  # the session's runners, by clock; see tests/conftest.py
+
+
+class BorrowingRunner(Runner):
+    """A runner with its own settings and code cache, which forks its nodes from another's zygotes.
+
+    The default lender is the session's runner, whose nodes can read every temporary directory.
+    """
+
+    def __init__(
+        self, settings: Settings, processor: int | None = None, lender: Runner | None = None
+    ) -> None:
+        super().__init__(settings, processor)
+        self._lender = lender or SHARED_RUNNERS[settings.clock]
+
+    def _start_zygotes(self) -> Zygotes:
+        return self._lender._start_zygotes()
+
+    def folder(self) -> str:
+        return self._lender.folder()
 
 
 USUAL_SEED = seed_for_run(

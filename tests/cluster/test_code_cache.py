@@ -4,15 +4,17 @@ from __future__ import annotations
 
 import dataclasses
 import marshal
+from contextlib import closing
 from pathlib import Path
 from unittest.mock import patch
 
 import pytest
 
+from autograder.catalog import GIVEN
 from autograder.cluster import Cluster
-from autograder.cluster.runner.runs import Runner
+from autograder.cluster.runner.runs import Runner, Settings
 from labs.node.hosts import load
-from tests.helpers import runner, write_root
+from tests.helpers import BorrowingRunner, runner, write_root
 
 PROGRAM = """
 import sys
@@ -38,6 +40,10 @@ class Point:
 """
 
 
+def on_processes(root: Path, files: dict[str, str]) -> closing[Runner]:
+    return closing(BorrowingRunner(Settings(write_root(root, files), GIVEN)))
+
+
 def printed(active: Runner, kind: str = "out") -> list[list[str]]:
     """Run two nodes, and return the lines that each has printed."""
     lines: list[list[str]] = []
@@ -54,7 +60,7 @@ def printed(active: Runner, kind: str = "out") -> list[list[str]]:
 
 @pytest.mark.slow
 def test_nodes_compile_nothing_and_execute_their_own_modules(tmp_path: Path) -> None:
-    with runner(write_root(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER})) as active:
+    with on_processes(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER}) as active:
         first, second = printed(active)
         assert first[:2] == second[:2] == ["Point(x=1)", "0"]
         assert first[2] != second[2]
@@ -64,12 +70,12 @@ def test_nodes_compile_nothing_and_execute_their_own_modules(tmp_path: Path) -> 
 def test_a_file_that_is_loaded_later_is_precompiled(tmp_path: Path) -> None:
     program = PROGRAM.replace("from it import helper", "from labs.node.hosts.load import load")
     program = program.replace("helper.Point", 'load("it/helper.py:Point")')
-    with runner(write_root(tmp_path, {"it/node.py": program, "it/helper.py": HELPER})) as active:
+    with on_processes(tmp_path, {"it/node.py": program, "it/helper.py": HELPER}) as active:
         assert printed(active)[0][:2] == ["Point(x=1)", "0"]
 
 
 def test_an_edited_file_is_compiled_again(tmp_path: Path) -> None:
-    with runner(write_root(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER})) as active:
+    with on_processes(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER}) as active:
         printed(active)
         write_root(tmp_path, {"it/helper.py": HELPER.replace("x:", "y:")})
         assert [lines[0] for lines in printed(active)] == ["Point(y=1)"] * 2
@@ -116,7 +122,7 @@ class Program(Node):
 
 @pytest.mark.slow
 def test_a_forged_cache_does_not_reach_the_next_submission(tmp_path: Path) -> None:
-    with runner(write_root(tmp_path, {"it/node.py": FORGER % HELPER})) as active:
+    with on_processes(tmp_path, {"it/node.py": FORGER % HELPER}) as active:
         printed(active)
         assert any(b"forged" in code for code in active._code.values())
         write_root(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER})
@@ -126,14 +132,14 @@ def test_a_forged_cache_does_not_reach_the_next_submission(tmp_path: Path) -> No
 @pytest.mark.slow
 def test_every_node_prints_compiler_warnings(tmp_path: Path) -> None:
     files = {"it/node.py": PROGRAM, "it/helper.py": f"{HELPER}\nSAME = Point is 1\n"}
-    with runner(write_root(tmp_path, files)) as active:
+    with on_processes(tmp_path, files) as active:
         assert all("SyntaxWarning" in lines[0] for lines in printed(active, "err"))
 
 
 @pytest.mark.slow
 def test_a_program_that_cannot_be_precompiled_still_runs(tmp_path: Path) -> None:
     files = {"it/node.py": f"{PROGRAM}\ntime.sleep(1)\n", "it/helper.py": HELPER}
-    with runner(write_root(tmp_path, files)) as active:
+    with on_processes(tmp_path, files) as active:
         assert [lines[0] for lines in printed(active)] == ["Point(x=1)"] * 2
 
 
@@ -141,7 +147,7 @@ def test_a_program_that_cannot_be_precompiled_still_runs(tmp_path: Path) -> None
 def test_the_grader_never_unmarshals_the_cache(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with runner(write_root(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER})) as active:
+    with on_processes(tmp_path, {"it/node.py": PROGRAM, "it/helper.py": HELPER}) as active:
         active.sandbox()  # imports the last modules that the grader needs
         monkeypatch.delattr(marshal, "loads")
         assert printed(active)[0][1] == "0"

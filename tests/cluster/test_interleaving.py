@@ -8,7 +8,7 @@ import pytest
 
 from autograder.cluster import Cluster
 from autograder.verdict import Verdict
-from tests.helpers import runner, write_root
+from tests.helpers import run_on, write_root
 
 COUNTER = """
 import asyncio
@@ -70,8 +70,7 @@ async def tickets_differ(cluster: Cluster) -> None:
 
 def verdicts(folder: Path, text: str) -> list[Verdict]:
     root = write_root(folder, {"tickets/node.py": text})
-    with runner(root) as active:
-        return [active.run_once(tickets_differ, seed).verdict for seed in range(20)]
+    return [run_on(root, tickets_differ, seed).verdict for seed in range(20)]
 
 
 @pytest.mark.slow

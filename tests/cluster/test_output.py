@@ -14,12 +14,12 @@ import pytest
 from autograder.catalog import GIVEN
 from autograder.cluster import Cluster
 from autograder.cluster.hosts import watchdog
-from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
+from autograder.cluster.runner.runs import CLOCKS, Outcome, Settings, Test
 from autograder.report.logs.rows import all_rows, printed_rows
 from autograder.verdict import Verdict
 from labs.node.hosts import limits, output
 from labs.node.hosts.output import LineStream
-from tests.helpers import write_root
+from tests.helpers import BorrowingRunner, write_root
 
 NODE = """
 import asyncio, logging, sys
@@ -63,7 +63,7 @@ def run(
     """Run a test on a node whose handler executes `body`."""
     write_root(root, {"talk/node.py": NODE.format(setup=setup, body=indent(body, " " * 8))})
     settings = Settings(root, GIVEN, host, CLOCKS[host][0], **{"transcripts": True, **options})
-    with closing(Runner(settings)) as runner:
+    with closing(BorrowingRunner(settings)) as runner:
         return runner.run_once(test, 1)
 
 

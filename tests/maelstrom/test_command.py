@@ -27,7 +27,7 @@ from autograder.maelstrom.nemesis import FAULTS
 from autograder.maelstrom.options import WITHOUT_FINAL_READS, workload_class
 from tests.maelstrom.foreign.programs import HERE
 
-pytestmark = pytest.mark.usefixtures("temporary_store")
+pytestmark = pytest.mark.usefixtures("temporary_store", "shared_zygotes")
 
 ECHO = str(REPOSITORY / "solutions/gossip/echo.py:EchoNode")
 UNIQUE = str(HERE / "shell/unique_ids.sh")
