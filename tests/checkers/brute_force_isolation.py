@@ -95,12 +95,14 @@ def is_allowed(history: Sequence[Operation], model: str) -> bool:
     level = LEVELS[model]
     if not all(reads_own(each) for each in transactions if each.status is Status.COMMITTED):
         return False
-    return any(
-        fits(happened, orders, level.forbids, level.order)
-        for happened in choices(transactions)
-        for orders in version_orders(happened)
-        if "G1a" not in level.forbids or reads_finals(happened)
-    )
+    for happened in choices(transactions):
+        if "G1a" in level.forbids and not reads_finals(happened):
+            continue
+        pairs = permutations(happened, 2) if level.order == "realtime" else ()
+        times = {(a.number, b.number) for a, b in pairs if precedes(a, b)}
+        if any(fits(happened, orders, level.forbids, times) for orders in version_orders(happened)):
+            return True
+    return False
 
 
 def reads_own(each: Transaction) -> bool:
@@ -156,9 +158,9 @@ def fits(
     happened: Sequence[Transaction],
     orders: dict[Any, tuple[Any, ...]],
     forbids: frozenset[str],
-    order: str,
+    times: set[Pair],
 ) -> bool:
-    """Return whether these version orders produce no forbidden cycle."""
+    """Return whether these version orders and real-time edges produce no forbidden cycle."""
     writer = {item: each.number for each in happened for item in finals(each).items()}
     ww, wr, rw = set(), set(), set()
     for key, values in orders.items():
@@ -172,12 +174,6 @@ def fits(
             if value is None or value in values:
                 rw |= {(each.number, writer[key, after]) for after in later}
     ww, wr, rw = ({(a, b) for a, b in pairs if a != b} for pairs in (ww, wr, rw))
-    times = {
-        (a.number, b.number)
-        for a in happened
-        for b in happened
-        if a is not b and order == "realtime" and precedes(a, b)
-    }
     if "G2" in forbids:
         return acyclic(ww | wr | rw | times)
     if "G-nonadjacent" in forbids:
@@ -192,12 +188,11 @@ def fits(
 
 
 def acyclic(pairs: set[Pair]) -> bool:
-    """Return whether a graph has no cycle, by computing its transitive closure."""
-    reached = set(pairs)
-    while True:
-        if any(a == b for a, b in reached):
+    """Return whether a graph has no cycle, by removing the edges that lead to a dead end."""
+    while pairs:
+        sources = {a for a, _ in pairs}
+        continuing = {(a, b) for a, b in pairs if b in sources}
+        if continuing == pairs:
             return False
-        more = {(a, d) for a, b in reached for c, d in pairs if b == c} - reached
-        if not more:
-            return True
-        reached |= more
+        pairs = continuing
+    return True
