@@ -3,6 +3,7 @@
 Multi-Paxos is searched with two leaders and two indexes.
 """
 
+from functools import cache
 from itertools import product
 
 import pytest
@@ -77,25 +78,33 @@ class IgnoresReports(Proposer):
 
 def logs(*instances):
     """Yield the reachable states of a log, which has one instance of Paxos for each index."""
+    acceptors = range(len(ACCEPTORS))
+
+    @cache
+    def prepared(index, state, leader):
+        """Return an instance's possible states after a prepare request, for each acceptor."""
+        # One request covers all indexes, but may leave out those that are decided.
+        left_out = [state] if state.chosen() else []
+        return [[instances[index].deliver(state, leader, to), *left_out] for to in acceptors]
+
+    @cache
+    def proposed(index, state, leader):
+        if value := state.attempts[leader].value:
+            return {instances[index].deliver(state, leader, to, value) for to in acceptors} - {
+                state
+            }
+        return instances[index].proposals(state, leader)
 
     def steps(log, leader):
-        pairs = list(zip(instances, log, strict=True))
         # Phase 1 runs once, before the leader's first proposal. A later copy of its request could
         # only cause rejections, which are no different from losses.
         if not any(state.attempts[leader].value for state in log):
-            # One request covers all indexes, but may leave out those that are decided.
-            known = ([False, True] if state.chosen() else [False] for state in log)
-            for skips, to in product(product(*known), range(len(ACCEPTORS))):
-                yield tuple(
-                    state if skip else paxos.deliver(state, leader, to)
-                    for skip, (paxos, state) in zip(skips, pairs, strict=True)
-                )
-        for index, (paxos, state) in enumerate(pairs):
-            if value := state.attempts[leader].value:
-                results = [paxos.deliver(state, leader, to, value) for to in range(len(ACCEPTORS))]
-            else:
-                results = paxos.proposals(state, leader)
-            yield from ((*log[:index], result, *log[index + 1 :]) for result in results)
+            results = [prepared(index, state, leader) for index, state in enumerate(log)]
+            for to in acceptors:
+                yield from product(*(each[to] for each in results))
+        for index, state in enumerate(log):
+            for result in proposed(index, state, leader):
+                yield *log[:index], result, *log[index + 1 :]
 
     return reachable((initial(TWO),) * len(instances), lambda log: [*steps(log, 0), *steps(log, 1)])
 
