@@ -3,13 +3,11 @@
 from __future__ import annotations
 
 import re
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
+from tests.warm import run_pytest
 
 pytestmark = pytest.mark.slow
 
@@ -17,9 +15,8 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize(("option", "shown"), [("-n1", 1), ("-v", 2)])
 def test_failures_with_one_cause_are_one_problem(option: str, shown: int, tmp_path: Path) -> None:
     junit, tests = tmp_path / "junit.xml", "test_acquire_and_release or test_nested"
-    command = [sys.executable, "-m", "pytest", "labs/lock", "-k", tests, "--seeds=1", option]
-    command += ["-pno:cacheprovider", f"--junitxml={junit}"]
-    result = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=60)
+    options = "--seeds=1", "--host=inline", option, f"--junitxml={junit}"
+    result = run_pytest("labs/lock", "-k", tests, *options)
     assert result.returncode == 1
     overview, failures = result.stdout.split(" FAILURES ")
     assert "lock: 0 of 8 points; not written yet (2 of " in overview

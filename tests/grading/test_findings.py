@@ -23,6 +23,7 @@ from autograder.report.summary import describe_total
 from autograder.verdict import AuditFinding, Grade, Verdict
 from tests.course.classes import LOCK, result
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.warm import run_pytest
 
 UNSAFE = Failure(Kind.SAFETY, LOCK.rules[0], guarantee="mutual exclusion")
 HARMLESS = Failure(Kind.COST, LOCK.rules[1])
@@ -108,11 +109,6 @@ def root(tmp_path):
     return apply(mutant, SOLUTIONS, tmp_path / "root")
 
 
-def python(*arguments):
-    command = [sys.executable, *map(str, arguments)]
-    return subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=300)
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("names", "options", "paying"),
@@ -120,8 +116,8 @@ def python(*arguments):
 )
 def test_pytest_fails_one_test_of_any_selection(root, names, options, paying):
     targets = (f"{root}/mapreduce::{name}" for name in names)
-    common = "-p", "no:cacheprovider", "--host=inline", "--seed=1", "--minimize=0"
-    done = python("-m", "pytest", *targets, *common, *options)
+    common = "--host=inline", "--seed=1", "--minimize=0"
+    done = run_pytest(*targets, *common, *options)
     lines = done.stdout.splitlines()
     assert done.returncode == 1, done.stdout + done.stderr
     assert [paying in line for line in lines if line.startswith("FAILED")] == [True]
@@ -132,7 +128,8 @@ def test_pytest_fails_one_test_of_any_selection(root, names, options, paying):
 @pytest.mark.slow
 def test_the_workspace_gets_a_second_result_for_the_test_that_pays(root):
     request = json.dumps({"lab": "mapreduce", "names": OTHERS, "seed": "1"})
-    done = python("-c", WORKSPACE, request, root)
+    command = [sys.executable, "-c", WORKSPACE, request, root]
+    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=300)
     results = [*map(json.loads, done.stdout.splitlines())]
     assert [each["verdict"] for each in results] == ["PASS", "PASS", "FAIL"], done.stderr
     assert results[-1]["name"] == OTHERS[0]

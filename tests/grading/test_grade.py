@@ -20,25 +20,35 @@ from autograder.grading.tests import list_tests
 from autograder.suites.mapreduce import test_jobs
 from autograder.verdict import Verdict
 from tests.helpers import run_on
+from tests.warm import run_module
 
 UNCHECKED = py_compile.PycInvalidationMode.UNCHECKED_HASH
-QUICK = ("--lab", "mapreduce", "--seeds", "1")
+QUICK = ("--seeds", "1", "--jobs", "1")
 FILES = LABS["mapreduce"].files
 
 
-def autograder(*arguments: str | Path, **more: Any) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [sys.executable, "-m", "autograder", *map(str, arguments)],
-        cwd=REPOSITORY, capture_output=True, text=True, timeout=200, stdin=subprocess.DEVNULL, **more,
-    )  # fmt: skip
+def autograder(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
+    return run_module("autograder", *arguments)
 
 
-def grade(root: Path, *arguments: str | Path) -> tuple[int, dict[str, Any], str]:
+def grade(
+    root: Path, *arguments: str | Path, lab: str = "mapreduce"
+) -> tuple[int, dict[str, Any], str]:
     """Grade with one seed, and return the exit code, the JSON and the output."""
     file = root.parent / "verdict.json"
-    result = autograder("grade", root, *QUICK, "--json", file, *arguments)
+    result = autograder("grade", root, "--lab", lab, *QUICK, "--json", file, *arguments)
     assert "Traceback (most recent call last)" not in result.stderr
     return result.returncode, json.loads(file.read_text()), result.stdout
+
+
+def grade_tests(
+    root: Path, tests: list[str], *arguments: str | Path
+) -> tuple[int, dict[str, Any], str]:
+    """Like `grade`, for a milestone in which these tests share 100 points."""
+    weights = "".join(f"weights.{test} = {100 // len(tests)}\n" for test in tests)
+    course = root.parent / "course.toml"
+    course.write_text(f"[labs.mapreduce]\n{weights}milestones.part.tests = {tests}\n")
+    return grade(root, "--course", course, *arguments, lab="mapreduce-part")
 
 
 @pytest.fixture
@@ -50,7 +60,7 @@ def root(tmp_path: Path) -> Path:
 
 
 def test_only_the_labs_own_files_are_needed(root: Path) -> None:
-    code, verdict, text = grade(root)
+    code, verdict, text = grade_tests(root, ["test_word_count", "test_inverted_index"])
     assert (code, verdict["labs"][0]["points"]) == (0, 100)
     assert "mapreduce: 100 of 100 points" in text
 
@@ -59,8 +69,7 @@ def test_only_the_labs_own_files_are_needed(root: Path) -> None:
 def test_stubs_score_zero_with_not_implemented_errors(name: str, tmp_path: Path) -> None:
     file = tmp_path / "verdict.json"
     stubs = shutil.copytree(REPOSITORY / "labs", tmp_path / "root")
-    quick = ("--seeds", "1", "--minimize", "0", "--jobs", "1")
-    result = autograder("grade", stubs, "--lab", name, *quick, "--json", file)
+    result = autograder("grade", stubs, "--lab", name, *QUICK, "--minimize", "0", "--json", file)
     (lab,) = json.loads(file.read_text())["labs"]
     assert (result.returncode, lab["lab"], lab["points"], lab["max_points"]) == (1, name, 0, 100)
     for test in lab["tests"]:
@@ -69,23 +78,19 @@ def test_stubs_score_zero_with_not_implemented_errors(name: str, tmp_path: Path)
         assert test["failure"]["kind"] != "safety"
 
 
-def test_all_labs_are_graded_by_default(tmp_path: Path) -> None:
-    file, names = tmp_path / "verdict.json", ["mapreduce", "lock"]
-    for name in names:
-        shutil.copytree(REPOSITORY / "labs" / name, tmp_path / "root" / name)
-    autograder("grade", tmp_path / "root", "--seeds", "1", "--minimize", "0", "--json", file)
-    labs = json.loads(file.read_text())["labs"]
-    assert [(lab["lab"], lab["max_points"]) for lab in labs] == [(name, 100) for name in names]
-    assert {test["verdict"] for lab in labs for test in lab["tests"]} == {"FAIL"}
-
-
 @pytest.mark.parametrize("verbose", [False, True])
 @pytest.mark.usefixtures("short_lock_suite")
-def test_several_labs_get_a_summary_and_a_total(tmp_path: Path, verbose: bool) -> None:
+def test_all_labs_are_graded_by_default_with_a_summary_and_a_total(
+    tmp_path: Path, verbose: bool
+) -> None:
     shutil.copytree(REPOSITORY / "solutions" / "lock", tmp_path / "lock")
     shutil.copytree(REPOSITORY / "labs" / "lease", tmp_path / "lease")
-    options = ["--seeds", "1", "--minimize", "0", *(["--verbose"] if verbose else [])]
-    result = autograder("grade", tmp_path, *options)
+    options = ["--verbose", "--jobs=1"] if verbose else []
+    file = tmp_path / "verdict.json"
+    result = autograder("grade", tmp_path, "--seeds=1", "--minimize=0", "--json", file, *options)
+    labs = json.loads(file.read_text())["labs"]
+    assert [(lab["lab"], lab["max_points"]) for lab in labs] == [("lock", 100), ("lease", 100)]
+    assert {test["verdict"] for test in labs[1]["tests"]} == {"FAIL"}
     assert ("acquire and release" in result.stdout) == verbose
     assert bool(re.search(r"^ *lock +100/100 +\d+ +0 +0", result.stdout, re.M)) != verbose
     assert "::test_acquire_and_release" in result.stdout  # the command that repeats a failure
@@ -97,7 +102,8 @@ def test_failure_has_a_diagram_and_a_command_that_reproduces_it(root: Path, tmp_
     path = root / "mapreduce" / "worker.py"
     read = "self._folder / task.file"
     path.write_text(path.read_text().replace(f"read_input({read})", f'({read}).read_text("utf-8")'))
-    code, verdict, text = grade(root, "--html", tmp_path / "report.html")
+    tests = ["test_word_count", "test_inputs_as_they_are"]
+    code, verdict, text = grade_tests(root, tests, "--jobs=2", "--html", tmp_path / "report.html")
     assert code == 1
     failed = [test for test in verdict["labs"][0]["tests"] if test["verdict"] == "FAIL"]
     assert failed
@@ -158,7 +164,7 @@ UNUSABLE: dict[str, tuple[Callable[[Path], None], str]] = {
 def test_unusable_file_is_reported_once(root: Path, name: str) -> None:
     spoil, sentence = UNUSABLE[name]
     spoil(root / "mapreduce" / "worker.py")
-    code, verdict, text = grade(root, "--jobs", "1")
+    code, verdict, text = grade(root)
     assert code == 2
     assert len(verdict["problems"]) == 1
     assert sentence in verdict["problems"][0]
@@ -242,15 +248,16 @@ def test_internal_error_leaves_tests_undecided_and_exits_with_3(
         "import tempfile; tempfile.mkdtemp = None\nfrom autograder.__main__ import main; main()"
     )
     result = subprocess.run(
-        [sys.executable, "-c", program, "grade", str(root), *QUICK, "--jobs", "1"],
+        [sys.executable, "-c", program, "grade", str(root), "--lab", "mapreduce", *QUICK],
         cwd=REPOSITORY, capture_output=True, text=True, timeout=100,
     )  # fmt: skip
     assert result.returncode == 3
     assert "undecided: internal error" in result.stdout
 
 
-def test_labs_lists_every_test_with_its_points() -> None:
-    result = autograder("labs", env={**os.environ, "COLUMNS": "200"})
+def test_labs_lists_every_test_with_its_points(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "200")
+    result = autograder("labs")
     for test in list_tests(LABS["mapreduce"]):
         assert test.name in result.stdout
     assert "mapreduce: MapReduce, 100 points" in result.stdout

@@ -1,10 +1,7 @@
 """The state in failure reports, `--state-at` and `--break-at`, as a student uses them."""
 
-import os
 import random
 import re
-import subprocess
-import sys
 from dataclasses import replace
 
 import pytest
@@ -14,17 +11,15 @@ from autograder.grading import node_states
 from autograder.report.states.moments import parse_moment
 from autograder.testing import suite_of
 from autograder.verdict import TestVerdict
-from tests.grading.test_plugin import UNUSED, run
+from tests.grading.test_plugin import run_in_new_interpreter
 from tests.helpers import runner
+from tests.warm import run_pytest as run
 
 RACE = ("book/programs/first/kv::test_clients_race_on_one_key", "--seed", "7")
 
 
 def debug(keys, *arguments):
-    environment = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST")}
-    command = [sys.executable, "-m", "pytest", *UNUSED, *arguments]
-    options = {"capture_output": True, "text": True, "timeout": 120}
-    return subprocess.run(command, cwd=REPOSITORY, env=environment, input=keys, **options).stdout
+    return run_in_new_interpreter(*arguments, keys=keys).stdout
 
 
 @pytest.mark.slow
@@ -42,7 +37,7 @@ def test_a_report_has_the_state_and_more_is_printed_on_request():
 
 
 def test_a_stub_is_replayed_only_on_request(tmp_path):
-    stub = ("labs/kv::test_missing_key", "--seed", "7")
+    stub = ("labs/kv::test_missing_key", "--seed", "7", "--host", "inline")
     plain, requested = run(*stub).stdout, run(*stub, f"--pictures={tmp_path}").stdout
     assert "is not implemented" in plain
     assert "\nstate " not in plain
@@ -93,7 +88,7 @@ def test_the_guides_expression_for_pdb_gives_the_failed_run():
     guide = (REPOSITORY / "book/working.md").read_text()
     run_name = re.findall(r"`(\S+)\.trace\.events`", guide)[0]
     keys = f"p {run_name}.verdict.name, bool({run_name}.trace.events)\nq\n"
-    assert "('FAIL', True)" in debug(keys, *RACE, "--pdb")
+    assert "('FAIL', True)" in debug(keys, *RACE, "--host", "inline", "--pdb")
 
 
 def test_q_at_a_breakpoint_reports_no_failure(tmp_path):

@@ -7,7 +7,6 @@ import os
 import re
 import shlex
 import shutil
-import subprocess
 import sys
 from pathlib import Path
 from typing import Any
@@ -25,7 +24,9 @@ from autograder.grading.selection import substitute_suites
 from autograder.grading.source_warnings import find_notices
 from autograder.testing import Cluster, Kind, Requirement, run_test
 from labs.node.errors import CallTimeout
-from tests.grading.test_plugin import NO_MINIMIZING, run
+from tests.grading.test_plugin import NO_MINIMIZING
+from tests.warm import run_module
+from tests.warm import run_pytest as run
 
 SOLUTIONS = REPOSITORY / "solutions"
 MINE = """\
@@ -220,8 +221,7 @@ def test_grade_of_a_lab_directory_ignores_own_tests_and_only_warns(work: Path) -
     with (lock / "lock.py").open("a") as file:
         file.write("import labs.kv.messages\n")
     prepend(work / "labs/kv/messages.py", "raise SystemExit")
-    command = ["-m", "autograder", "grade", "labs/lock", "--seeds", "1", "--jobs", "1"]
-    done = subprocess.run([sys.executable, *command], capture_output=True, text=True, timeout=300)
+    done = run_module("autograder", "grade", "labs/lock", "--seeds=1", "--jobs=1", cwd=work)
     assert done.returncode == 0, done.stdout + done.stderr
     assert "warning  You edited kv/messages.py" in done.stdout
     assert "Write `import kv.messages`" in done.stdout

@@ -14,24 +14,25 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import REPOSITORY
+from tests.warm import UNUSED
+from tests.warm import run_pytest as run
 
 ONE = ("-k", "test_word_count", "--seeds", "1")
 NO_MINIMIZING = ("--minimize", "0")  # minimizing takes seconds
-# disabled even where there is no pytest configuration
-UNUSED = ("-p", "no:cacheprovider", "-p", "no:hypothesispytest")
+INLINE = ("--host", "inline")  # starts no zygotes
 
 
-def run(*arguments: str | Path, cwd: Path = REPOSITORY) -> subprocess.CompletedProcess[str]:
+def run_in_new_interpreter(*arguments: str, keys: str = "") -> subprocess.CompletedProcess[str]:
     environment = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST")}
     return subprocess.run(
-        [sys.executable, "-m", "pytest", *UNUSED, *map(str, arguments)],
-        cwd=cwd, env=environment, capture_output=True, text=True, timeout=120, stdin=subprocess.DEVNULL,
+        [sys.executable, "-m", "pytest", *UNUSED, *arguments],
+        cwd=REPOSITORY, env=environment, capture_output=True, text=True, timeout=120, input=keys,
     )  # fmt: skip
 
 
 @pytest.fixture
 def root(tmp_path: Path) -> Path:
-    shutil.copytree(REPOSITORY / "solutions", tmp_path / "root")
+    shutil.copytree(REPOSITORY / "solutions/mapreduce", tmp_path / "root/mapreduce")
     return tmp_path / "root"
 
 
@@ -42,28 +43,36 @@ def lose_a_word(root: Path) -> None:
 
 @pytest.mark.parametrize("named", ["solutions", "solutions/", "solutions/mapreduce"])
 def test_solution_or_lab_directory_runs_the_suite(named: str) -> None:
-    result = run(named, *ONE)
+    result = run(named, *ONE, *INLINE)
     assert result.returncode == 0
     assert "1 passed" in result.stdout
 
 
 def test_single_test_can_be_selected_by_name() -> None:
-    result = run("solutions/mapreduce::test_everybody_ends", "--seeds", "1")
+    result = run("solutions/mapreduce::test_everybody_ends", "--seeds", "1", *INLINE)
     assert (result.returncode, "1 passed" in result.stdout) == (0, True)
     result = run("solutions/mapreduce::test_nothing")
     assert "mapreduce has no test_nothing: `autograder labs` lists its tests" in result.stderr
 
 
-def test_node_id_includes_the_lab_outside_the_project(tmp_path: Path) -> None:
+def test_a_stub_outside_the_project_is_reported_with_its_lab_and_method(tmp_path: Path) -> None:
     shutil.copytree(REPOSITORY / "labs", tmp_path / "labs")
     result = run("labs/mapreduce", *ONE, cwd=tmp_path)
+    assert result.returncode == 1
+    assert "NotImplementedError: Coordinator.__init__ is not implemented" in result.stdout
     assert "FAILED mapreduce/test_jobs.py::test_word_count" in result.stdout
     assert "repeat    pytest labs/mapreduce::test_word_count --seed" in result.stdout
 
 
 def test_tests_run_in_parallel() -> None:
     result = run(
-        "solutions/mapreduce", "-n", "2", "-k", "test_word_count or test_any_text", "--seeds", "1"
+        "solutions/mapreduce",
+        "-n",
+        "2",
+        "-k",
+        "test_word_count or test_inverted_index",
+        "--seeds",
+        "1",
     )
     assert (result.returncode, "2 passed" in result.stdout) == (0, True)
 
@@ -74,7 +83,7 @@ def test_failure_shows_expected_observed_and_a_command(root: Path) -> None:
     assert result.returncode == 1
     lines = dict(re.findall(r"^(expected|observed|repeat) +(.+)$", result.stdout, re.MULTILINE))
     assert set(lines) == {"expected", "observed", "repeat"}
-    rerun = run(*lines["repeat"].split()[1:])
+    rerun = run_in_new_interpreter(*lines["repeat"].split()[1:])
     assert rerun.returncode == 1
     assert lines["observed"] in rerun.stdout
     assert "Traceback" not in rerun.stdout
@@ -93,7 +102,7 @@ def test_failure_fits_the_terminal(workers: str, monkeypatch: pytest.MonkeyPatch
 @pytest.mark.parametrize("workers", ["0", "1"])
 def test_summary_shows_the_observed_behavior(workers: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "300")
-    output = run("labs/mapreduce", *ONE, *NO_MINIMIZING, "-n", workers).stdout
+    output = run("labs/mapreduce", *ONE, *INLINE, "-n", workers).stdout
     (observed,) = re.findall(r"\nobserved  (.+)", output)
     assert f"::test_word_count - {observed}\n" in output
 
@@ -101,7 +110,7 @@ def test_summary_shows_the_observed_behavior(workers: str, monkeypatch: pytest.M
 def test_failure_is_printed_once_in_ci(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CI", "true")
     lose_a_word(root)
-    assert run("--root", root, *ONE, *NO_MINIMIZING).stdout.count("repeat    pytest") == 1
+    assert run("--root", root, *ONE, *INLINE, *NO_MINIMIZING).stdout.count("repeat    pytest") == 1
 
 
 def test_pictures_option_writes_diagrams(root: Path, tmp_path: Path) -> None:
@@ -116,14 +125,8 @@ def test_pictures_option_writes_diagrams(root: Path, tmp_path: Path) -> None:
 
 def test_exitfirst_stops_after_one_failure(root: Path) -> None:
     lose_a_word(root)
-    result = run("--root", root, "-x", "--seeds", "1", *NO_MINIMIZING)
+    result = run("--root", root, "-x", "--seeds", "1", *INLINE, *NO_MINIMIZING)
     assert "1 failed" in result.stdout
-
-
-def test_stubs_name_the_method_to_implement() -> None:
-    result = run("labs/mapreduce", *ONE)
-    assert result.returncode == 1
-    assert "NotImplementedError: Coordinator.__init__ is not implemented" in result.stdout
 
 
 def test_other_tests_keep_their_traceback(tmp_path: Path) -> None:
@@ -140,7 +143,7 @@ def near_root() -> Iterator[Path]:
     """A solution directory inside the project, where pytest finds the project's configuration."""
     (REPOSITORY / "submissions").mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory(dir=REPOSITORY / "submissions") as folder:
-        shutil.copytree(REPOSITORY / "solutions", folder, dirs_exist_ok=True)
+        shutil.copytree(REPOSITORY / "solutions/mapreduce", Path(folder, "mapreduce"))
         yield Path(folder)
 
 
@@ -159,7 +162,7 @@ def test_pytest_configuration_in_a_solution_directory_is_rejected(near_root: Pat
     result = run(near_root, *ONE)
     assert result.returncode == 4
     assert "not allowed in a solution directory" in result.stderr
-    assert run("--root", near_root, "-c", "pyproject.toml", *ONE).returncode == 0
+    assert run("--root", near_root, "-c", "pyproject.toml", *ONE, *INLINE).returncode == 0
 
 
 def test_two_solution_directories_are_rejected() -> None:
@@ -187,7 +190,7 @@ def test_breakpoint_in_a_process_suggests_the_inline_host(root: Path) -> None:
 
 
 def test_pdb_option_suggests_break_at() -> None:
-    result = run("solutions", *ONE, "--pdb")
+    result = run("solutions/mapreduce", *ONE, "--pdb")
     assert "use --break-at" in result.stdout
     assert result.returncode == 0
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import REPOSITORY
-from tests.grading.test_plugin import run
+from tests.warm import run_pytest as run
 
 ECHO = ("labs/gossip::test_echo", "--host", "inline")
 

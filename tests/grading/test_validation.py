@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import shutil
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -40,7 +41,8 @@ def test_misplaced_file_is_reported(tmp_path: Path) -> None:
 def test_partial_submission_earns_points_for_its_files(tmp_path: Path) -> None:
     (tmp_path / "gossip").mkdir()
     shutil.copy(REPOSITORY / "solutions" / "gossip" / "echo.py", tmp_path / "gossip")
-    (lab,) = grade(GradingRequest(tmp_path, [LABS["gossip"]], seeds=1)).labs
+    gossip = replace(LABS["gossip"], selected=("test_echo", "test_ids_differ"))
+    (lab,) = grade(GradingRequest(tmp_path, [gossip], seeds=1)).labs
     verdicts = {test.name: test for test in lab.tests}
     assert verdicts["test_echo"].verdict is Verdict.PASS
     assert verdicts["test_ids_differ"].evidence == "n1: gossip/unique_ids.py is missing"

@@ -2,29 +2,24 @@
 
 from __future__ import annotations
 
-import os
 import re
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.catalog import LABS
 from autograder.course.runner.grade_one import build_request
 from autograder.course.settings.course_toml import parse_settings
-from tests.mutants.mutants import SOLUTIONS, all_mutants, apply
+from tests.grading.test_plugin import run_in_new_interpreter
+from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.warm import run_pytest
 
 TEST = "test_everything_twice"
 
 
 def run(*arguments: str | Path) -> str:
     """Run pytest and return its output."""
-    environment = {k: v for k, v in os.environ.items() if not k.startswith("PYTEST")}
-    command = [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", *map(str, arguments)]
-    done = subprocess.run(
-        command, cwd=REPOSITORY, env=environment, capture_output=True, text=True, timeout=120
-    )
+    done = run_pytest(*arguments)
     return done.stdout + done.stderr
 
 
@@ -36,31 +31,43 @@ def report_lines(printed: str) -> dict[str, str]:
 @pytest.fixture(scope="module")
 def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """Return a solution that does not detect duplicate requests."""
-    wrong = next(mutant for mutant in all_mutants() if str(mutant) == "exactly_once/no_table")
+    wrong = read(HERE / "exactly_once/no_table.toml")
     return apply(wrong, SOLUTIONS, tmp_path_factory.mktemp("wrong") / "root")
+
+
+def run_seed(root: Path, *options: str) -> str:
+    """Run seed 1 without minimizing it."""
+    return run(
+        f"{root}/exactly_once::{TEST}", "--seed=1", "--minimize=0", "--host=inline", *options
+    )
+
+
+@pytest.fixture(scope="module")
+def whole_seed(root: Path) -> dict[str, str]:
+    return report_lines(run_seed(root))
 
 
 def test_printed_command_reproduces_the_minimized_run(root: Path) -> None:
     first = report_lines(run(f"{root}/exactly_once::{TEST}", "--seeds", "1"))
     assert re.search(r"this run has \d+ messages", first["minimized"])
-    again = report_lines(run(*first["repeat"].split()[1:]))
+    again = report_lines(run_in_new_interpreter(*first["repeat"].split()[1:]).stdout)
     assert again == {"observed": first["observed"], "repeat": first["repeat"]}
 
 
 @pytest.mark.parametrize(
     ("plan", "why"), [("0:0/abcdef=lost", "did not occur"), ("none", "no longer fails")]
 )
-def test_a_plan_that_no_longer_fits_runs_the_whole_seed(root: Path, plan: str, why: str) -> None:
-    command = f"{root}/exactly_once::{TEST}", "--seed", "1", "--minimize", "0"
-    printed = run(*command, "--plan", plan)
+def test_a_plan_that_no_longer_fits_runs_the_whole_seed(
+    root: Path, whole_seed: dict[str, str], plan: str, why: str
+) -> None:
+    printed = run_seed(root, "--plan", plan)
     assert re.search(f"{TEST}: --plan no longer fits this run: .*{why}.* whole of seed 1", printed)
-    assert report_lines(printed) == report_lines(run(*command)) != {}
+    assert report_lines(printed) == whole_seed != {}
 
 
-def test_original_run_is_shown_when_minimization_is_off(root: Path) -> None:
-    shown = report_lines(run(f"{root}/exactly_once::{TEST}", "--seeds", "1", "--minimize", "0"))
-    assert shown.keys() == {"observed", "repeat"}
-    assert "--plan" not in shown["repeat"]
+def test_original_run_is_shown_when_minimization_is_off(whole_seed: dict[str, str]) -> None:
+    assert whole_seed.keys() == {"observed", "repeat"}
+    assert "--plan" not in whole_seed["repeat"]
 
 
 @pytest.mark.parametrize(
