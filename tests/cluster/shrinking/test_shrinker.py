@@ -2,18 +2,20 @@
 
 from __future__ import annotations
 
+import math
 from pathlib import Path
 
 import pytest
 
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.runner.runs import seeds_for, shortest_failure
+from autograder.cluster.shrinking import search
 from autograder.cluster.shrinking.same_failure import same_failure
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import runner
-from tests.mutants.mutants import SOLUTIONS, all_mutants, apply
+from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
 # For each mutant: a test that it fails, and the maximum number of messages in the minimized run.
 SMALLER = {
@@ -26,9 +28,15 @@ SMALLER = {
 }
 
 
+@pytest.fixture(autouse=True)
+def no_deadline(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let only the estimated cost end a search, so that a busy machine finds the same run."""
+    monkeypatch.setattr(search, "_DEADLINE_FACTOR", math.inf)
+
+
 @pytest.mark.parametrize("name", SMALLER)
 def test_minimized_run_fails_the_mutant_and_passes_the_reference(name: str, tmp_path: Path) -> None:
-    mutant = next(mutant for mutant in all_mutants() if str(mutant) == name)
+    mutant = read(HERE / f"{name}.toml")
     test_name, most = SMALLER[name]
     test = suite_of(mutant.lab)[test_name]
     with runner(apply(mutant, SOLUTIONS, tmp_path / "root"), host="inline") as wrong:
