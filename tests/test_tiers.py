@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import subprocess
-import sys
-
 import pytest
 
 from autograder.catalog import REPOSITORY
 from tests.tiers import FAST, FAST_FILES, PARTS, SLOW_PATHS
+from tests.warm import run_module
 
 
 def collect(*arguments: str) -> set[str]:
-    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", *arguments]
-    done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, check=True)
+    done = run_module("pytest", "--collect-only", "-q", *arguments)
+    assert done.returncode == 0, done.stdout + done.stderr
     return {line for line in done.stdout.splitlines() if "::" in line}
 
 
@@ -57,7 +55,8 @@ def test_a_lab_selects_its_mutants_and_alternative_solutions() -> None:
 
 @pytest.mark.slow
 def test_the_parts_partition_the_tests() -> None:
-    files = ("suites/test_seeds", "book/test_typed_lab", "course/test_export", "test_golden")
+    files = ("suites/test_seeds", "book/test_changed_lab", "course/test_timestamps", "test_golden")
     paths = [f"tests/{file}.py" for file in files]
-    in_parts = [test for part in PARTS for test in collect("--part", part, *paths)]
-    assert sorted(in_parts) == sorted(collect(*paths))
+    arguments = "--noconftest", "-p", "tests.tiers", *paths  # the fixtures' imports are slow
+    in_parts = [test for part in PARTS for test in collect("--part", part, *arguments)]
+    assert sorted(in_parts) == sorted(collect(*arguments))
