@@ -22,9 +22,9 @@ from typing import Any
 import msgspec
 
 from autograder.catalog import REPOSITORY, own_files
-from book.browser import pack
 
 OUTPUT_VARIABLE = "BOOK_CELL_NEEDS"  # environment variable with the path of the file to write
+IMPORTABLE_VARIABLE = "BOOK_IMPORTABLE"  # and with that of the list from `pack.write_importable`
 NOTEBOOK = "notebook"  # the need of code that cannot run in a browser at all
 MUTANT = "mutant"  # the need of code that runs a mutant, for which the reader's solution stands in
 REFERENCE = "reference"  # the need of code that depends on internals of the reference solution
@@ -38,6 +38,8 @@ _NOTEBOOK_EVENTS = {
     "socket.connect",
     "subprocess.Popen",
 }
+_EVENTS = {_STATEMENT_EVENT, "book.mutant", "book.reference", "exec", *_NOTEBOOK_EVENTS}
+_OWN_NAMES = tuple(Path(file).name for file in own_files())
 _IPYTHON_NAMES = {"display", "get_ipython"}
 
 
@@ -61,7 +63,8 @@ def load_ipython_extension(shell: Any) -> None:
     recorder = _Recorder(shell.user_ns, Path(os.environ[OUTPUT_VARIABLE]))
     shell.ast_transformers.append(recorder)
     shell.events.register("post_run_cell", recorder.finish_cell)
-    sys.addaudithook(recorder.observe)
+    # Python looks up an attribute of the hook for every event, which is slow for a bound method.
+    sys.addaudithook(lambda event, args: event in _EVENTS and recorder.observe(event, args))
 
 
 class _Recorder:
@@ -96,9 +99,7 @@ class _Recorder:
             self._needs.add(MUTANT)
         elif event == "book.reference":
             self._needs.add(REFERENCE)
-        elif (
-            event == "exec" and isinstance(args[0], CodeType) and args[0].co_filename != "<string>"
-        ):
+        elif event == "exec" and getattr(args[0], "co_filename", "").endswith(_OWN_NAMES):
             file = Path(args[0].co_filename)
             name = "/".join(file.parts[-2:])
             if name in own_files() and file.parent.parent in self._roots:
@@ -194,18 +195,9 @@ def _imports(statement: ast.stmt) -> Iterator[str]:
 def _is_in_browser(module: str) -> bool:
     file = getattr(sys.modules[module], "__file__", None)
     package = module.partition(".")[0]
-    return file is None or package in _browser_packages() or Path(file).resolve() in _packed_files()
+    return file is None or package in _importable() or str(Path(file).resolve()) in _importable()
 
 
 @cache
-def _browser_packages() -> set[str]:
-    names = set(sys.stdlib_module_names)
-    for file in (pack.PACKAGES, *(f"{package}.zip" for package in pack.LAZY_PACKAGES)):
-        with pack.open_archive(file) as archive:
-            names.update(Path(name).parts[0].removesuffix(".py") for name in archive.namelist())
-    return names
-
-
-@cache
-def _packed_files() -> set[Path]:
-    return set(pack.files(REPOSITORY))
+def _importable() -> set[str]:
+    return set(Path(os.environ[IMPORTABLE_VARIABLE]).read_text(encoding="utf-8").splitlines())

@@ -6,6 +6,7 @@ import gzip
 import io
 import json
 import shutil
+import sys
 from collections.abc import Iterable, Iterator
 from pathlib import Path
 from zipfile import ZipFile, ZipInfo
@@ -76,6 +77,15 @@ def open_archive(name: str) -> ZipFile:
     """Open one of the runtime's archives, which may be solid."""
     data = (RUNTIME / name).read_bytes()
     return ZipFile(io.BytesIO(gzip.decompress(data) if name.endswith(".gz") else data))
+
+
+def write_importable(project: Path, file: Path) -> None:
+    """List the names of the browser's packages and the paths of its course files, for `needs.py`."""
+    names = set(sys.stdlib_module_names)
+    for packed in (PACKAGES, *(f"{package}.zip" for package in LAZY_PACKAGES)):
+        with open_archive(packed) as archive:
+            names.update(Path(name).parts[0].removesuffix(".py") for name in archive.namelist())
+    file.write_text("\n".join([*sorted(names), *map(str, files(project))]), encoding="utf-8")
 
 
 def solid_archive(members: Iterable[tuple[str, str | bytes]]) -> bytes:

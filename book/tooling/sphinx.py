@@ -24,12 +24,13 @@ from sphinx.application import Sphinx
 from sphinx.config import Config
 from sphinx.util import logging
 
+from autograder.catalog import REPOSITORY
 from autograder.course.stubs.notebook import pages_in
 from autograder.garbage import collect_less_often
 from autograder.sanitize import script_json
 from book.browser.marks import mark_cells, mark_files
-from book.browser.needs import OUTPUT_VARIABLE, read_needs
-from book.browser.pack import SITE_DIRECTORY, pack
+from book.browser.needs import IMPORTABLE_VARIABLE, OUTPUT_VARIABLE, read_needs
+from book.browser.pack import SITE_DIRECTORY, pack, write_importable
 from book.browser.workspace.pages import find_workspaces, lab_index, write_workspaces
 from book.tooling.cache_key import cache_key
 from book.tooling.contents import built_contents
@@ -37,9 +38,10 @@ from book.tooling.kernel_manager import UnixSocketKernelManager
 from book.tooling.styles import remove_unused_css
 
 KERNEL = f"""
-import os
+import os, sys
 from autograder.garbage import collect_less_often
 collect_less_often()
+sys.modules["debugpy"] = None  # the kernel's debugger is optional, and slow to import
 os.environ["GRPC_VERBOSITY"] = "ERROR"  # or it sometimes logs a server's GOAWAY
 c = get_config()
 c.IPKernelApp.log_level = "CRITICAL"  # or every kernel warns about its local sockets
@@ -127,6 +129,9 @@ def prepare_kernels(app: Sphinx, config: Config) -> None:
     profile = home / "profile_default"
     profile.mkdir(parents=True, exist_ok=True)
     (profile / "ipython_kernel_config.py").write_text(KERNEL, encoding="utf-8")
+    importable = home / "importable.txt"
+    write_importable(REPOSITORY, importable)
+    os.environ[IMPORTABLE_VARIABLE] = str(importable)
     # A kernel may send output in several chunks. Unless they are joined, each starts a new line.
     executors.executenb = partial(
         executors.executenb,

@@ -10,7 +10,16 @@ from pathlib import Path
 import pytest
 
 from autograder.catalog import REPOSITORY
-from book.browser.needs import MUTANT, NOTEBOOK, OUTPUT_VARIABLE, REFERENCE, CellNeeds, read_needs
+from book.browser.needs import (
+    IMPORTABLE_VARIABLE,
+    MUTANT,
+    NOTEBOOK,
+    OUTPUT_VARIABLE,
+    REFERENCE,
+    CellNeeds,
+    read_needs,
+)
+from book.browser.pack import write_importable
 from tests.book.site import environment
 
 # Audit hooks cannot be removed, so the cells run in another process.
@@ -64,7 +73,12 @@ def show():
 @pytest.fixture(scope="module")
 def records(tmp_path_factory: pytest.TempPathFactory) -> dict[str, CellNeeds]:
     home: Path = tmp_path_factory.mktemp("needs")
-    variables = {OUTPUT_VARIABLE: str(home / "needs.json"), "IPYTHONDIR": str(home)}
+    write_importable(REPOSITORY, home / "importable.txt")
+    variables = {
+        IMPORTABLE_VARIABLE: str(home / "importable.txt"),
+        OUTPUT_VARIABLE: str(home / "needs.json"),
+        "IPYTHONDIR": str(home),
+    }
     subprocess.run(
         [sys.executable, "-c", SHELL],
         input=json.dumps([*CELLS.values()]),
