@@ -96,6 +96,8 @@ def _with_current_programs(method: Callable[..., Any], root: Path) -> Callable[.
         if not isinstance(value, str) or not (program := _PROGRAM.fullmatch(value)):
             return value
         file, name = program.groups()
+        if DIRECTORIES.keys().isdisjoint((root / file).parts):
+            return value
         path = current_path(root / file)
         if path == root / file:
             return value

@@ -21,6 +21,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension."""
     app.add_css_file("sidebar.css", priority=900)
     app.connect("html-page-context", set_buttons, priority=900)
+    app.connect("html-page-context", skip_theme_sidebar, priority=100)
     app.connect("html-page-context", replace_sidebar, priority=900)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
 
@@ -35,6 +36,13 @@ def set_buttons(app: Sphinx, page: str, template: str, context: dict[str, Any], 
             "link": app.builder.get_relative_uri(page, name),
             "title": escape(app.env.titles[name].astext()),
         }
+
+
+def skip_theme_sidebar(
+    app: Sphinx, page: str, template: str, context: dict[str, Any], tree: Any
+) -> None:
+    """Give the theme an empty tree, because it renders its own sidebar before we can replace it."""
+    context["toctree"] = lambda **options: ""
 
 
 def replace_sidebar(

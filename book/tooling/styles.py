@@ -23,7 +23,8 @@ def remove_unused_css(html: Path) -> None:
     """Keep only the rules whose classes appear in a page or script of the site at `html`."""
     scripts = [file.read_text(encoding="utf-8") for file in (html / "_static").rglob("*.js")]
     pages = [file.read_text(encoding="utf-8") for file in html.glob("*.html")]
-    words = {word for text in (*scripts, *pages) for word in WORD.findall(text)}
+    lines = {line for text in (*scripts, *pages) for line in text.splitlines()}  # most are repeated
+    words = set(WORD.findall("\n".join(lines)))
     prefixes = tuple(prefix for text in scripts for prefix in PREFIX.findall(text))
     for sheet in (file for name in SHEETS for file in (html / "_static").glob(name)):
         rules = tinycss2.parse_stylesheet(sheet.read_text(encoding="utf-8"))

@@ -107,13 +107,14 @@ def find_workspaces(pages: Mapping[str, str]) -> list[Workspace]:
     for page, html in pages.items():
         if 'class="lab-check"' not in html:
             continue
-        soup = BeautifulSoup(html, "html.parser")
+        soup = BeautifulSoup(html[html.index("<article") :], "html.parser")
+        following = _next_page(soup)
         for step in steps_of(page, soup):
             lab = step.checks[0].lab
             name = FIRST if page == FIRST_PAGE else lab
             workspace = workspaces.setdefault(name, Workspace(name, lab))
             workspace.steps.append(step)
-            workspace.next = _next_page(soup)
+            workspace.next = following
     return list(workspaces.values())
 
 

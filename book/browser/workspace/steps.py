@@ -48,6 +48,7 @@ def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
     [article] = page.select("article.bd-article")
     lessons = article.select("p.lessons")
     part = f" ({match[0]})" if (match := _PART.match(_title(article))) else ""
+    page_files = [str(mark["data-file"]) for mark in article.select(".lab-file")]
     introduced: set[str] = set()
     for section in article.find_all("section"):
         marks = _own(section, ".lab-check")
@@ -69,7 +70,7 @@ def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
             text=text.decode_contents(),
             hints="".join(map(str, hints)),
             checks=[msgspec.json.decode(str(mark["data-record"]), type=Check) for mark in marks],
-            page_files=[str(mark["data-file"]) for mark in article.select(".lab-file")],
+            page_files=page_files,
             own_files=[
                 str(mark["data-file"])
                 for each in (section, *enclosing)
