@@ -23,6 +23,7 @@ from autograder.catalog import REPOSITORY
 from autograder.course.stubs.notebook import pages_in
 from book.tooling.contents import main_path_first, read_contents
 from book.tooling.sphinx import output_cache
+from tests.course.fork_server import run_python
 
 BOOK = REPOSITORY / "book"
 BUILD = "from jupyter_book.cli.main import main; main()"
@@ -36,18 +37,22 @@ class BuildResult:
     failed: bool
 
 
-def build(project: Path, directory: Path) -> BuildResult:
-    """Build the book of a project, as `make book` does."""
+def build(project: Path, directory: Path, forked: bool = False) -> BuildResult:
+    """Build the book of a project, as `make book` does. A `forked` build skips most imports."""
     options = ["--path-output", str(directory), "-W", "-n", "--keep-going", "-q"]
-    result = subprocess.run(
-        [sys.executable, "-c", BUILD, "build", str(project / "book"), *options],
-        cwd=project,
-        env=environment(project),
-        stdout=subprocess.PIPE,
-        stderr=subprocess.STDOUT,
-        text=True,
-        timeout=TIMEOUT,
-    )
+    arguments, env = ["-c", BUILD, "build", str(project / "book"), *options], environment(project)
+    if forked:
+        result = run_python("tests.book.preload_sphinx", arguments, project, env, merge_output=True)
+    else:
+        result = subprocess.run(
+            [sys.executable, *arguments],
+            cwd=project,
+            env=env,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=TIMEOUT,
+        )
     return BuildResult(directory / "_build", result.stdout, result.returncode != 0)
 
 

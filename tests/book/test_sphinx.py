@@ -52,7 +52,7 @@ def build_small_book(
     write_root(directory, {"book/_toc.yml": toc, **(files or {})})
     (directory / "_config.yml").write_text(config, encoding="utf-8")
     (directory / "book" / "intro.md").write_text(chapter, encoding="utf-8")
-    return build(directory, directory)
+    return build(directory, directory, forked=True)
 
 
 CHUNKED_OUTPUT = """
