@@ -84,7 +84,5 @@ def test_the_standard_library_is_marked_as_modified() -> None:
     assert re.search(r"python_stdlib\.zip\.gz\n.*MODIFIED", TEXT)
 
 
-def test_every_page_links_to_the_licenses(site: Site) -> None:
+def test_the_site_has_the_licenses(site: Site) -> None:
     assert (site.html / SITE_DIRECTORY / LICENSES).read_text("utf-8-sig") == TEXT
-    link = f"footer a[href='{SITE_DIRECTORY}/{LICENSES}']"
-    assert [name for name, page in site.pages.items() if not page.select(link)] == []

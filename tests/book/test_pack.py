@@ -8,7 +8,7 @@ from autograder.catalog import REPOSITORY
 from book.browser import pack
 from book.tooling.import_graph import imports_of
 from tests.book.site import BOOK, Site
-from tests.book.test_chapters import secret_lines
+from tests.book.test_site import secret_lines
 
 DOWNLOAD_LIMIT = 10_000_000  # bytes
 
