@@ -19,7 +19,7 @@ pytest_plugins = ["tests.prerequisites", "tests.tiers", "tests.watchdog"]
 os.environ.pop("COLUMNS", None)
 os.unsetenv("COLUMNS")  # readline sets it without updating `os.environ`
 # Tests run pytest in students' directories, where these development plugins would double its startup time.
-os.environ.setdefault("PYTEST_ADDOPTS", "-p no:hypothesispytest -p no:anyio")
+os.environ.setdefault("PYTEST_ADDOPTS", "-p no:hypothesispytest -p no:anyio -p no:nbval")
 
 if find_spec("hypothesis"):  # absent when the golden test runs with only the grader's dependencies
     from hypothesis import HealthCheck, settings

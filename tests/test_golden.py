@@ -18,9 +18,10 @@ import pytest
 from autograder.cluster import Cluster
 from autograder.cluster.member import Member
 from autograder.cluster.rules import duplicate, reorder_replies, unreliable
+from autograder.cluster.runner.runs import Outcome
 from autograder.verdict import Verdict
 from labs.node import Unavailable
-from tests.helpers import run_on
+from tests.helpers import run_on, runner
 
 GOLDEN = Path(__file__).parent / "golden"
 PEERS = ("n1", "n2", "n3", "n4", "n5")
@@ -64,7 +65,10 @@ async def ask(cluster: Cluster, node: Member) -> list[int]:
 
 
 def digest(seed: int, host: str = "process") -> str:
-    outcome = run_on(GOLDEN / "root", scenario, seed, host=host)
+    return digest_of(run_on(GOLDEN / "root", scenario, seed, host=host))
+
+
+def digest_of(outcome: Outcome) -> str:
     assert (outcome.verdict, outcome.seen) == (Verdict.PASS, "")
     assert outcome.events > 500
     operations = [repr(operation).encode() for operation in outcome.history]
@@ -78,7 +82,7 @@ def test_trace_matches_the_golden_hash() -> None:
 
 @pytest.mark.slow
 def test_another_seed_gives_another_trace() -> None:
-    assert digest(2) != digest(1)
+    assert digest(2) != (GOLDEN / "digest.txt").read_text().strip()
 
 
 def test_inline_trace_matches_the_golden_hash() -> None:
@@ -89,10 +93,12 @@ def test_inline_trace_matches_the_golden_hash() -> None:
 @pytest.mark.slow
 def test_cpu_load_does_not_change_the_trace() -> None:
     idle = digest(3)
-    burners = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(4)]
-    try:
-        assert {digest(3) for _ in range(3)} == {idle}
-    finally:
-        for burner in burners:
-            burner.kill()
-            burner.wait()
+    with runner(GOLDEN / "root") as active:
+        active.sandbox()  # waits for the zygotes, so that only the runs compete with the burners
+        burners = [subprocess.Popen([sys.executable, "-c", "while True: pass"]) for _ in range(4)]
+        try:
+            assert {digest_of(active.run_once(scenario, 3)) for _ in range(3)} == {idle}
+        finally:
+            for burner in burners:
+                burner.kill()
+                burner.wait()

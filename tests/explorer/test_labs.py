@@ -15,11 +15,12 @@ from tests.mutants import mutants
 from tests.suites.alternatives import TRIALS
 
 SOLUTIONS = REPOSITORY / "solutions"
-SCENARIOS = [(lab, name) for lab in explorable_labs() for name in lab_scenarios(lab)]
+EXPLORABLE = explorable_labs()
+SCENARIOS = [(lab, name) for lab in EXPLORABLE for name in lab_scenarios(lab)]
 DESIGNS = {
     f"{root.name}-{lab.name}": (root, lab.name)
     for root, lab, _ in TRIALS.values()
-    if lab.name in explorable_labs()
+    if lab.name in EXPLORABLE
 }
 SMALL = "kv", "exactly_once", "lock"  # the labs in which all single faults take under a second
 

@@ -115,6 +115,8 @@ def dry_run(tmp_path):
     for name in ("node", "npm", "chromium", "firefox", "make", ".ci/pyodide", ".ci/versions"):
         fake(tmp_path / name, f'echo "ran {name} $*"')
     (tmp_path / "found").write_text("3.11 python\n")
+    for name in ("python3", "python3.11"):  # probing them is slow, and `awk` discards the result
+        fake(tmp_path / name, "true")
     fake(tmp_path / "awk", "cat >/dev/null; cat found")
     fake(tmp_path / "micromamba", "echo 3.15 new >>found")
     return lambda *parts: run(tmp_path, ".ci/run", *parts)
