@@ -14,19 +14,14 @@ import pytest
 from autograder.catalog import REPOSITORY
 from autograder.services.store.demo import LOOPBACK, NAMES, Servers, running
 from labs.node.hosts.tcp import listen
+from tests.warm import run_module
 
 LONG = 60  # seconds; generous enough for a busy machine
 
 
 def command(*words: object) -> subprocess.CompletedProcess[str]:
     """Run `autograder` with these arguments and wait for it to exit."""
-    return subprocess.run(
-        [sys.executable, "-m", "autograder", *map(str, words)],
-        cwd=REPOSITORY,
-        capture_output=True,
-        text=True,
-        timeout=LONG,
-    )
+    return run_module("autograder", *words)
 
 
 class Group:

@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterator
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 
 import pytest
 
 from autograder.catalog import REPOSITORY
+from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.demo import LOOPBACK, Servers, free_ports, running
-from tests.services.store.test_commands import Group, command
+from labs.node import Node
+from tests.services.store.test_commands import LONG, Group, command
 
 KEYS = [f"key {n}" for n in range(8)]
+
+
+async def wait_for_leader(group: Group, node: Node) -> None:
+    async with asyncio.timeout(LONG):
+        while not find_leader(await fetch_statuses(node, [*group.servers.addresses])):  # noqa: ASYNC110
+            await asyncio.sleep(0.1)
 
 
 @pytest.fixture(scope="module")
@@ -27,7 +37,10 @@ def groups(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Group
             started.start(name)
             return started
 
-        yield {name: Group(start(name, sharded=name != "n1")) for name in ("n1", "A1", "B1")}
+        groups = {name: Group(start(name, sharded=name != "n1")) for name in ("n1", "A1", "B1")}
+        for group in groups.values():  # `join` rejects a group that has no leader yet
+            asyncio.run(run_client(group.servers.addresses, partial(wait_for_leader, group)))
+        yield groups
 
 
 def test_unusable_group_cannot_join(groups: dict[str, Group]) -> None:

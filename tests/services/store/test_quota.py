@@ -94,6 +94,7 @@ def test_shards_move_only_to_a_group_with_room(group, tmp_path, request):
     assert "no room" in store("leave", "A").stderr
     small.kill("B1")
     small.start(("B1",), "--sharded")
+    small.wait_until(find_leader)
     store("leave", "A").check_returncode()
     assert store("get", "--sharded", "f").stdout.strip() == VALUE
 
