@@ -17,6 +17,7 @@ from autograder.grading.notebook import cell_record, file_cells, file_sync
 from autograder.grading.notebook.conflict import FileConflict
 from autograder.grading.notebook.versions import origin_comment
 from tests.course.nbgrader.courses import QUICK, TEST
+from tests.warm import UNUSED, run_module
 
 LAB = LABS["lock"]
 STUB = (GIVEN / "lock" / "lock.py").read_text(encoding="utf-8")
@@ -192,17 +193,17 @@ def test_links_and_pipes_are_not_copied_or_read(folder, tmp_path_factory):
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("short_lock_suite")
 def test_grade_uses_the_copy_that_counts_and_commands_report_the_other(folder):
     def run(*arguments):
-        command = [sys.executable, "-m", *arguments]
-        return subprocess.run(command, cwd=folder.parent, capture_output=True, text=True).stdout
+        return run_module(*arguments, cwd=folder.parent).stdout
 
     (folder.parent / "course.toml").write_text(QUICK)
     grade = ("autograder", "grade", "lock", "--course", "course.toml", "--jobs", "1")
     save_cell(folder, (REPOSITORY / "solutions/lock/lock.py").read_text())
     report = run(*grade)
     assert ("100 of 100" in report, "cell" in report, on_disk(folder)) == (True, False, STUB)
-    assert run("pytest", f"lock::{TEST}").count("so these tests use the stub") == 1
+    assert run("pytest", *UNUSED, f"lock::{TEST}").count("so these tests use the stub") == 1
     (folder / "lock.py").write_text(MINE)
     report = run(*grade)
     assert (" 0 of 100" in report, report.count("both edited")) == (True, 1)

@@ -20,6 +20,7 @@ from autograder.testing import suite_of
 from book.tooling.kernel_manager import UnixSocketKernelManager, socket_options
 from tests.course.nbgrader.courses import contents
 from tests.helpers import write_root
+from tests.warm import UNUSED, run_module
 
 KV = LABS["kv"].files
 # A script that runs nbgrader's validation on each notebook in its arguments.
@@ -31,7 +32,10 @@ for path in sys.argv[1:]:
     Validator().validate_and_print(path)
 """
 
-pytestmark = pytest.mark.filterwarnings("default")  # Jupyter's libraries emit deprecation warnings
+pytestmark = [
+    pytest.mark.filterwarnings("default"),  # Jupyter's libraries emit deprecation warnings
+    pytest.mark.usefixtures("short_lock_suite"),
+]
 
 
 @pytest.fixture
@@ -88,7 +92,6 @@ def errors(cell: Any) -> list[Any]:
     return [output for output in cell.outputs if output.output_type == "error"]
 
 
-@pytest.mark.usefixtures("short_lock_suite")
 def test_a_solution_in_the_cells_passes_its_checks(labs: Path) -> None:
     checks = ("test_holders", "test_own_store")
     notebook = execute(solve(released(*checks)), labs / "lock")
@@ -122,8 +125,7 @@ def test_without_widgets_a_stub_fails_with_a_table_diagram_and_command(labs: Pat
     assert "pytest ../lock::test_" in shown
     assert len(shown) < 2_000
     repeat = next(line for line in shown.splitlines() if line.startswith("repeat"))
-    command = [sys.executable, "-m", *repeat.split()[1:]]
-    ran = subprocess.run(command, cwd=labs / "lock", capture_output=True, text=True)
+    ran = run_module(*repeat.split()[1:], *UNUSED, cwd=labs / "lock")
     assert "Lock.__init__ is not implemented" in ran.stdout
     *_, explored = next(cell.outputs for cell in notebook.cells if "import explore" in cell.source)
     assert "Lock.__init__ is not implemented" in explored.data["text/plain"]
@@ -199,7 +201,6 @@ def test_the_table_updates_live_and_an_interrupt_stops_the_run(labs: Path) -> No
     assert boards[-1].count("FAIL") < tests
 
 
-@pytest.mark.usefixtures("short_lock_suite")
 def test_validate_tests_the_copy_that_counts_and_changes_no_file(tmp_path: Path) -> None:
     solution = (REPOSITORY / "solutions/lock/lock.py").read_text("utf-8")
     stub = (GIVEN / "lock/lock.py").read_text("utf-8")
