@@ -74,8 +74,8 @@ def _cuts(regions: Sequence[Region], lines: Sequence[str]) -> list[Cut]:
     for region in regions:
         if not _code_lines(region, lines):
             raise RegionError(region.begin, "this region is empty.")
-    tree = ast.parse("\n".join(lines))
-    cuts = [_cut(region, lines, tree) for region in regions]
+    blocks = list(_blocks(ast.parse("\n".join(lines))))
+    cuts = [_cut(region, lines, blocks) for region in regions]
     for cut in cuts:
         _reject_hidden_docstring(cut)
         _reject_hidden_name(cut)
@@ -83,10 +83,10 @@ def _cuts(regions: Sequence[Region], lines: Sequence[str]) -> list[Cut]:
     return cuts
 
 
-def _cut(region: Region, lines: Sequence[str], tree: ast.Module) -> Cut:
+def _cut(region: Region, lines: Sequence[str], blocks: Sequence[Block]) -> Cut:
     """Find the statements in a region. Raise `RegionError` unless they are complete."""
     code = _code_lines(region, lines)
-    for block in _blocks(tree):
+    for block in blocks:
         statements = [node for node in block.statements if _contains(region, node)]
         whole = code.issubset(line for node in statements for line in _lines_of(node))
         if whole and not any(_splits(region, node) for node in block.statements):
@@ -111,7 +111,8 @@ def _blocks(node: ast.AST, scopes: tuple[Scope, ...] = ()) -> Iterator[Block]:
         if isinstance(value, list) and value and isinstance(value[0], ast.stmt):
             yield Block(node, value, scopes)
     for child in ast.iter_child_nodes(node):
-        yield from _blocks(child, scopes)
+        if not isinstance(child, ast.expr):  # an expression contains no statements
+            yield from _blocks(child, scopes)
 
 
 def _lines_of(statement: ast.stmt) -> range:

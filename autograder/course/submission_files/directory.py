@@ -81,7 +81,7 @@ class Directory:
     def _list(self, directory: PathParts) -> Iterable[str]:
         """Return the names in a directory, up to the limits, with the wanted names first."""
         path = self.path.joinpath(*directory)
-        expected = [name for name in self._expected if os.path.lexists(path / name)]
+        expected = [name for name in self._expected if os.path.lexists(f"{path}/{name}")]
         limit = min(MAX_DIRECTORY_ENTRIES, self._entries_left)
         try:
             with os.scandir(path) as entries:
@@ -96,7 +96,7 @@ class Directory:
     def _classify(self, path: PathParts) -> bool:
         """Record a path according to its type, and return whether it is a directory to descend into."""
         try:
-            mode = os.lstat(self.path.joinpath(*path)).st_mode
+            mode = os.lstat(os.path.join(self.path, *path)).st_mode
         except OSError:
             mode = 0
         if stat.S_ISDIR(mode):

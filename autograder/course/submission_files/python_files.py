@@ -55,8 +55,9 @@ def find_named_files(folder: Contents, lab: Lab, found: Candidates) -> None:
     This lab's files may be anywhere, and other labs' files must be in those labs' directories.
     """
     python = [path for path in folder.files if is_python(path[-1])]
+    names = {lab.name, *(lab_named(path[-2]) for path in python if len(path) > 1)}
     for other in LABS.values():
-        for file in other.files:
+        for file in other.files if other.name in names else ():
             ranks = _ranked_paths(python, file, anywhere=other.name == lab.name)
             for rank in ranks[:_MAX_CANDIDATES]:
                 _read_file(folder, rank, file, found)
