@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import fcntl
 import os
+import shutil
 import subprocess
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import IO, Any
 
@@ -19,12 +21,14 @@ from autograder.course.runner.grade_one import GradingResult, GradingStatus, bui
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
+from tests.course.fork_server import run_python
+from tests.helpers import STARTUP
 
 LOCK = LABS["lock"]
 CONFIG = GradingConfig(seeds=1, sandbox="none", unconfined=True, time_limit=120)
 SUBMISSION = Submission({"lock/lock.py": b"x = 1\n"}, ["An example warning."])
 SOLVED = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text()
-MINUTE = 60
+PRELOAD = "tests.course.preload_commands"
 
 
 def submit(submitted: Path, student: str | bytes, text: str, lab: str = "lock/lock.py") -> Path:
@@ -41,19 +45,31 @@ def environment(**more: str) -> dict[str, str]:
     return {k: v for k, v in os.environ.items() if k not in secrets} | more
 
 
+def use_tiny_lock_suite(patch: pytest.MonkeyPatch, *real_tests: str) -> None:
+    """Make subprocesses load the plugin `startup/tiny_lock_suite.py`."""
+    patch.setenv("PYTHONPATH", str(STARTUP), prepend=os.pathsep)
+    patch.setenv("REAL_LOCK_TESTS", " ".join(real_tests))
+
+
+def build_once(factory: pytest.TempPathFactory, name: str, build: Callable[[Path], None]) -> Path:
+    """Return a directory that `build` has created. The workers of a parallel run share it."""
+    base = factory.getbasetemp()
+    folder = (base.parent if "PYTEST_XDIST_WORKER" in os.environ else base) / name
+    with folder.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.with_suffix(".done").exists():
+            shutil.rmtree(folder, ignore_errors=True)
+            build(folder)
+            folder.with_suffix(".done").touch()
+    return folder
+
+
 def autograder(
     *arguments: str | Path, env: Mapping[str, str] | None = None, cwd: Path = REPOSITORY
 ) -> subprocess.CompletedProcess[str]:
     """Run an `autograder` command to completion."""
-    return subprocess.run(
-        [sys.executable, "-m", "autograder", *map(str, arguments)],
-        cwd=cwd,
-        env={**(env or environment()), "COLUMNS": "300"},
-        capture_output=True,
-        text=True,
-        timeout=10 * MINUTE,
-        stdin=subprocess.DEVNULL,
-    )
+    variables = {**(env or environment()), "COLUMNS": "300"}
+    return run_python(PRELOAD, ["-m", "autograder", *arguments], cwd, variables)
 
 
 def make_grade(*verdicts: Verdict, secret: str = "public") -> Grade:

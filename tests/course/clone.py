@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.catalog import REPOSITORY
+from tests.course.fork_server import run_python
 from tests.course.sample_class import submit
 from tests.helpers import STARTUP, write_root
 
@@ -48,7 +49,9 @@ COPIED = (
     "autograder", "labs", "nbgrader_config.py", "pyproject.toml",
     "pytest_distributed_systems_course.py",
 )  # fmt: skip
+LOCK_COURSE = ("labs/lock", "nbgrader_config.py")
 INSTRUCTOR = Path(__file__).parent / "nbgrader" / "instructor.py"
+PRELOAD = "tests.course.preload_nbgrader"
 ADDRESS = re.compile(r"http://127\.0\.0\.1:\d+/")
 
 
@@ -61,21 +64,13 @@ class Clone:
 
     def run(self, *arguments: str, code: int = 0) -> str:
         """Run Python in the directory, check its exit code, and return its output."""
-        process = subprocess.run(
-            [sys.executable, *arguments],
-            cwd=self.folder,
-            env=self.environment,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            timeout=500,
-        )
+        process = run_python(PRELOAD, arguments, self.folder, self.environment, merge_output=True)
         assert process.returncode == code, process.stdout[-4000:]
         return process.stdout
 
-    def steps(self, *steps: list[str]) -> str:
+    def steps(self, *steps: list[str], code: int = 0) -> str:
         """Run steps of `instructor.py` and return their log."""
-        return self.run(str(INSTRUCTOR), json.dumps(steps))
+        return self.run(str(INSTRUCTOR), json.dumps(steps), code=code)
 
     @contextmanager
     def server(self) -> Iterator[str]:
@@ -131,12 +126,17 @@ class Clone:
         return (self.folder / "feedback" / student / "lock" / "lock.html").read_text("utf-8")
 
 
-def grade_class(folder: Path) -> None:
-    """Copy the project, then collect and grade the sample class. `once.json` is written last."""
-    folder.mkdir()
-    for name in COPIED:
+def copy_project(folder: Path, *names: str) -> None:
+    """Copy files and directories of the project. Without `autograder`, commands use the original."""
+    folder.mkdir(exist_ok=True)
+    for name in names:
         copy = shutil.copytree if (REPOSITORY / name).is_dir() else shutil.copy2
         copy(REPOSITORY / name, folder / name)
+
+
+def grade_class(folder: Path) -> None:
+    """Copy the project, then collect and grade the sample class."""
+    copy_project(folder, *COPIED)
     write_root(folder, {"course.toml": SETTINGS, "home/.keep": ""})
     add_cells(folder / "labs" / "lock" / "lock.ipynb")
     clone = Clone(folder)

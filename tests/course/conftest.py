@@ -1,5 +1,13 @@
-"""The browser fixture, for tests of the pages that students see."""
+"""Fixtures for the course tests."""
 
+import pytest
+
+from tests.course.classes import use_tiny_lock_suite
 from tests.report.conftest import browser
 
 __all__ = ["browser"]
+
+
+@pytest.fixture
+def tiny_lock_suite(monkeypatch: pytest.MonkeyPatch) -> None:
+    use_tiny_lock_suite(monkeypatch)

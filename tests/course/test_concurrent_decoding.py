@@ -8,10 +8,15 @@ import sys
 from autograder.catalog import REPOSITORY
 
 THREADS = """
-import sys, threading
+import os, sys, threading
 from autograder.course.runner import grade_one
 from autograder.course.runner import result_store
 from autograder.grading.notebook import cells
+
+for _ in range(7):  # each process has its own first use
+    if os.fork() == 0:
+        break
+    assert os.wait()[1] == 0
 
 sys.setswitchinterval(1e-6)
 together = threading.Barrier(8)
@@ -36,6 +41,5 @@ for reader in readers:
 
 
 def test_concurrent_first_use_does_not_crash() -> None:
-    for _ in range(8):
-        done = subprocess.run([sys.executable, "-c", THREADS], cwd=REPOSITORY, capture_output=True)
-        assert done.returncode == 0, done.stderr
+    done = subprocess.run([sys.executable, "-c", THREADS], cwd=REPOSITORY, capture_output=True)
+    assert done.returncode == 0, done.stderr

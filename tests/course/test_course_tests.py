@@ -21,6 +21,7 @@ from autograder.grading import course_points
 from autograder.grading.course_points import for_practice
 from autograder.grading.instructor_tests import read_sources
 from autograder.grading.tests import hidden_test_names, list_tests
+from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import CONFIG, LOCK, SOLVED, SUBMISSION, environment
 from tests.course.term import COURSE, HIDDEN, VISIBLE, make_course, write
 
@@ -142,6 +143,7 @@ def test_students_checks_use_the_courses_points(
     assert {path.name for path in handout.iterdir()}.isdisjoint({"course.toml", "hidden"})
     assert plan_update(handout, [LOCK]).changes == []  # an update without settings keeps them
     (handout / "labs/lock/lock.py").write_text(SOLVED)
+    reuse_bytecode(handout)
 
     report = run("-m", "autograder", "grade", "--lab=lock-first", "--seeds=1", "--jobs=1")
     assert "lock: 16 of 16 points" in report

@@ -30,8 +30,9 @@ from autograder.grading.provenance import suite_version
 from tests.course.classes import CONFIG, SOLVED, autograder, environment, submit
 from tests.course.clone import LEFT_OUT
 from tests.course.term import make_course
+from tests.helpers import STARTUP
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
 PAGE = (REPOSITORY / "book/instructors_cluster.md").read_text(encoding="utf-8")
 ON_SLURM, ON_KUBERNETES = re.findall(r"^```console\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
@@ -92,7 +93,8 @@ def kill(processes: list[psutil.Process]) -> None:
 def run_shell(course: Path, command: str) -> subprocess.Popen[str]:
     """Start a shell command with the virtual environment active."""
     places = [str(course / "bin"), str(Path(sys.executable).parent), os.environ["PATH"]]
-    more = {"PATH": os.pathsep.join(places), "PYTHONPATH": str(REPOSITORY)}
+    modules = os.pathsep.join(map(str, (REPOSITORY, STARTUP)))
+    more = {"PATH": os.pathsep.join(places), "PYTHONPATH": modules}
     return subprocess.Popen(
         ["bash", "-c", command], cwd=course, env=environment(**more, DASK_CONFIG="tls.yaml"),
         stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,

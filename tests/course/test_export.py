@@ -22,6 +22,7 @@ from autograder.course.stubs import StubsError
 from autograder.course.submissions.students import lab_dependencies
 from autograder.grading.tests import list_tests
 from autograder.suites import lock
+from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import autograder, environment
 from tests.course.solution_lines import leaks, revealing_lines, revealing_runs
 from tests.mutants import mutants
@@ -189,6 +190,7 @@ def test_suite_of_each_lab_runs_without_the_others(lab, tmp_path, monkeypatch):
     write_handout(tmp_path, [LABS[lab]])
     for file in LABS[lab].files:
         shutil.copyfile(REPOSITORY / "solutions" / file, tmp_path / "labs" / file)
+    reuse_bytecode(tmp_path)
     first, *others = list_tests(LABS[lab], optional=True)
     tests = [first, *(test for test in others if fallback_of(test.function) or not test.counts)]
     selection = " or ".join(test.name for test in tests)
@@ -200,6 +202,7 @@ def test_suite_of_each_lab_runs_without_the_others(lab, tmp_path, monkeypatch):
 @pytest.mark.slow
 def test_commands_report_a_lab_whose_tests_were_not_handed_out(tmp_path: Path) -> None:
     write_handout(tmp_path, [LABS["lock"]])
+    reuse_bytecode(tmp_path)
     listed = run_in(tmp_path, "autograder", "labs")
     assert "lock: " in listed.stdout
     assert "kv: " not in listed.stdout

@@ -3,28 +3,22 @@
 from __future__ import annotations
 
 import json
-import shutil
-import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from autograder.catalog import REPOSITORY
-from tests.course.classes import SOLVED
-from tests.course.clone import COPIED, INSTRUCTOR, Clone
+from tests.course.classes import SOLVED, autograder
+from tests.course.clone import LOCK_COURSE, Clone, copy_project
 from tests.helpers import write_root
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
 GRADEBOOK = "Username,Lock\nPoints Possible,10\nann[1],{}\nben,{}\ndee,\n"
 
 
 @pytest.fixture
 def clone(tmp_path: Path) -> Clone:
-    for name in COPIED:
-        copy = shutil.copytree if (REPOSITORY / name).is_dir() else shutil.copy2
-        copy(REPOSITORY / name, tmp_path / name)
+    copy_project(tmp_path, *LOCK_COURSE)
     files = {
         "course.toml": "seeds = 1\n",
         "gradebook.csv": GRADEBOOK.format("", ""),
@@ -38,15 +32,8 @@ def clone(tmp_path: Path) -> Clone:
     return Clone(tmp_path)
 
 
-def python(clone: Clone, *arguments: str) -> tuple[int, str]:
-    done = subprocess.run(
-        [sys.executable, *arguments],
-        cwd=clone.folder,
-        env={**clone.environment, "COLUMNS": "200"},
-        capture_output=True,
-        text=True,
-        timeout=500,
-    )
+def command(clone: Clone, *arguments: str) -> tuple[int, str]:
+    done = autograder(*arguments, cwd=clone.folder, env=clone.environment)
     return done.returncode, done.stdout + done.stderr
 
 
@@ -61,10 +48,10 @@ def test_manual_points_reach_the_gradebook(clone: Clone) -> None:
     assert "<dd><code>pytest lock::" in opening
     clone.steps(["override", "lock", "ben", "check-test_locks", "20"])
 
-    code, output = python(clone, "-m", "autograder", "grade-class", "submitted", "--lab", "lock")
+    code, output = command(clone, "grade-class", "submitted", "--lab", "lock")
     assert (code, "manual points or late penalties for 1 student" in output) == (3, True), output
-    marks = "-m", "autograder", "marks", "--lab", "lock", "--into", "gradebook.csv"
-    code, output = python(clone, *marks)
+    marks = "marks", "--lab", "lock", "--into", "gradebook.csv"
+    code, output = command(clone, *marks)
     assert (code, "dee: there is no readable code in lock.pdf" in output) == (3, True), output
     assert "agrees with results/lock/class.json" in output
     assert (clone.folder / "gradebook.csv").read_text() == GRADEBOOK.format(10, 2)
@@ -75,6 +62,5 @@ def test_nbgrader_rejects_a_suite_module_without_a_cell(clone: Clone) -> None:
     notebook = json.loads(file.read_text("utf-8"))
     notebook["cells"] = [cell for cell in notebook["cells"] if cell["id"] != "check-test_locks"]
     file.write_text(json.dumps(notebook), "utf-8")
-    code, output = python(clone, str(INSTRUCTOR), json.dumps([["autograde", "lock"]]))
-    assert code != 0
+    output = clone.steps(["autograde", "lock"], code=1)
     assert 'Add a code cell `check("lock", "locks")`' in output

@@ -23,6 +23,7 @@ from autograder.course.settings.course_toml import (
     parse_settings,
 )
 from autograder.verdict import Verdict
+from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import (
     SOLVED,
     autograder,
@@ -30,6 +31,7 @@ from tests.course.classes import (
     make_grade,
     make_lab_verdict,
     result,
+    use_tiny_lock_suite,
 )
 from tests.course.solution_lines import leaks
 from tests.course.term import make_course
@@ -64,7 +66,9 @@ def pack(folder: Path, name: str) -> subprocess.CompletedProcess[str]:
 
 
 def test_zip_is_reproducible(package: Path) -> None:
-    pack(package.parent, "again.zip")
+    # A new interpreter has another hash seed.
+    command = [sys.executable, "-m", "autograder", "gradescope", "lock", "--out", "again.zip"]
+    subprocess.run(command, cwd=package.parent, env=environment(), check=True)
     assert (package.parent / "again.zip").read_bytes() == package.read_bytes()
     assert stat.S_IMODE(package.stat().st_mode) == 0o600
 
@@ -150,6 +154,7 @@ def test_setup_downloads_python_unless_a_supported_release_is_installed(
 
 def run(home: Path) -> dict[str, Any]:
     """Run the script as Gradescope does, and return the parsed results."""
+    reuse_bytecode(home / "source")
     done = subprocess.run(
         ["bash", str(home / "run_autograder")],
         env=environment(AUTOGRADER_HOME=str(home), AUTOGRADER_PYTHON=sys.executable),
@@ -160,7 +165,8 @@ def run(home: Path) -> dict[str, Any]:
     return results
 
 
-def test_run_autograder_grades_a_submission(home: Path) -> None:
+def test_run_autograder_grades_a_submission(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    use_tiny_lock_suite(monkeypatch, "test_own_store")
     (home / "submission" / "lock.py").write_text(SOLVED)
     results = run(home)
     tests = {test["name"]: test for test in results["tests"]}
@@ -188,6 +194,7 @@ def test_empty_submission_gets_no_points_and_a_reason(home: Path) -> None:
 
 
 def test_run_autograder_rejects_a_missing_sandbox(home: Path) -> None:
+    reuse_bytecode(home / "source")
     plan = home / "source" / "plan.json"
     plan.write_text(plan.read_text().replace('"best"', '"none"'))
     done = subprocess.run(
@@ -225,6 +232,7 @@ def test_broken_image_gives_no_score(
         (tmp_path / name).mkdir()
     with zipfile.ZipFile(package_with_tests) as opened:
         opened.extractall(tmp_path / "source")
+    reuse_bytecode(tmp_path / "source")
     done = subprocess.run(
         ["bash", "-c", f"{damage} && bash run_autograder"],
         env=environment(AUTOGRADER_HOME=str(tmp_path), AUTOGRADER_PYTHON=sys.executable),

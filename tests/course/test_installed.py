@@ -18,7 +18,7 @@ from autograder.catalog import LABS, REPOSITORY
 from autograder.course.distribution.export import exported_files
 from autograder.project import ENTRY_MODULE, METADATA_FILES
 from autograder.version import STAMP_FILE, current_version, version_stamp
-from tests.course.classes import environment
+from tests.course.classes import build_once, environment
 from tests.course.solution_lines import leaks
 from tests.helpers import STARTUP
 
@@ -45,7 +45,10 @@ def pip(*arguments: str | Path) -> None:
 @pytest.fixture(scope="module")
 def site(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A directory into which the wheel is installed."""
-    base = tmp_path_factory.mktemp("package")
+    return build_once(tmp_path_factory, "package", install_wheel) / "site"
+
+
+def install_wheel(base: Path) -> None:
     ignored = shutil.ignore_patterns("__pycache__", ".*")
     for name in SOURCES:
         source, copy = REPOSITORY / name, base / "source" / name
@@ -57,7 +60,6 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Path:
     pip("wheel", base / "source", "--wheel-dir", base / "wheels")
     (wheel,) = (base / "wheels").iterdir()
     pip("install", wheel, "--no-compile", "--target", base / "site")
-    return base / "site"
 
 
 @pytest.fixture
@@ -105,6 +107,7 @@ def test_description_has_no_relative_links(site: Path) -> None:
     assert re.findall(r"\]\((?!https?:|#).*", package.metadata["Description"]) == []
 
 
+@pytest.mark.usefixtures("tiny_lock_suite")
 def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None:
     names = {path.name for path in work.iterdir()}
     settings = {".devcontainer.json", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
@@ -121,7 +124,7 @@ def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None
     assert f"autograder: {current_version()}" in failed.stdout
 
 
-@pytest.mark.usefixtures("short_lock_suite")
+@pytest.mark.usefixtures("tiny_lock_suite")
 def test_instructor_commands_work(site: Path, work: Path) -> None:
     shutil.copytree(work / "labs" / "lock", work / "submitted" / "ann" / "lock")
     run_module(site, work, "autograder", "grade-class", "submitted", "--lab", "lock")

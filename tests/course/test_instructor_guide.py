@@ -23,8 +23,7 @@ from autograder.course.settings.course_toml import (
 from autograder.course.settings.grading_config import TIME_LIMIT
 from autograder.suites.seeds import SEEDS
 from tests.course.classes import LOCK, SOLVED, environment
-
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+from tests.helpers import STARTUP
 
 
 def read_page(name: str) -> str:
@@ -81,7 +80,8 @@ def clone(tmp_path: Path) -> Path:
 def run_shell(clone: Path, command: str) -> subprocess.CompletedProcess[str]:
     """Run a shell command in the clone, with the virtual environment active."""
     path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
-    more = {"PATH": path, "PYTHONPATH": str(clone), "HOME": str(clone / "home"), "COLUMNS": "200"}
+    modules = os.pathsep.join(map(str, (clone, STARTUP)))
+    more = {"PATH": path, "PYTHONPATH": modules, "HOME": str(clone / "home"), "COLUMNS": "200"}
     return subprocess.run(
         ["bash", "-c", command],
         cwd=clone,
@@ -121,6 +121,7 @@ def test_first_page_needs_no_clone(tmp_path: Path) -> None:
     assert (tmp_path / "results" / "lock" / "students" / "ada.html").is_file()
 
 
+@pytest.mark.usefixtures("tiny_lock_suite")
 def test_commands_in_the_guide_work(clone: Path) -> None:
     for command in COMMANDS:
         done = run_shell(clone, command)

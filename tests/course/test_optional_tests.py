@@ -5,25 +5,24 @@ from __future__ import annotations
 import csv
 import json
 import shutil
-import subprocess
-import sys
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY, assignment_named
+from autograder.catalog import GIVEN, LABS, assignment_named
 from autograder.course.distribution import export
 from autograder.course.distribution.student_points import student_files
 from autograder.course.gradescope.results import build_results
 from autograder.course.runner import grade_one
 from autograder.course.runner.grader_process import JOURNAL
+from autograder.course.runner.result_store import decode_record
 from autograder.course.settings.course_toml import read_settings
 from autograder.course.submission_files import collect
 from autograder.grading.course_points import for_practice
 from autograder.grading.notebook.live_checks import show_checks
 from autograder.grading.tests import list_tests
-from tests.course.classes import environment
+from tests import warm
 from tests.course.term import write
 from tests.course.test_three_routes import CONFIG, column, command, nbgrader
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
@@ -54,10 +53,7 @@ def solution(root: Path, raft: str) -> Path:
 
 
 def run_pytest(directory: Path, arguments: str, code: int) -> str:
-    done = subprocess.run(
-        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", *arguments.split()],
-        cwd=directory, env=environment(PYTHONPATH=str(REPOSITORY)), capture_output=True, text=True,
-    )  # fmt: skip
+    done = warm.run_pytest("-q", *arguments.split(), cwd=directory)
     assert done.returncode == code, done.stdout + done.stderr
     return done.stdout
 
@@ -140,6 +136,7 @@ def test_an_instructor_gives_points_to_a_test_on_own_layers(course):
     report = (course / f"results/{NAME}/students/faulty.html").read_text("utf-8")
     assert BLAME in report
     assert "<svg" in report
+    check_that_gradescope_lists_the_optional_failure(course)
 
     write(course, {"course.toml": COUNTED})
     command(grade_class, 1)
@@ -157,12 +154,9 @@ def test_an_instructor_gives_points_to_a_test_on_own_layers(course):
     assert f"Diagram of {UNAIDED}" in feedback
 
 
-def test_gradescope_lists_an_optional_failure(course):
+def check_that_gradescope_lists_the_optional_failure(course):
     settings = read_settings(course / "course.toml")
-    lab = settings.assignment(NAME)
-    result = grade_one.grade_submission(
-        course / "submitted/faulty" / NAME, lab, settings.grading_config(lab).resolved()
-    )
+    result = decode_record((course / f"results/{NAME}/students/faulty.json").read_bytes()).result
     results = build_results(result, settings, "none", 0.0)
     entry = results.tests[-1]
     assert (results.score, entry.name, entry.max_score) == (

@@ -14,11 +14,15 @@ import pytest
 from click.testing import CliRunner, Result
 
 from autograder.__main__ import autograder
-from autograder.catalog import GIVEN, REPOSITORY
+from autograder.catalog import GIVEN
 from autograder.course.distribution import export
+from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import SOLVED, environment
+from tests.course.clone import INSTRUCTOR, PRELOAD
+from tests.course.fork_server import run_python
 from tests.course.gradescope_mock import describe, user
 from tests.course.term import COURSE, make_course, write
+from tests.helpers import STARTUP
 
 NAME = "lock-first"
 NO_EXCLUSION = """
@@ -71,14 +75,8 @@ def column(file: str, key: str, value: str) -> dict[str, float]:
 
 
 def nbgrader(course: Path, *steps: list[str], code: int = 0) -> str:
-    script = Path(__file__).parent / "nbgrader" / "instructor.py"
-
-    done = subprocess.run(
-        [sys.executable, script, json.dumps(steps)],
-        env=environment(PYTHONPATH=str(REPOSITORY), HOME=str(course)),
-        capture_output=True,
-        text=True,
-    )
+    variables = environment(PYTHONPATH=str(STARTUP), HOME=str(course))
+    done = run_python(PRELOAD, [INSTRUCTOR, json.dumps(steps)], course, variables)
     assert done.returncode == code, done.stderr
     return done.stderr
 
@@ -88,6 +86,7 @@ def gradescope(course: Path, student: str) -> dict:
     if not home.exists():
         with zipfile.ZipFile(course / "lab.zip") as archive:
             archive.extractall(home / "source")
+        reuse_bytecode(home / "source")
         (home / "results").mkdir()
     code, time = WORK[student]
     created = time.replace(" UTC", "Z").replace(" ", "T")

@@ -2,7 +2,7 @@
 
 It gives the lock's costly tests the scenario of the simplest one. They keep their names and points, and
 still pass a correct lock and fail a stub. A course's `left_out` would save no time, because such tests
-run too. `test_a_lab_is_added_and_autograded` takes the real suite through nbgrader.
+run too. Tests in `tests/upgrades` take the real suite through `grade-class` and nbgrader.
 """
 
 import functools

@@ -33,7 +33,7 @@ from autograder.course.submission_files import collect
 from autograder.course.submissions.batches import listed_batches
 from autograder.course.submissions.collection_times import last_collected
 from autograder.course.submissions.receipts import read_receipt, work_digest
-from tests.course.classes import autograder
+from tests.course.classes import autograder, use_tiny_lock_suite
 from tests.course.clone import EXCHANGE, Clone
 from tests.upgrades.archives import extract
 from tests.upgrades.test_ca305d57 import (
@@ -141,7 +141,10 @@ def test_regrading_one_batch_keeps_every_grade_and_hold(data: Path) -> None:
 
 
 @pytest.mark.slow
-def test_nbgrader_keeps_grades_comments_and_penalties(clone: Clone) -> None:
+def test_nbgrader_keeps_grades_comments_and_penalties(
+    clone: Clone, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    use_tiny_lock_suite(monkeypatch)  # the test above runs the real suite on the same code
     clone.steps(
         ["export", "--to=stored.csv"],
         ["collect", "lock", "--update", *EXCHANGE],

@@ -29,7 +29,7 @@ from autograder.course.submissions.receipts import read_receipt
 from autograder.grading.notebook.cell_record import latest_in_history, read_record
 from autograder.grading.notebook.file_cells import WriteAction, choose_action
 from autograder.grading.notebook.file_sync import saved_notebooks
-from tests.course.classes import autograder
+from tests.course.classes import autograder, use_tiny_lock_suite
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import ACTIVATED, scores
 from tests.upgrades.archives import extract
@@ -101,7 +101,10 @@ def test_stored_grades_and_holds_reach_a_gradebook_without_regrading(data: Path)
 
 
 @pytest.mark.slow
-def test_an_added_lab_keeps_its_edits_grades_and_penalty(data: Path) -> None:
+def test_an_added_lab_keeps_its_edits_grades_and_penalty(
+    data: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    use_tiny_lock_suite(monkeypatch)
     course = Clone(data / "nbgrader", ACTIVATED)
     edited = [course.folder / name for name in ("source/lock/README.md", "nbgrader_config.py")]
     before = [file.read_bytes() for file in edited]

@@ -15,7 +15,6 @@ from __future__ import annotations
 
 import csv
 import subprocess
-import sys
 from pathlib import Path
 
 import msgspec
@@ -26,11 +25,12 @@ from autograder.course.ledger import read_ledger
 from autograder.course.manifest import MANIFEST_FILE, read_manifest
 from autograder.course.result_store import decode_record
 from autograder.testing import Verdict, run_test
-from tests.course.classes import autograder
+from tests.course.classes import autograder, use_tiny_lock_suite
 from tests.services.store.test_commands import command
 from tests.upgrades.archives import extract
 from tests.upgrades.test_dedae34 import MAYBE, NUMBERED, get, serving
 from tests.upgrades.test_version_1 import lost
+from tests.warm import run_pytest
 
 # `store.identity` stores these addresses, so the test cannot choose free ports.
 REPLICAS = "n1=127.0.0.1:27121,n2=127.0.0.1:27122,n3=127.0.0.1:27123"
@@ -93,7 +93,8 @@ def test_stored_grades_reach_a_gradebook_without_regrading(data: Path) -> None:
 
 
 @pytest.mark.slow
-def test_regrading_applies_the_same_policy(data: Path) -> None:
+def test_regrading_applies_the_same_policy(data: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    use_tiny_lock_suite(monkeypatch)  # test_2e497e52.py runs the real suite on the same code
     table = data / "class" / "results" / "lock" / "class.csv"
     assert column(table, "final_points") == FINAL_POINTS
     table.unlink()
@@ -127,9 +128,7 @@ def repeat(directory: Path) -> subprocess.CompletedProcess[str]:
     printed = (directory / "failure.txt").read_text(encoding="utf-8")
     arguments = printed.partition("repeat    pytest ")[2].split()
     assert "--plan" in arguments
-    return subprocess.run(
-        [sys.executable, "-m", "pytest", *arguments], cwd=directory, capture_output=True, text=True
-    )
+    return run_pytest(*arguments, cwd=directory)
 
 
 @pytest.mark.slow

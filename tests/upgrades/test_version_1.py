@@ -9,14 +9,12 @@ from __future__ import annotations
 
 import csv
 import os
-import shutil
 import subprocess
 from pathlib import Path
 
 import msgspec
 import pytest
 
-from autograder.catalog import REPOSITORY
 from autograder.course.handed_in import handed_in
 from autograder.course.one import digest
 from autograder.course.settings import apply, read_settings
@@ -25,9 +23,10 @@ from autograder.course.submissions import Student, students_in
 from autograder.course.terms import Refused
 from autograder.verdict import Grade
 from tests.course.classes import LOCK, autograder
-from tests.course.clone import COPIED, Clone
-from tests.services.kv.services import COMMAND, served
+from tests.course.clone import LOCK_COURSE, Clone, copy_project
+from tests.services.kv.services import served
 from tests.upgrades.archives import extract
+from tests.warm import run_module
 
 LMDB_SIZE = 128 << 20  # bytes
 MAYBE = 3  # how a put ends that was sent again, as on a busy machine
@@ -114,9 +113,7 @@ def test_a_record_of_a_later_version_is_refused_and_kept(tmp_path: Path) -> None
 
 
 def test_a_gradebook_keeps_what_people_wrote_when_somebody_is_graded_again(kept: Path) -> None:
-    for name in COPIED:
-        copy = shutil.copytree if (REPOSITORY / name).is_dir() else shutil.copy2
-        copy(REPOSITORY / name, kept / name)
+    copy_project(kept, *LOCK_COURSE)
     (kept / "home").mkdir()
     clone = Clone(kept)
     clone.steps(["autograde", "lock", "--student", BELA, "--force"], ["grades", "now.json"])
@@ -132,8 +129,7 @@ def test_a_gradebook_keeps_what_people_wrote_when_somebody_is_graded_again(kept:
 
 def kv(*arguments: object) -> subprocess.CompletedProcess[str]:
     """Run `autograder kv` to its end."""
-    words = [*COMMAND, *map(str, arguments)]
-    return subprocess.run(words, cwd=REPOSITORY, capture_output=True, text=True)
+    return run_module("autograder", "kv", *arguments)
 
 
 def lost(before: object, now: object, place: str = "") -> list[str]:

@@ -7,20 +7,12 @@ A step is an nbgrader command, or a function of this module that uses the gradeb
 
 from __future__ import annotations
 
-import atexit
-import gc
 import json
 import sys
 from pathlib import Path
 from typing import Any
 
-# Garbage collection would be a third of the cost of starting and exiting.
-if __name__ == "__main__":
-    gc.set_threshold(50_000)
-    atexit.register(gc.freeze)
-
-from alembic.script import ScriptDirectory
-from nbgrader import api, apps, dbutil
+from nbgrader import apps
 from nbgrader.api import Gradebook
 
 COMMANDS = {
@@ -132,8 +124,6 @@ def submission(found: Any) -> dict[str, Any]:
 
 def main() -> None:
     """Run the steps in order."""
-    # For each new gradebook, nbgrader would get this from another process, which imports nbgrader again.
-    api.get_alembic_version = ScriptDirectory(dbutil.ALEMBIC_DIR).get_current_head
     for name, *arguments in json.loads(sys.argv[1]):
         if name in COMMANDS:
             command(name, *arguments)

@@ -21,7 +21,7 @@ from tests.course.nbgrader.courses import (
 )
 from tests.helpers import write_root
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
 PLUGINS = """
 from nbgrader.exchange.default import ExchangeCollect

@@ -17,7 +17,7 @@ from tests.course.sample_class import cell, solution
 from tests.course.test_installed import site
 from tests.helpers import write_root
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
 __all__ = ["site"]  # a fixture
 

@@ -9,7 +9,7 @@ from autograder.course.settings.course_toml import SettingsError, read_settings
 from tests.course.nbgrader.courses import DUE, join, scores, submit
 from tests.helpers import write_root
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
 PENALTY = 'late_penalty = "10% per day"\n'
 EXPORTER = """

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import csv
-import fcntl
-import os
 import shutil
 import tomllib
 from collections.abc import Mapping
@@ -19,6 +17,7 @@ from autograder.course.grades.graded_class import open_graded_class
 from autograder.course.grades.page_stamps import STAMP_START
 from autograder.course.settings.course_toml import read_settings
 from autograder.grading.tests import list_tests
+from tests.course.classes import build_once, use_tiny_lock_suite
 from tests.course.clone import (
     ANSWER,
     HIDDEN,
@@ -34,14 +33,14 @@ from tests.course.clone import (
     copy_for,
     grade_class,
 )
-from tests.course.sample_class import CLASS, LOCK, MARKER, Student, put_files
+from tests.course.sample_class import CLASS, LOCK, MARKER, MUTANT, Student, put_files
 from tests.helpers import write_root
 from tests.report.conftest import Reader, browser, reader
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Route
 
-pytestmark = pytest.mark.usefixtures("short_lock_suite")
+pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
 __all__ = ["browser", "reader"]  # fixtures
 
@@ -49,15 +48,9 @@ __all__ = ["browser", "reader"]  # fixtures
 @pytest.fixture(scope="module")
 def course(tmp_path_factory: pytest.TempPathFactory) -> Clone:
     """Return a course whose class has been graded. Parallel test workers share one copy."""
-    base = tmp_path_factory.getbasetemp()
-    shared = base.parent if "PYTEST_XDIST_WORKER" in os.environ else base
-    folder = shared / "graded-class"
-    with (shared / "graded-class.lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (folder / "once.json").exists():
-            shutil.rmtree(folder, ignore_errors=True)
-            grade_class(folder)
-    return Clone(folder)
+    with pytest.MonkeyPatch.context() as patch:
+        use_tiny_lock_suite(patch, *MUTANT.recipe.caught_by, "test_own_store")
+        return Clone(build_once(tmp_path_factory, "graded-class", grade_class))
 
 
 def points_of(settings: str) -> Mapping[str, int]:
@@ -263,7 +256,9 @@ def test_only_a_resubmission_is_regraded(course: Clone, tmp_path: Path) -> None:
     source = clone.folder / "labs" / "lock" / "lock.ipynb"
     source.write_text(source.read_text("utf-8").replace("Why?", "Why not?"), "utf-8")
     clone.steps(
-        ["autograde", "lock", LATE], ["generate_feedback", "lock"], ["grades", "again.json"]
+        ["autograde", "lock", LATE],
+        ["generate_feedback", "lock"],
+        ["grades", "again.json"],
     )
     regraded = clone.grades("again.json")
     assert regraded["cleo"]["score"] == regraded["alice"]["score"]

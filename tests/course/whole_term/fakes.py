@@ -21,6 +21,7 @@ from autograder.course.runner.grade_one import GradingResult, GradingStatus
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.provenance import suite_version
+from autograder.grading.source_text import handout_text
 from autograder.grading.tests import tests_by_module
 from autograder.verdict import Grade, LabVerdict, Provenance, TestVerdict, Verdict
 from tests.course.whole_term.model import POINTS, STUB, Run
@@ -77,5 +78,8 @@ def install(patch: pytest.MonkeyPatch, grader: FakeGrader, now: Callable[[], dat
     patch.setattr("autograder.course.submissions.collection_times.now", now)
     patch.setattr("autograder.course.files.flush", lambda descriptor: None)
     patch.setattr("autograder.grading.tests.tests_by_module", cache(tests_by_module))
+    for module in ("python_files", "selection"):
+        name = f"autograder.course.submission_files.{module}.handout_text"
+        patch.setattr(name, cache(handout_text))
     patch.setattr("autograder.course.grades.tables.writing_workbook", lambda _: nullcontext(len))
     patch.setenv("COLUMNS", "500")

@@ -1,0 +1,7 @@
+"""The fork server's imports for an instructor's `autograder` commands."""
+
+from importlib import import_module
+
+for command in ("grade_class", "gradescope", "handout", "marks"):
+    import_module(f"autograder.cli.{command}")
+import_module("openpyxl")
