@@ -39,6 +39,7 @@ export const pythonIdle = () => new Promise((resolve) => {
 export function startPython(text = "Loading Python…") {
   if (worker) return;
   ready = loadingBar.hidden = false;
+  loadingBar.value = 0;
   setStatus(text);
   worker = new Worker(new URL("worker.js", import.meta.url), { type: "module" });
   worker.onerror = (event) => crashed(event.message ?? "a file is missing");

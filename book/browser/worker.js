@@ -73,13 +73,13 @@ runner.initialize(set(lazy_packages), fetch_package)
 }
 
 // Work that can wait until the page has its answer.
-function tidyUp(python) {
+function tidyUp(python, mayHaveLooped) {
   const update = python.runPython("bytecode.take_update()");
   if (update) saveBytecode(update.toJs());
   update?.destroy();
   // The next test run's gc.freeze() would keep this run's garbage. After an infinite loop that can be
   // hundreds of thousands of tasks, and every call of asyncio.all_tasks() visits them all.
-  if (!isAnalysis) python.runPython("gc.collect()");
+  if (mayHaveLooped) python.runPython("gc.collect()");
 }
 
 const send = (kind, text) => postMessage({ kind, text });
@@ -92,7 +92,7 @@ self.onmessage = async ({ data: { name, args } }) => {
     const runner = python.pyimport(isAnalysis ? "book.browser.analysis" : "book.browser.runner");
     const result = runner[name](...args.map((arg) => python.toPy(arg)), send);
     postMessage({ kind: "ended", ok: result !== false });
-    tidyUp(python);
+    tidyUp(python, !isAnalysis && result !== true); // only a successful cell returns true
   } catch (error) {
     send("crashed", String(error));
   }

@@ -40,7 +40,7 @@ function update() {
   for (const [name, row] of rows) {
     const state = name === running ? "running" : waiting.has(name) ? "waiting" : stateOf(name, progress);
     row.className = isOld(name) && state !== "old" ? `${state} old` : state;
-    row.firstChild.textContent = MARKS[state];
+    if (row.firstChild.textContent !== MARKS[state]) row.firstChild.textContent = MARKS[state]; // or every row is redrawn
     row.title = LABELS[state] ?? state;
     row.setAttribute("aria-label", `${name}, ${lab.tests[name].optional ? "optional, " : ""}${row.title}`);
     row.setAttribute("aria-current", name === selected);
