@@ -21,12 +21,23 @@
     return numbers.get(node);
   }
 
-  const check = axe._audit.checks["color-contrast"];
-  check.uncached ??= check.evaluate;
-  check.evaluate = function (node, ...rest) {
-    if (passed.has(appearance(node))) return true;
-    const result = check.uncached.call(this, node, ...rest);
+  // Apply a rule only to the nodes for which `mayFail` is true. It receives the rule's own filter.
+  function narrow(id, mayFail) {
+    const rule = axe._audit.rules.find((each) => each.id === id);
+    rule.original ??= rule.matches;
+    rule.matches = (node, virtual, context) => mayFail({
+      node,
+      matches: () => rule.original(node, virtual, context),
+      resultOf: (check) => axe._audit.checks[check].runSync(virtual, {}, context).result,
+    });
+  }
+
+  narrow("color-contrast", ({ node, matches, resultOf }) => {
+    if (passed.has(appearance(node)) || !matches()) return false;
+    const result = resultOf("color-contrast"); // undefined if axe cannot decide, which is no violation
     if (result === true && axe.commons.dom.isVisibleOnScreen(node)) passed.add(appearance(node));
-    return result;
-  };
+    return result !== true && result !== undefined;
+  });
+  // An underlined link passes this rule whatever its contrast with the text around it.
+  narrow("link-in-text-block", ({ matches, resultOf }) => matches() && !resultOf("link-in-text-block-style"));
 }

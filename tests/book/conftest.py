@@ -5,11 +5,9 @@ from __future__ import annotations
 import fcntl
 import os
 from collections.abc import Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 import pytest
 
@@ -17,7 +15,8 @@ from autograder.catalog import REPOSITORY
 from tests.book.session import WIDE, Session, open_session
 from tests.book.shared_python import share_python
 from tests.book.site import Site, build, served
-from tests.report.conftest import HEIGHT, Reader, Watched, launched, watch
+from tests.book.workspace import Workspace, open_workspace
+from tests.report.conftest import Reader, Watched, launched, watch
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -25,25 +24,6 @@ if TYPE_CHECKING:
 # One browser for the whole package. As in a notebook, tests can run their own event loop next
 # to Playwright's.
 browser = pytest.fixture(scope="package", name="browser")(launched)
-
-
-@dataclass
-class SharedTabReader(Reader):
-    """A reader that reuses one tab, because a new context costs more than most pages do."""
-
-    shared_tab: Watched
-
-    @contextmanager
-    def tab(self, width: int, **options: Any) -> Iterator[Watched]:
-        """Yield the shared tab, or a new one if `options` require a different context."""
-        if options:
-            with super().tab(width, **options) as watched:
-                yield watched
-            return
-        self.shared_tab.trouble.clear()
-        self.shared_tab.page.set_viewport_size({"width": width, "height": HEIGHT})
-        yield self.shared_tab
-        self.shared_tab.page.goto("about:blank")
 
 
 @pytest.fixture(scope="package")
@@ -54,7 +34,7 @@ def shared_tab(browser: Browser) -> Watched:
 
 @pytest.fixture
 def reader(browser: Browser, shared_tab: Watched, tmp_path: Path) -> Reader:
-    return SharedTabReader(browser, tmp_path, shared_tab)
+    return Reader(browser, tmp_path, shared_tab)
 
 
 @pytest.fixture(scope="session")
@@ -93,12 +73,31 @@ def python_session(browser: Browser, address: str) -> Iterator[Session]:
 
 @pytest.fixture
 def session(python_session: Session) -> Iterator[Session]:
-    """A tab with empty storage, whose Python is already running."""
+    """A tab with empty storage, which shares its Python with other tests."""
     tabs = python_session.page.context.pages
-    tabs[-1].evaluate("localStorage.clear()")
     python_session.errors.clear()
+    python_session.resize(WIDE)
     yield python_session
     for opened in python_session.page.context.pages[len(tabs) :]:
         opened.close()
-    python_session.page.goto("about:blank")
+    python_session.clear()
     assert python_session.errors == []
+
+
+@pytest.fixture(scope="package")
+def session_without_python(browser: Browser, address: str) -> Iterator[Workspace]:
+    with open_workspace(browser, address, python=False) as session:
+        yield session
+        session.errors.clear()  # each test has checked its own
+
+
+@pytest.fixture
+def tab(session_without_python: Workspace) -> Iterator[Workspace]:
+    """A tab with empty storage, in which Python never starts."""
+    tab = session_without_python
+    tab.errors.clear()
+    tab.resize(WIDE)
+    tab.page.emulate_media(color_scheme="light", reduced_motion="reduce")
+    yield tab
+    tab.clear()
+    assert tab.errors == []

@@ -7,8 +7,6 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 
-from axe_playwright_python.sync_playwright import Axe
-
 from autograder.checkers import (
     CasRegister,
     KeyValue,
@@ -23,10 +21,13 @@ from autograder.cluster import rules
 from autograder.cluster.cluster import Cluster
 from book.figures import Figure, Run, op, run
 from labs.node.errors import KeyDoesNotExist, PreconditionFailed
+from tests.book.session import load_axe
 from tests.report.conftest import Reader, Watched
 
 THEMES, WIDTHS = ("light", "dark"), (1200, 390)
 LOOKS = tuple(zip(THEMES, WIDTHS, strict=True))  # colors do not depend on the width
+AUDIT_FIGURES = """async () =>
+  (await axe.run(".book-figure", { resultTypes: ["violations"] })).violations"""
 
 # name -> (operations, model, whether the history is linearizable)
 HISTORIES: dict[str, tuple[list[Operation], Model, bool]] = {
@@ -153,7 +154,8 @@ def opened(
 
 def violations(page: Any) -> list[str]:
     """Return the accessibility violations that axe finds in the page's figures."""
-    found = Axe().run(page, context={"include": [".book-figure"]}).response["violations"]
+    load_axe(page)
+    found = page.evaluate(AUDIT_FIGURES)
     return [
         f"{violation['id']}: {node['html'][:120]} {node.get('failureSummary', '')[:300]}"
         for violation in found

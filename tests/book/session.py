@@ -10,6 +10,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 from urllib.parse import urlsplit
 
+from book.browser.pack import SITE_DIRECTORY
+
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Locator, Page, Request
 
@@ -55,8 +57,17 @@ class Session:
     def open(self, name: str) -> None:
         self.page.goto(f"{self.address}{name}")
 
-    def set_display(self, width: int, scheme: Literal["light", "dark"]) -> None:
+    def clear(self) -> None:
+        """Erase the site's storage, from a page that has no script to write to it again."""
+        self.open(f"{SITE_DIRECTORY}/lock.json")
+        self.page.evaluate("localStorage.clear(); sessionStorage.clear()")
+        self.page.mouse.move(0, 0)
+
+    def resize(self, width: int) -> None:
         self.page.set_viewport_size({"width": width, "height": HEIGHT})
+
+    def set_display(self, width: int, scheme: Literal["light", "dark"]) -> None:
+        self.resize(width)
         self.page.emulate_media(color_scheme=scheme)
         self.page.locator(f"html[data-theme={scheme}]").wait_for(state="attached")
 
@@ -84,8 +95,6 @@ class Session:
 
     def accessibility_violations(self) -> list[str]:
         """Return axe's serious findings. Call this last, because it removes parts of the page."""
-        from axe_playwright_python.base import AXE_SCRIPT
-
         name = self.page.url.removeprefix(self.address).partition(".html")[0]
         removed = (
             [".run-svg"] if name == _FULLY_AUDITED else [".highlight", *_FIGURES, *_THEME_PARTS]
@@ -93,14 +102,23 @@ class Session:
         self.page.evaluate(_FINISH_ANIMATIONS)
         self.page.evaluate(_REMOVE, ", ".join(removed))
         self.page.wait_for_function(_BLOCKS_ARE_FOCUSABLE)
-        if not self.page.evaluate("'axe' in window"):
-            self.page.evaluate(AXE_SCRIPT)
+        load_axe(self.page)
         self.page.evaluate(_CACHE_CONTRAST)
         return [
             f"{name}: {violation['id']}: {node['html'][:200]}: {node['failureSummary'][:300]}"
             for violation in self.page.evaluate(_RUN_AXE, list(_SERIOUS))
             for node in violation["nodes"][:3]
         ]
+
+
+def load_axe(page: Page) -> None:
+    """Add axe to a page. With `page.evaluate`, the browser would compile it again for every page."""
+    from axe_playwright_python.base import AXE_SCRIPT
+
+    if not page.evaluate("'axe' in window"):
+        devtools = page.context.new_cdp_session(page)
+        devtools.send("Runtime.evaluate", {"expression": AXE_SCRIPT})
+        devtools.detach()
 
 
 @contextmanager

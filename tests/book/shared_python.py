@@ -1,7 +1,7 @@
 """One in-browser Python for many pages, because starting it costs more than most pages' buttons.
 
 A background tab owns the site's real `worker.js`. In the other tabs, `Worker` forwards messages to it.
-The editor's analysis worker is shared in the same way, and starts with its first request.
+The editor's analysis worker is shared in the same way. Each starts with its first request.
 """
 
 from __future__ import annotations
@@ -14,27 +14,21 @@ if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext
 
 _OWNER = """(script) => {
-  const channel = new BroadcastChannel("python"), worker = new Worker(script, { type: "module" });
-  const analysis = new BroadcastChannel("analysis"), clients = [];
-  let analyzer;
-  analysis.onmessage = ({ data: { client, message } }) => {
-    analyzer ??= new Worker(script, { type: "module", name: "analysis" });
-    analyzer.onmessage = ({ data }) => {
-      if (["answer", "crashed"].includes(data.kind)) analysis.postMessage({ to: clients.shift(), data });
+  for (const name of ["python", "analysis"]) {
+    const channel = new BroadcastChannel(name), clients = [];
+    let worker;
+    channel.onmessage = ({ data: { client, message } }) => {
+      worker ??= new Worker(script, { type: "module", name });
+      worker.onerror = ({ message: text }) => worker.onmessage({ data: { kind: "crashed", text } });
+      worker.onmessage = ({ data }) => {
+        if (["loading", "ready"].includes(data.kind)) return;
+        channel.postMessage({ to: clients[0], data });
+        if (["ended", "crashed"].includes(data.kind)) clients.shift();
+      };
+      clients.push(client);
+      worker.postMessage(message);
     };
-    clients.push(client);
-    analyzer.postMessage(message);
-  };
-  return new Promise((started, failed) => {
-    worker.onerror = failed;
-    worker.onmessage = ({ data }) => {
-      if (data.kind === "crashed") failed(new Error(data.text));
-      if (data.kind !== "ready") return;
-      worker.onmessage = ({ data }) => channel.postMessage(data);
-      channel.onmessage = ({ data }) => worker.postMessage(data);
-      started();
-    };
-  });
+  }
 }"""
 # Each page starts without the variables and import paths that the previous page's cells left.
 _PROXY = """
@@ -43,31 +37,25 @@ import sys
 sys.path[:] = vars(sys).setdefault("initial_path", sys.path[:])
 globals().clear()
 __name__ = "__main__"
+__import__("gc").collect()
 `;
-class AnalysisWorker {
-  channel = new BroadcastChannel("analysis");
-  client = Math.random();
-  postMessage(message) {
-    this.channel.onmessage = ({ data }) => data.to === this.client && this.onmessage(data);
-    this.channel.postMessage({ client: this.client, message });
-  }
-  terminate() {
-    throw new Error("the analysis worker crashed");
-  }
-}
 window.Worker = class {
-  channel = new BroadcastChannel("python");
-  constructor(script, { name }) {
-    if (name === "analysis") return new AnalysisWorker();
-    this.channel.onmessage = ({ data }) => {
-      if (data.kind !== "ended") return;
-      this.channel.onmessage = (event) => this.onmessage(event);
-      this.onmessage({ data: { kind: "ready" } });
+  client = crypto.randomUUID();
+  constructor(script, { name = "python" }) {
+    let isResetting = name === "python";
+    this.channel = new BroadcastChannel(name);
+    this.channel.onmessage = ({ data: { to, data } }) => {
+      if (to !== this.client) return;
+      if (!isResetting || data.kind === "crashed") this.onmessage({ data });
+      else if (data.kind === "ended") {
+        isResetting = false;
+        this.onmessage({ data: { kind: "ready" } });
+      }
     };
-    this.postMessage({ name: "run_cell", args: [RESET, {}] });
+    if (isResetting) this.postMessage({ name: "run_cell", args: [RESET, {}] });
   }
   postMessage(message) {
-    this.channel.postMessage(message);
+    this.channel.postMessage({ client: this.client, message });
   }
   terminate() {
     throw new Error("the page had to restart Python");
@@ -77,7 +65,7 @@ window.Worker = class {
 
 
 def share_python(context: BrowserContext, address: str) -> None:
-    """Start Python, and make the pages that `context` opens afterward use it."""
+    """Make the pages that `context` opens afterward share one Python."""
     owner = context.new_page()
     owner.goto(f"{address}{SITE_DIRECTORY}/lock.json")
     owner.evaluate(_OWNER, f"{address}{SITE_DIRECTORY}/worker.js")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
@@ -19,16 +20,7 @@ if TYPE_CHECKING:
 PAGES = [name for name in chapters() if CELL.search((BOOK / f"{name}.md").read_text("utf-8"))]
 SOLUTIONS = REPOSITORY / "solutions"
 LABELS = ("Change and run", "Try it here")
-# The text of the output that belongs to a button bar, without the parts that scripts draw.
-OUTPUT = """(bar) => {
-  const output = bar.closest("#questions")
-    ? bar.closest("li").querySelector(".live-output")
-    : (bar.closest(".cell") ?? bar.previousElementSibling).querySelector(".cell_output");
-  const copy = output?.cloneNode(true);
-  const drawn = "script, style, .run-live, .copybtn, .figure-download";
-  for (const node of copy?.querySelectorAll(drawn) ?? []) node.remove();
-  return copy?.textContent.replace(/\\s+/g, "") ?? "";
-}"""
+PRESS = Path(__file__).with_name("press_button.js").read_text(encoding="utf-8")
 WITHOUT_BUTTON_OR_NOTE = """() => [...document.querySelectorAll("article .cell:has(.cell_input)")]
   .filter((cell) => !(cell.querySelector(".live-bar") ?? cell.nextElementSibling?.closest(".live-bar")
     ?? cell.nextElementSibling?.nextElementSibling)?.matches(".live-bar:has(.live-button, .live-note)"))
@@ -54,10 +46,11 @@ def test_every_button_works(session: Session, site: Site, name: str) -> None:
     for button in withheld:
         _check_note(site, button)
     for button in offered:
-        _press(session, button)
+        _press(button)
     other_tab.evaluate(STORE, {file: (SOLUTIONS / file).read_text("utf-8") for file in own_files()})
     for button in withheld:
-        _press(session, button)
+        button.wait_for_element_state("visible")  # once the other tab's change has arrived
+        _press(button)
 
 
 @pytest.mark.parametrize("name", ["first", *LABS])
@@ -103,23 +96,14 @@ def _check_note(site: Site, button: ElementHandle) -> None:
         assert (site.html / target).is_file()
 
 
-def _press(session: Session, button: ElementHandle) -> None:
+def _press(button: ElementHandle) -> None:
     """Press a button and check the expected result for its label."""
-    label = button.text_content()
-    bar = button.query_selector("xpath=..")
-    assert bar is not None
-    before = bar.evaluate(OUTPUT) if label == "Change and run" else None
-    assert button.is_visible()
-    button.dispatch_event("click")  # cheaper than scrolling to it; test_running.py uses the mouse
-    session.page.wait_for_function(
-        "!document.body.matches('.live-busy')", polling=50, timeout=PYTHON_TIMEOUT
-    )
-    status = session.status.inner_text()
-    assert label in ("Change and run", "Try it here")
-    assert status == "Done.", session.page.locator(".live-error").all_text_contents()
-    after = bar.evaluate(OUTPUT)
-    assert "NotImplementedError" not in after, "the cell ran a stub"
-    if before is None or "deliberately faulty" in bar.inner_text():
-        assert after
+    seen = button.evaluate(PRESS, PYTHON_TIMEOUT)
+    assert seen["wasVisible"]
+    assert seen["label"] in LABELS
+    assert seen["status"] == "Done.", seen["errors"]
+    assert "NotImplementedError" not in seen["after"], "the cell ran a stub"
+    if seen["label"] == "Try it here" or "deliberately faulty" in seen["note"]:
+        assert seen["after"]
     else:
-        assert after == before
+        assert seen["after"] == seen["before"]

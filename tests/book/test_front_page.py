@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.book.session import PHONE, WIDE, open_session
+from tests.book.session import PHONE, WIDE, Session, open_session
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -40,39 +40,35 @@ def test_first_screen_has_the_main_action_and_moving_messages(
         assert 100_000 < sum(size for _, size in loaded) < 1_000_000
 
 
-def test_sidebar_is_closed_until_the_reader_opens_it(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("intro.html")
-        entry = session.page.locator("#pst-primary-sidebar a", has_text="Unreliable networks")
-        assert not entry.is_visible()
-        session.page.locator("button.primary-toggle:visible").click()
-        entry.click()
-        session.page.wait_for_url("**/networks.html")
+def test_sidebar_is_closed_until_the_reader_opens_it(tab: Session) -> None:
+    tab.open("intro.html")
+    entry = tab.page.locator("#pst-primary-sidebar a", has_text="Unreliable networks")
+    assert not entry.is_visible()
+    tab.page.locator("button.primary-toggle:visible").click()
+    entry.click()
+    tab.page.wait_for_url("**/networks.html")
 
 
 @pytest.mark.parametrize("width", [WIDE, PHONE])
 def test_show_code_stays_below_the_figure_without_the_download_button(
-    browser: Browser, address: str, width: int
+    tab: Session, width: int
 ) -> None:
-    with open_session(browser, address, width) as session:
-        session.open("intro.html")
-        cell = session.page.locator(".cell:has(.book-group)")
-        cell.locator(".figure-download").evaluate("button => button.remove()")
-        figure = cell.locator(".book-group").bounding_box()
-        toggle = cell.locator(".cell-source > summary").bounding_box()
-        assert figure
-        assert toggle
-        assert toggle["y"] >= figure["y"] + figure["height"]
+    tab.resize(width)
+    tab.open("intro.html")
+    cell = tab.page.locator(".cell:has(.book-group)")
+    cell.locator(".figure-download").evaluate("button => button.remove()")
+    figure = cell.locator(".book-group").bounding_box()
+    toggle = cell.locator(".cell-source > summary").bounding_box()
+    assert figure
+    assert toggle
+    assert toggle["y"] >= figure["y"] + figure["height"]
 
 
-def test_show_code_stays_in_place_beside_the_download_button(
-    browser: Browser, address: str
-) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("intro.html")
-        cell = session.page.locator(".cell:has(.book-group)")
-        cell.locator(".figure-download").click(trial=True)
-        closed = cell.evaluate(TOGGLE_OFFSET)
-        cell.locator(".cell-source > summary").click()
-        assert cell.evaluate(TOGGLE_OFFSET) == pytest.approx(closed, abs=1)
-        cell.locator(".figure-download").click(trial=True)
+def test_show_code_stays_in_place_beside_the_download_button(tab: Session) -> None:
+    tab.open("intro.html")
+    cell = tab.page.locator(".cell:has(.book-group)")
+    cell.locator(".figure-download").click(trial=True)
+    closed = cell.evaluate(TOGGLE_OFFSET)
+    cell.locator(".cell-source > summary").click()
+    assert cell.evaluate(TOGGLE_OFFSET) == pytest.approx(closed, abs=1)
+    cell.locator(".figure-download").click(trial=True)

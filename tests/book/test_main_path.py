@@ -14,7 +14,7 @@ from autograder.course.distribution import export
 from autograder.main_path import MAIN_PATH
 from book.tooling.contents import main_path_first, reading_paths
 from book.tooling.prerequisites import with_prerequisites
-from tests.book.session import WIDE, open_session
+from tests.book.session import WIDE
 from tests.book.site import contents
 
 MIT = {"mapreduce": 1, "kv": 2, "lock": 2, "raft": 3, "replicated": 4, "shards": 5}
@@ -96,22 +96,21 @@ def test_main_labs_name_their_counterparts(site):
         assert any(re.match(f"MIT.s Lab {number}", note.get_text()) for note in notes), lab
 
 
-def test_sidebar_fits_one_screen_and_shows_the_progress_and_the_current_page(browser, address):
+def test_sidebar_fits_one_screen_and_shows_the_progress_and_the_current_page(tab):
     saved = {"gossip": ["test_echo"], "raft": ["test_long_detours", "test_removed_long_ago"]}
-    with open_session(browser, address, WIDE) as session:
-        page = session.page
-        page.set_viewport_size({"width": WIDE, "height": 800})
-        session.open("project.html")  # a page without cells
-        assert page.locator(".page-progress > *").count() == 0
-        for lab, tests in saved.items():
-            item = [f"course-records/progress/{lab}", json.dumps(tests)]
-            page.evaluate("(item) => localStorage.setItem(...item)", item)
-        session.open("project.html")
-        counts = page.locator(".page-progress > *").all_inner_texts()
-        assert [count.split("/")[0] for count in counts] == ["1", "1"]
-        assert counts[0] == "1/5 ↻"  # because the code that passed is unknown
-        assert page.locator(".other-pages").last.bounding_box()["y"] < 780
-        session.open("syllabus.html")
-        assert 0 < page.locator(".bd-docs-nav a.active").bounding_box()["y"] < 780
-        session.open("intro.html")
-        assert page.locator(".main-action a").get_attribute("href") == "workspace-raft.html"
+    page = tab.page
+    page.set_viewport_size({"width": WIDE, "height": 800})
+    tab.open("project.html")  # a page without cells
+    assert page.locator(".page-progress > *").count() == 0
+    for lab, tests in saved.items():
+        item = [f"course-records/progress/{lab}", json.dumps(tests)]
+        page.evaluate("(item) => localStorage.setItem(...item)", item)
+    tab.open("project.html")
+    counts = page.locator(".page-progress > *").all_inner_texts()
+    assert [count.split("/")[0] for count in counts] == ["1", "1"]
+    assert counts[0] == "1/5 ↻"  # because the code that passed is unknown
+    assert page.locator(".other-pages").last.bounding_box()["y"] < 780
+    tab.open("syllabus.html")
+    assert 0 < page.locator(".bd-docs-nav a.active").bounding_box()["y"] < 780
+    tab.open("intro.html")
+    assert page.locator(".main-action a").get_attribute("href") == "workspace-raft.html"

@@ -21,6 +21,7 @@ from book.programs.puzzles import several_servers, single_server
 from tests.book.figures import LOOKS, opened, violations
 from tests.book.site import BOOK
 from tests.explorer.conftest import frozen_heap
+from tests.report.conftest import Reader
 
 __all__ = ["frozen_heap"]  # a fixture
 
@@ -219,7 +220,8 @@ def test_budget_limits_faults_and_dropped_messages_stay_lost(reader):
         assert violations(page) == []
 
 
-def test_shared_link_replays_the_solution(reader):
+def test_shared_link_replays_the_solution(browser, tmp_path):
+    reader = Reader(browser, tmp_path)  # the shared tab would keep the fake clock
     with opened(reader, figure("late_request"), figure("double_charge")) as watched:
         page, shown = watched.page, watched.page.locator(".book-puzzle").last
         for label in ("Drop", "Deliver", "Drop", "Deliver all", "Share the solution"):
@@ -278,7 +280,8 @@ def test_best_own_score_is_saved_and_replays_do_not_count(reader):
             assert page.text_content(MARK) == f"✓ Solved with {saved}"
 
 
-def test_puzzle_works_without_storage(reader):
+def test_puzzle_works_without_storage(browser, tmp_path):
+    reader = Reader(browser, tmp_path)  # the shared tab would keep the script
     with opened(reader, figure("double_charge"), reduced_motion="reduce") as watched:
         page = watched.page
         page.add_init_script(

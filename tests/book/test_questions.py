@@ -3,14 +3,10 @@
 from __future__ import annotations
 
 import re
-from typing import TYPE_CHECKING
 
 from book.tooling.cache_key import CELL
-from tests.book.session import PYTHON_TIMEOUT, WIDE, open_session
+from tests.book.session import PYTHON_TIMEOUT, Session
 from tests.book.site import BOOK, chapters
-
-if TYPE_CHECKING:
-    from playwright.sync_api import Browser
 
 NAME = re.compile(r"\btry-[\w-]+")
 ATTRIBUTES = re.compile(r"\{\.try-.*?\}")
@@ -38,27 +34,23 @@ def test_every_link_resolves_to_exactly_one_cell() -> None:
     assert "causal" in linked_pages
 
 
-def test_question_opens_its_cell_and_not_the_definition_of_run(
-    browser: Browser, address: str
-) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("causal.html")
-        question = session.page.locator("#questions > ol > li").first
-        session.press("Try it here")
-        session.wait_for("Done.")
-        code = question.get_by_role("textbox").inner_text()
-        assert code.startswith("QUESTION, REPLY = ")
-        session.write("This cell", 'run(question_and_reply, "Causal", delays=())')
-        question.get_by_role("button", name="Run", exact=True).click()
-        output = question.locator(".live-output", has_text="Perth shows []")
-        output.wait_for(timeout=PYTHON_TIMEOUT)
+def test_question_opens_its_cell_and_not_the_definition_of_run(session: Session) -> None:
+    session.open("causal.html")
+    question = session.page.locator("#questions > ol > li").first
+    session.press("Try it here")
+    session.wait_for("Done.")
+    code = question.get_by_role("textbox").inner_text()
+    assert code.startswith("QUESTION, REPLY = ")
+    session.write("This cell", 'run(question_and_reply, "Causal", delays=())')
+    question.get_by_role("button", name="Run", exact=True).click()
+    output = question.locator(".live-output", has_text="Perth shows []")
+    output.wait_for(timeout=PYTHON_TIMEOUT)
 
 
-def test_question_with_two_links_runs_both_cells(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("own_system.html")
-        question = session.page.locator("#questions > ol > li").first
-        session.press("Try it here")
-        session.wait_for("Done.")
-        assert question.get_by_role("textbox").inner_text().startswith("LOG = ")
-        assert "FAIL" in question.locator(".live-output").inner_text()
+def test_question_with_two_links_runs_both_cells(session: Session) -> None:
+    session.open("own_system.html")
+    question = session.page.locator("#questions > ol > li").first
+    session.press("Try it here")
+    session.wait_for("Done.")
+    assert question.get_by_role("textbox").inner_text().startswith("LOG = ")
+    assert "FAIL" in question.locator(".live-output").inner_text()

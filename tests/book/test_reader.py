@@ -80,6 +80,17 @@ def test_the_audit_finds_faint_text_after_similar_readable_text(laptop: Session)
     assert found == ["faint", "dim"]
 
 
+def test_the_audit_finds_a_link_that_looks_like_text(laptop: Session) -> None:
+    laptop.open("caches.html")
+    laptop.set_display(WIDE, "light")
+    laptop.page.locator("article").evaluate(
+        """(article) => article.innerHTML = ["underline", "none"].map((line) => `<p>A sentence with
+          <a href="#" style="color: #444; text-decoration: ${line}">${line}</a> in it.</p>`).join("")"""
+    )
+    [violation] = laptop.accessibility_violations()
+    assert re.search("link-in-text-block: .*>none</a>", violation)
+
+
 def test_a_session_reports_and_diverts_an_external_request(laptop: Session, tmp_path: Path) -> None:
     (tmp_path / "elsewhere.html").touch()
     with served(tmp_path) as other:
@@ -88,17 +99,16 @@ def test_a_session_reports_and_diverts_an_external_request(laptop: Session, tmp_
     assert f"external request: {other}elsewhere.html" in laptop.errors
 
 
-def test_dark_theme_persists_across_pages(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE, color_scheme="light") as session:
-        session.open("networks.html")
-        page, html = session.page, session.page.locator("html")
-        assert html.get_attribute("data-theme") == "light"
-        page.locator(".theme-switch-button:visible").first.click()
-        assert html.get_attribute("data-theme") == "dark"
-        background = "getComputedStyle(document.querySelector('.run-picture')).backgroundColor"
-        assert page.evaluate(background) == "rgb(20, 24, 29)"
-        page.locator(NEXT).click()
-        assert html.get_attribute("data-theme") == "dark"
+def test_dark_theme_persists_across_pages(tab: Session) -> None:
+    tab.open("networks.html")
+    page, html = tab.page, tab.page.locator("html")
+    assert html.get_attribute("data-theme") == "light"
+    page.locator(".theme-switch-button:visible").first.click()
+    assert html.get_attribute("data-theme") == "dark"
+    background = "getComputedStyle(document.querySelector('.run-picture')).backgroundColor"
+    assert page.evaluate(background) == "rgb(20, 24, 29)"
+    page.locator(NEXT).click()
+    assert html.get_attribute("data-theme") == "dark"
 
 
 @pytest.mark.parametrize("name", ["intro", "linearizability", "order", "spanner"])
@@ -113,21 +123,21 @@ def test_figures_download_as_standalone_svg(laptop: Session, name: str) -> None:
         tags = {element.tag.removeprefix(SVG) for element in drawing.iter()}
         assert tags <= SHAPES
         words = "".join(drawing.itertext())
-        for label in figure.locator(":is(.figure-title, .run-title, svg text):visible").all():
-            assert "".join(str(label.text_content()).split()) in "".join(words.split())
+        labels = figure.locator(":is(.figure-title, .run-title, svg text):visible")
+        for label in labels.all_text_contents():
+            assert "".join(label.split()) in "".join(words.split())
 
 
-def test_search_finds_a_term(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("intro.html")
-        page = session.page
-        page.keyboard.press("Control+k")
-        page.keyboard.type("linearizability")
-        page.keyboard.press("Enter")
-        page.wait_for_url("**/search.html?q=linearizability")
-        with page.expect_navigation():
-            page.locator("#search-results li a[href^='linearizability.html']").first.click()
-        assert "lineariz" in str(page.text_content("article")).lower()
+def test_search_finds_a_term(tab: Session) -> None:
+    tab.open("intro.html")
+    page = tab.page
+    page.keyboard.press("Control+k")
+    page.keyboard.type("linearizability")
+    page.keyboard.press("Enter")
+    page.wait_for_url("**/search.html?q=linearizability")
+    with page.expect_navigation():
+        page.locator("#search-results li a[href^='linearizability.html']").first.click()
+    assert "lineariz" in str(page.text_content("article")).lower()
 
 
 @pytest.mark.parametrize(
@@ -141,32 +151,31 @@ def test_search_finds_a_term(browser: Browser, address: str) -> None:
         ("case_studies.html#spanner-waiting-out-the-clock-s-error", "spanner.html#why-wait"),
     ],
 )
-def test_old_link_reaches_its_section(browser: Browser, address: str, old: str, new: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.page.goto(address + old, wait_until="commit")
-        session.page.wait_for_url(address + new)
-        top = session.page.locator(":target").evaluate("e => e.offsetTop")
-        session.page.wait_for_function("top => Math.abs(scrollY - top) < innerHeight", arg=top)
+def test_old_link_reaches_its_section(tab: Session, address: str, old: str, new: str) -> None:
+    tab.page.emulate_media(reduced_motion="no-preference")  # the page then scrolls smoothly
+    tab.page.goto(address + old, wait_until="commit")
+    tab.page.wait_for_url(address + new)
+    top = tab.page.locator(":target").evaluate("e => e.offsetTop")
+    tab.page.wait_for_function("top => Math.abs(scrollY - top) < innerHeight", arg=top)
 
 
-def test_keyboard_navigation(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("networks.html")
-        page = session.page
-        page.keyboard.press("Tab")
-        assert page.evaluate("document.activeElement.textContent").strip() == "Skip to main content"
-        page.keyboard.press("Enter")
-        page.keyboard.press("Tab")
-        assert page.evaluate("Boolean(document.activeElement.closest('main'))")
-        diagram = page.locator(".run-live svg.run-svg").first
-        diagram.focus()
-        before = diagram.evaluate("svg => svg.closest('figure').diagram.cursor")
-        page.keyboard.press("ArrowUp")
-        assert diagram.evaluate("svg => svg.closest('figure').diagram.cursor") != before
-        assert diagram.locator(".here").count() == 1
-        page.locator(NEXT).focus()
-        page.keyboard.press("Enter")
-        page.wait_for_url("**/asyncio.html")
+def test_keyboard_navigation(tab: Session) -> None:
+    tab.open("networks.html")
+    page = tab.page
+    page.keyboard.press("Tab")
+    assert page.evaluate("document.activeElement.textContent").strip() == "Skip to main content"
+    page.keyboard.press("Enter")
+    page.keyboard.press("Tab")
+    assert page.evaluate("Boolean(document.activeElement.closest('main'))")
+    diagram = page.locator(".run-live svg.run-svg").first
+    diagram.focus()
+    before = diagram.evaluate("svg => svg.closest('figure').diagram.cursor")
+    page.keyboard.press("ArrowUp")
+    assert diagram.evaluate("svg => svg.closest('figure').diagram.cursor") != before
+    assert diagram.locator(".here").count() == 1
+    page.locator(NEXT).focus()
+    page.keyboard.press("Enter")
+    page.wait_for_url("**/asyncio.html")
 
 
 def test_sidebar_opens_on_a_phone(browser: Browser, address: str) -> None:
@@ -189,13 +198,12 @@ def test_diagrams_are_visible_without_javascript(browser: Browser, address: str)
 
 
 @pytest.mark.parametrize("name", ["linearizability", "own_system", "own_tests", "raft", "grpc"])
-def test_histories_and_short_traces_fit_a_phone(browser: Browser, address: str, name: str) -> None:
-    with open_session(browser, address, PHONE) as session:
-        session.page.set_viewport_size({"width": PHONE, "height": 800})
-        session.open(f"{name}.html")
-        misfits = session.page.locator(".book-orders, .run-window, .book-outcomes").evaluate_all(
-            """(all) => all.filter((e) => e.offsetHeight > innerHeight - 70
-                || e.scrollHeight > e.clientHeight + 1 || e.scrollWidth > e.clientWidth + 1)
-              .map((e) => e.closest("[aria-label]").ariaLabel)"""
-        )
-        assert misfits == []
+def test_histories_and_short_traces_fit_a_phone(tab: Session, name: str) -> None:
+    tab.page.set_viewport_size({"width": PHONE, "height": 800})
+    tab.open(f"{name}.html")
+    misfits = tab.page.locator(".book-orders, .run-window, .book-outcomes").evaluate_all(
+        """(all) => all.filter((e) => e.offsetHeight > innerHeight - 70
+            || e.scrollHeight > e.clientHeight + 1 || e.scrollWidth > e.clientWidth + 1)
+          .map((e) => e.closest("[aria-label]").ariaLabel)"""
+    )
+    assert misfits == []

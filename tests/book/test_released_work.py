@@ -15,7 +15,7 @@ from autograder.grading.tests import list_tests
 from tests.book.figures import opened
 from tests.book.session import WIDE, open_session
 from tests.book.test_puzzles import PROMPT, figure, follow
-from tests.book.workspace import KV_FILES, PROGRESS_FILE, SERVER, open_workspace
+from tests.book.workspace import KV_FILES, PROGRESS_FILE, SERVER
 from tests.upgrades.archives import extract
 
 
@@ -29,31 +29,30 @@ def workspace_data(tmp_path: Path) -> Path:
     return extract("2e497e52.tar.xz", tmp_path / "release") / "browser"
 
 
-def test_saved_code_results_and_progress_are_restored(browser, address, saved, tmp_path):
+def test_saved_code_results_and_progress_are_restored(tab, saved, tmp_path):
     storage = json.loads((saved / "local_storage.json").read_bytes())
-    with open_workspace(browser, address, python=False) as tab:
-        tab.open("intro.html")
-        tab.page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
-        tab.open("kv_lab.html")
-        assert "8 of " in tab.text(".live-progress")
-        tab.page.get_by_role("link", name="Open the workspace").click()
-        tab.editor.wait_for()
-        files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
-        assert tab.export(tmp_path / "work.zip") == files
-        assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/18"]
-        summary = tab.text("#summary").strip()
-        assert summary == "3 of 18 required tests passed"  # and not "before your last edit"
-        current = {test.name: test for test in list_tests(LABS["kv"])}
-        for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
-            tab.page.get_by_role("button", name=f"{test['name']}, ").click()
-            shown = tab.page.locator("#details").text_content()
-            assert current[test["name"]].promise.replace("`", "") in shown
-            assert test["observed"] in shown
-            assert f"{test['points']} of {test['max_points']} point" in shown
-            linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
-            rules = cite_rules(current[test["name"]].function, "kv")
-            assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", rules)
-            assert tab.page.locator("#details .observed").count() == (test["verdict"] == "FAIL")
+    tab.open("intro.html")
+    tab.page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
+    tab.open("kv_lab.html")
+    assert "8 of " in tab.text(".live-progress")
+    tab.page.get_by_role("link", name="Open the workspace").click()
+    tab.editor.wait_for()
+    files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
+    assert tab.export(tmp_path / "work.zip") == files
+    assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/18"]
+    summary = tab.text("#summary").strip()
+    assert summary == "3 of 18 required tests passed"  # and not "before your last edit"
+    current = {test.name: test for test in list_tests(LABS["kv"])}
+    for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
+        tab.page.get_by_role("button", name=f"{test['name']}, ").click()
+        shown = tab.page.locator("#details").text_content()
+        assert current[test["name"]].promise.replace("`", "") in shown
+        assert test["observed"] in shown
+        assert f"{test['points']} of {test['max_points']} point" in shown
+        linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
+        rules = cite_rules(current[test["name"]].function, "kv")
+        assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", rules)
+        assert tab.page.locator("#details .observed").count() == (test["verdict"] == "FAIL")
 
 
 def test_shared_puzzle_links_still_win(reader, saved):
@@ -66,7 +65,7 @@ def test_shared_puzzle_links_still_win(reader, saved):
             assert prompt.text_content().startswith(result.partition(",")[0]), link
 
 
-def test_a_workspace_and_puzzle_scores_are_restored(browser, address, workspace_data, tmp_path):
+def test_a_workspace_and_puzzle_scores_are_restored(tab, workspace_data, tmp_path):
     storage = json.loads((workspace_data / "local_storage.json").read_bytes())
 
     def records(prefix):
@@ -74,47 +73,45 @@ def test_a_workspace_and_puzzle_scores_are_restored(browser, address, workspace_
         assert keys
         return [json.loads(storage[key]) for key in keys]
 
-    with open_workspace(browser, address, python=False) as tab:
-        page = tab.page
-        tab.open("puzzles.html")
-        page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
-        page.reload()
-        marks = " ".join(page.locator(".puzzle-solved").all_inner_texts())
-        assert sorted(map(int, re.findall(r"(\d+) fault", marks))) == sorted(records("puzzles/"))
+    page = tab.page
+    tab.open("puzzles.html")
+    page.evaluate("(items) => { Object.assign(localStorage, items); }", storage)
+    page.reload()
+    marks = " ".join(page.locator(".puzzle-solved").all_inner_texts())
+    assert sorted(map(int, re.findall(r"(\d+) fault", marks))) == sorted(records("puzzles/"))
 
-        tab.enter("kv.html")
-        assert tab.text("#step h2").startswith("Step 2")
-        assert tab.text("#progress").startswith(f"{len(records('progress/kv')[0])} of ")
-        width = page.locator(".divider[data-side=left]").get_attribute("aria-valuenow")
-        assert int(width) == records("panes")[0]["left"]
-        files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
-        assert tab.export(tmp_path / "work.zip") == files
-        (failure,) = records("results/kv#test_lost_reply")[0]["tests"]
-        tab.click("test_lost_reply, ")
-        assert failure["observed"] in page.locator("#details .observed").text_content()
-        assert "before your last edit" not in tab.text("#summary")
+    tab.enter("kv.html")
+    assert tab.text("#step h2").startswith("Step 2")
+    assert tab.text("#progress").startswith(f"{len(records('progress/kv')[0])} of ")
+    width = page.locator(".divider[data-side=left]").get_attribute("aria-valuenow")
+    assert int(width) == records("panes")[0]["left"]
+    files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
+    assert tab.export(tmp_path / "work.zip") == files
+    (failure,) = records("results/kv#test_lost_reply")[0]["tests"]
+    tab.click("test_lost_reply, ")
+    assert failure["observed"] in page.locator("#details .observed").text_content()
+    assert "before your last edit" not in tab.text("#summary")
 
-        tab.click("server.py")
-        tab.click("Versions")
-        versions = [key for key in sorted(storage, reverse=True) if key.endswith(f" {SERVER}")]
-        assert len(versions) == 2
-        for index, key in enumerate(versions):
-            page.select_option("dialog select", index=index)
-            assert page.text_content("dialog .preview") == json.loads(storage[key])["text"]
+    tab.click("server.py")
+    tab.click("Versions")
+    versions = [key for key in sorted(storage, reverse=True) if key.endswith(f" {SERVER}")]
+    assert len(versions) == 2
+    for index, key in enumerate(versions):
+        page.select_option("dialog select", index=index)
+        assert page.text_content("dialog .preview") == json.loads(storage[key])["text"]
 
 
-def test_an_exported_zip_is_imported(browser, address, workspace_data, tmp_path):
+def test_an_exported_zip_is_imported(tab, workspace_data, tmp_path):
     storage = json.loads((workspace_data / "local_storage.json").read_bytes())
-    with open_workspace(browser, address, python=False) as tab:
-        tab.enter("kv.html")
-        tab.upload({"my-labs.zip": (workspace_data / "my-labs.zip").read_bytes()})
-        tab.click("Import selected files")
-        files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
-        assert tab.export(tmp_path / "work.zip") == files
+    tab.enter("kv.html")
+    tab.upload({"my-labs.zip": (workspace_data / "my-labs.zip").read_bytes()})
+    tab.click("Import selected files")
+    files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
+    assert tab.export(tmp_path / "work.zip") == files
 
 
 @pytest.mark.parametrize("source", ["local_storage.json", "my-labs.zip"])
-def test_passes_are_restored_with_their_code(browser, address, source, tmp_path):
+def test_passes_are_restored_with_their_code(tab, source, tmp_path):
     def work(archive):
         with ZipFile(archive) as zipped:
             passes = json.loads(zipped.read(PROGRESS_FILE))["passes"]["kv"]
@@ -122,17 +119,14 @@ def test_passes_are_restored_with_their_code(browser, address, source, tmp_path)
 
     released = extract("ba1f809d.tar.xz", tmp_path / "release") / "browser"
     data = (released / source).read_bytes()
-    with open_workspace(browser, address, python=False) as tab:
+    tab.enter("kv.html")
+    if source == "my-labs.zip":
+        tab.upload({source: data})
+        tab.click("Import selected files")
+    else:
+        tab.page.evaluate("(items) => { Object.assign(localStorage, items); }", json.loads(data))
         tab.enter("kv.html")
-        if source == "my-labs.zip":
-            tab.upload({source: data})
-            tab.click("Import selected files")
-        else:
-            tab.page.evaluate(
-                "(items) => { Object.assign(localStorage, items); }", json.loads(data)
-            )
-            tab.enter("kv.html")
-        tab.export(tmp_path / "work.zip")
+    tab.export(tmp_path / "work.zip")
     assert work(tmp_path / "work.zip") == work(released / "my-labs.zip")
 
 

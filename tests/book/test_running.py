@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from tests.book.session import PYTHON_TIMEOUT, WIDE, Session, open_session
-from tests.book.workspace import Workspace
+from tests.book.workspace import IDLE_WORKER, Workspace
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -14,15 +14,23 @@ if TYPE_CHECKING:
 RUNAWAY_PROGRAMS = {
     "def deeper(): return deeper()\ndeeper()": "RecursionError",
     "for _ in range(1_000): print('x' * 1_000_000)": "more characters are not shown",
-    "kept = [bytearray(10**8) for _ in range(1_000)]": "MemoryError",
+    # Unlike a bytearray, this buffer is not filled, which would take many seconds.
+    "import io\nkept = [io.BufferedReader(io.BytesIO(), 10**8) for _ in range(1_000)]": "MemoryError",
 }
 
 
-def test_cell_runs_and_the_page_survives_runaway_programs(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
+def test_page_survives_a_failed_download_and_runaway_programs(
+    browser: Browser, address: str
+) -> None:
+    with open_session(browser, address, WIDE, reduced_motion="reduce") as session:
         page = session.page
         session.open("networks.html")
+        page.context.route("**/worker.js", lambda route: route.abort())
         session.press("Change and run", below="run(lost_request")
+        session.wait_for("Python could not be loaded")
+        assert page.locator(".live-output .run-picture").count() == 1
+        page.context.unroute("**/worker.js")
+        session.press("Run")  # the download is retried only on request
         session.wait_for("Done.")
         output = page.locator(".live-output")
         assert output.locator(".run-live svg").count() == 1
@@ -52,16 +60,15 @@ def test_caption_is_marked_after_an_edit(session: Session) -> None:
     assert caption.inner_text() == f"Before your edit: {original}"
 
 
-def test_folded_code_follows_its_figure(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        session.open("networks.html")
-        assert "Show code cell source" not in session.page.content()
-        cell = session.page.locator(".cell:has(> .cell_output + .cell-source)").first
-        button = cell.get_by_role("button", name="Change and run")
-        assert not button.is_visible()
-        cell.locator(".cell-source > summary").press("Enter")
-        assert button.is_visible()
-        assert cell.locator(".cell_input").is_visible()
+def test_folded_code_follows_its_figure(tab: Session) -> None:
+    tab.open("networks.html")
+    assert "Show code cell source" not in tab.page.content()
+    cell = tab.page.locator(".cell:has(> .cell_output + .cell-source)").first
+    button = cell.get_by_role("button", name="Change and run")
+    assert not button.is_visible()
+    cell.locator(".cell-source > summary").press("Enter")
+    assert button.is_visible()
+    assert cell.locator(".cell_input").is_visible()
 
 
 def test_unfinished_solution_keeps_the_figure(session: Session) -> None:
@@ -74,7 +81,7 @@ def test_unfinished_solution_keeps_the_figure(session: Session) -> None:
     cell.locator(".cell-source > summary").click()
     assert bar.get_by_role("button").count() == 0
     other = Workspace(page.context.new_page(), session.address)
-    other.page.add_init_script("window.Worker = class { postMessage() {} }")
+    other.page.add_init_script(IDLE_WORKER)
     other.open(str(bar.get_by_role("link", name="raft lab").get_attribute("href")))
     other.editor.press("Control+Home")
     other.page.keyboard.type("# started\n")
@@ -101,19 +108,6 @@ def test_edit_affects_later_cells(session: Session) -> None:
     session.write("This cell", 'LOG = ""')
     session.press("Change and run", below="LOG.splitlines")
     session.page.locator(".live-output", has_text="PASS").wait_for(timeout=PYTHON_TIMEOUT)
-
-
-def test_failed_download_is_retried_only_on_request(browser: Browser, address: str) -> None:
-    with open_session(browser, address, WIDE) as session:
-        page = session.page
-        page.context.route("**/worker.js", lambda route: route.abort())
-        session.open("networks.html")
-        session.press("Change and run", below="run(one_add")
-        session.wait_for("Python could not be loaded")
-        assert page.locator(".live-output .run-picture").count() == 1
-        page.context.unroute("**/worker.js")
-        session.press("Run")
-        session.wait_for("Done.")
 
 
 def test_question_runs_a_copy_of_its_cell(session: Session) -> None:

@@ -6,7 +6,6 @@ import json
 
 from autograder.course.stubs.notebook import pages_in
 from book.tooling.contents import REFERENCE_PARTS
-from tests.book.session import WIDE, open_session
 from tests.book.site import contents
 
 SUBJECTS = {
@@ -87,12 +86,11 @@ def test_every_teaching_chapter_has_subjects():
     assert {name for name in pages_in({"parts": parts}) if not name.endswith("_lab")} == {*SUBJECTS}
 
 
-def test_subject_finds_its_chapter_first(browser, address):
+def test_subject_finds_its_chapter_first(tab):
     expected = {query: f"{page}.html" for page, queries in SUBJECTS.items() for query in queries}
-    with open_session(browser, address, WIDE) as session:
-        session.open("search.html")
-        found = session.page.evaluate(FIRST_RESULTS, [*expected, *LOOKUPS])
-        assert session.page.evaluate(FIRST_RESULTS, ["constructor"])["constructor"]
+    tab.open("search.html")
+    found = tab.page.evaluate(FIRST_RESULTS, [*expected, *LOOKUPS])
+    assert tab.page.evaluate(FIRST_RESULTS, ["constructor"])["constructor"]
     assert {query: link and link.partition("#")[0] for query, link in found.items()} == {
         query: link.partition("#")[0] for query, link in (expected | LOOKUPS).items()
     }
@@ -112,15 +110,14 @@ def test_index_has_prose_but_not_figures(site):
     assert "networks" not in pages_with("cold")
 
 
-def test_excerpts_quote_prose(browser, address):
-    with open_session(browser, address, WIDE) as session:
-        session.open("search.html?q=two-phase+commit")
-        first = session.page.locator("#search-results li").first
-        assert first.locator("a").get_attribute("href") == "twopc.html"
-        assert "two-phase commit" in first.locator(".context").inner_text().lower()
-        html = (
-            '<article><div class="output text_html"><p>term 1, committed</p></div>'
-            "<p>Other, uncommitted words.</p><p>An entry is committed.</p></article>"
-        )
-        excerpt = "(html) => Search.makeSearchSummary(html, ['term', 'commit'], '').textContent"
-        assert session.page.evaluate(excerpt, html) == "An entry is committed."
+def test_excerpts_quote_prose(tab):
+    tab.open("search.html?q=two-phase+commit")
+    first = tab.page.locator("#search-results li").first
+    assert first.locator("a").get_attribute("href") == "twopc.html"
+    assert "two-phase commit" in first.locator(".context").inner_text().lower()
+    html = (
+        '<article><div class="output text_html"><p>term 1, committed</p></div>'
+        "<p>Other, uncommitted words.</p><p>An entry is committed.</p></article>"
+    )
+    excerpt = "(html) => Search.makeSearchSummary(html, ['term', 'commit'], '').textContent"
+    assert tab.page.evaluate(excerpt, html) == "An entry is committed."

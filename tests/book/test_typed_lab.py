@@ -14,7 +14,7 @@ from autograder.catalog import GIVEN, REPOSITORY
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.site import environment
 from tests.book.test_typing import LIST, type_file
-from tests.book.workspace import Workspace, open_workspace
+from tests.book.workspace import Workspace
 
 LOCK = "lock/lock.py"
 BODIES = {
@@ -106,35 +106,35 @@ def graded(tab, directory):
     return {test["name"]: test["verdict"] == "PASS" for test in lab["tests"] if test["max_points"]}
 
 
-def test_the_banner_agrees_with_the_grader(browser, address, tmp_path):
-    with open_workspace(browser, address) as tab:
-        page, typist = tab.page, Typist(tab)
-        page.set_viewport_size({"width": 1280, "height": 2800})  # only lines in view are drawn
-        tab.enter("lock.html")
-        for method in BODIES:
-            typist.fill_in(method)
-        page.locator(".live-syntax", has_text="expected ':'").wait_for(timeout=PYTHON_TIMEOUT)
-        typist.retype("if holder", "if holder:")
-        for title in ("Step 2", "Step 3"):
-            tab.run()
-            assert "You finished this step." in tab.text("#finished")
-            tab.go_to(title)
-
-        typist.retype("self.key = name", "self.key = name.lower()")  # only step 1 notices
-        page.reload()
-        tab.editor.wait_for()
-        typist.check()
-        assert tab.text("#progress") == "0 of 24 tests passed, 13 to rerun"
+def test_the_banner_agrees_with_the_grader(session, tmp_path):
+    tab = Workspace(session.page, session.address, session.errors)
+    page, typist = tab.page, Typist(tab)
+    page.set_viewport_size({"width": 1280, "height": 2800})  # only lines in view are drawn
+    tab.enter("lock.html")
+    for method in BODIES:
+        typist.fill_in(method)
+    page.locator(".live-syntax", has_text="expected ':'").wait_for(timeout=PYTHON_TIMEOUT)
+    typist.retype("if holder", "if holder:")
+    for title in ("Step 2", "Step 3"):
         tab.run()
-        verdicts = graded(tab, tmp_path / "broken")
-        failed = [name for name, passed in verdicts.items() if not passed]
-        assert tab.text("#progress") == f"{sum(verdicts.values())} of {len(verdicts)} tests passed"
-        assert f"An earlier step failed {len(failed)} test" in tab.text("#finished")
-        page.get_by_role("link", name="Back to Step 1").click()
-        page.locator("#step h2", has_text="Step 1").wait_for()
-        assert sorted(page.locator("#test-list .failed code").all_inner_texts()) == sorted(failed)
+        assert "You finished this step." in tab.text("#finished")
+        tab.go_to(title)
 
-        typist.retype("self.key = name.lower()", "self.key = name  # unchanged")
-        tab.run()
-        assert tab.text("#finished p") == "You finished the lab: 24 of 24 tests passed."
-        assert list(graded(tab, tmp_path / "fixed").values()) == [True] * 24
+    typist.retype("self.key = name", "self.key = name.lower()")  # only step 1 notices
+    page.reload()
+    tab.editor.wait_for()
+    typist.check()
+    assert tab.text("#progress") == "0 of 24 tests passed, 13 to rerun"
+    tab.run()
+    verdicts = graded(tab, tmp_path / "broken")
+    failed = [name for name, passed in verdicts.items() if not passed]
+    assert tab.text("#progress") == f"{sum(verdicts.values())} of {len(verdicts)} tests passed"
+    assert f"An earlier step failed {len(failed)} test" in tab.text("#finished")
+    page.get_by_role("link", name="Back to Step 1").click()
+    page.locator("#step h2", has_text="Step 1").wait_for()
+    assert sorted(page.locator("#test-list .failed code").all_inner_texts()) == sorted(failed)
+
+    typist.retype("self.key = name.lower()", "self.key = name  # unchanged")
+    tab.run()
+    assert tab.text("#finished p") == "You finished the lab: 24 of 24 tests passed."
+    assert list(graded(tab, tmp_path / "fixed").values()) == [True] * 24

@@ -33,43 +33,43 @@ RECORD_REQUESTS = """() => {
 }"""
 
 
-def test_from_the_front_page_through_the_first_lab(browser, address, tmp_path):
-    with open_workspace(browser, address) as tab:
-        page = tab.page
-        page.set_viewport_size({"width": 1280, "height": 800})
-        tab.open("intro.html")
-        page.locator("article a[href='workspace-first.html']").first.click()
-        tab.editor.wait_for()
-        assert tab.selection().startswith('raise NotImplementedError("EchoNode.echo')
-        line = page.locator(".cm-activeLine").bounding_box()
-        assert 0 < line["y"] < 700
-        page.keyboard.type(ECHO)
-        page.keyboard.press("Control+Enter")
-        assert tab.finish() == "Finished. 2 of 2 tests passed."
-        assert "You finished this step." in tab.text("#finished")
+def test_from_the_front_page_through_the_first_lab(session, browser, address, tmp_path):
+    tab = Workspace(session.page, session.address, session.errors)
+    page = tab.page
+    page.set_viewport_size({"width": 1280, "height": 800})
+    tab.open("intro.html")
+    page.locator("article a[href='workspace-first.html']").first.click()
+    tab.editor.wait_for()
+    assert tab.selection().startswith('raise NotImplementedError("EchoNode.echo')
+    line = page.locator(".cm-activeLine").bounding_box()
+    assert 0 < line["y"] < 700
+    page.keyboard.type(ECHO)
+    page.keyboard.press("Control+Enter")
+    assert tab.finish() == "Finished. 2 of 2 tests passed."
+    assert "You finished this step." in tab.text("#finished")
 
-        page.get_by_role("link", name="Next: Challenge 2").click()
-        page.get_by_role("textbox", name="unique_ids.py").wait_for()
-        page.keyboard.type(UNIQUE_IDS[0])
-        page.reload()  # keeps the step and the code, and goes to the next stub
-        tab.editor.wait_for()
-        assert tab.text("#progress") == "0 of 5 tests passed, 2 to rerun"
-        assert "UniqueIds.generate" in tab.selection()
-        page.keyboard.type(UNIQUE_IDS[1])
-        assert tab.run() == "Finished. 5 of 5 tests passed."
-        assert "You finished the lab: 5 of 5 tests passed." in tab.text("#finished")
-        assert page.locator("#finished a").count() == 1
-        exported = tab.export(tmp_path / "work.zip")
-        assert sorted(exported) == ["labs/gossip/echo.py", "labs/gossip/unique_ids.py"]
-        assert ECHO in exported["labs/gossip/echo.py"]
-        page.locator("#finished a").click()
-        page.locator("article h1").wait_for()
+    page.get_by_role("link", name="Next: Challenge 2").click()
+    page.get_by_role("textbox", name="unique_ids.py").wait_for()
+    page.keyboard.type(UNIQUE_IDS[0])
+    page.reload()  # keeps the step and the code, and goes to the next stub
+    tab.editor.wait_for()
+    assert tab.text("#progress") == "0 of 5 tests passed, 2 to rerun"
+    assert "UniqueIds.generate" in tab.selection()
+    page.keyboard.type(UNIQUE_IDS[1])
+    assert tab.run() == "Finished. 5 of 5 tests passed."
+    assert "You finished the lab: 5 of 5 tests passed." in tab.text("#finished")
+    assert page.locator("#finished a").count() == 1
+    exported = tab.export(tmp_path / "work.zip")
+    assert sorted(exported) == ["labs/gossip/echo.py", "labs/gossip/unique_ids.py"]
+    assert ECHO in exported["labs/gossip/echo.py"]
+    page.locator("#finished a").click()
+    page.locator("article h1").wait_for()
 
-        tab.open("intro.html")
-        assert page.locator(".main-action a").get_attribute("href") == "why_distribute.html"
-        rows = page.locator("#lab-progress li")
-        assert "5 of 5 tests passed" in rows.filter(has_text="Warm-up").inner_text()
-        assert rows.filter(has_not_text="not started").count() == 1
+    tab.open("intro.html")
+    assert page.locator(".main-action a").get_attribute("href") == "why_distribute.html"
+    rows = page.locator("#lab-progress li")
+    assert "5 of 5 tests passed" in rows.filter(has_text="Warm-up").inner_text()
+    assert rows.filter(has_not_text="not started").count() == 1
 
     with open_workspace(browser, address, python=False) as other_browser:
         other_browser.enter("first.html")

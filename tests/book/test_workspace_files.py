@@ -41,18 +41,10 @@ def zipped(files):
     return buffer.getvalue()
 
 
-@pytest.fixture(scope="module")
-def shared(browser, address):
-    with open_workspace(browser, address, python=False) as tab:
-        tab.enter("kv.html")
-        yield tab
-
-
 @pytest.fixture
-def tab(shared):
-    shared.page.evaluate("localStorage.clear()")
-    shared.enter("kv.html")
-    return shared
+def tab(tab):
+    tab.enter("kv.html")
+    return tab
 
 
 def versions(tab):
@@ -210,19 +202,17 @@ def test_an_export_from_a_full_storage_keeps_the_versions(tab, tmp_path):
     assert SOLUTION[SERVER] in versions(tab)
 
 
-def test_full_storage_drops_results_and_then_warns(browser, address, tmp_path):
-    with open_workspace(browser, address, python=False) as tab:
-        tab.enter("kv.html")
-        tab.page.evaluate("localStorage['course-records/results/old'] = 'x'.repeat(1000)")
-        tab.page.evaluate(FILL_STORAGE)
-        tab.edit(SERVER, "# fits")
-        assert (tab.saved(SERVER), tab.text("#saved")) == ("# fits", "Saved in this browser")
-        tab.edit(SERVER, SOLUTION[CLERK])
-        assert tab.page.get_by_role("alert").filter(has_text="Export your work").is_visible()
-        assert tab.export(tmp_path / "work.zip") == {f"labs/{SERVER}": SOLUTION[CLERK]}
-        tab.page.evaluate("localStorage.removeItem('other0')")
-        tab.editor.press("x")
-        assert not tab.page.locator("#unsaved").is_visible()
+def test_full_storage_drops_results_and_then_warns(tab, tmp_path):
+    tab.page.evaluate("localStorage['course-records/results/old'] = 'x'.repeat(1000)")
+    tab.page.evaluate(FILL_STORAGE)
+    tab.edit(SERVER, "# fits")
+    assert (tab.saved(SERVER), tab.text("#saved")) == ("# fits", "Saved in this browser")
+    tab.edit(SERVER, SOLUTION[CLERK])
+    assert tab.page.get_by_role("alert").filter(has_text="Export your work").is_visible()
+    assert tab.export(tmp_path / "work.zip") == {f"labs/{SERVER}": SOLUTION[CLERK]}
+    tab.page.evaluate("localStorage.removeItem('other0')")
+    tab.editor.press("x")
+    assert not tab.page.locator("#unsaved").is_visible()
 
 
 def test_an_own_module_is_imported_exported_and_removed(tab, tmp_path):

@@ -12,7 +12,7 @@ from autograder.grading.tests import all_tests
 from autograder.suites.support.marks import needs_processes
 from tests.book.session import PHONE
 from tests.book.test_site import ids, links, resolves
-from tests.book.workspace import SERVER, open_workspace
+from tests.book.workspace import SERVER
 
 IS_IN_VIEW = """(node) => {
   const { left, right, top, bottom } = node.getBoundingClientRect();
@@ -64,95 +64,91 @@ def test_steps_have_their_checks_hints_and_working_links(site):
             ] == []
 
 
-def test_lab_pages_lead_to_the_step(browser, address):
-    with open_workspace(browser, address, python=False) as tab:
-        tab.open("raft_lab.html")
-        tab.page.get_by_role("link", name="Run it in the workspace").nth(1).click()
-        tab.editor.wait_for()
-        assert tab.text("#step h2").startswith("1b.")
-        assert "Raft.request_vote" in tab.selection()
-        tab.click("messages.py")
-        before = tab.editor.inner_text()
-        tab.page.keyboard.type("read-only")
-        assert tab.editor.inner_text() == before
+def test_lab_pages_lead_to_the_step(tab):
+    tab.open("raft_lab.html")
+    tab.page.get_by_role("link", name="Run it in the workspace").nth(1).click()
+    tab.editor.wait_for()
+    assert tab.text("#step h2").startswith("1b.")
+    assert "Raft.request_vote" in tab.selection()
+    tab.click("messages.py")
+    before = tab.editor.inner_text()
+    tab.page.keyboard.type("read-only")
+    assert tab.editor.inner_text() == before
 
 
-def test_panes_resize_and_the_theme_is_shared_with_the_book(browser, address):
-    with open_workspace(browser, address, python=False) as tab:
-        page = tab.page
+def test_panes_resize_and_the_theme_is_shared_with_the_book(tab):
+    page = tab.page
 
-        def widths():
-            return [page.locator(f"#{p}-pane").bounding_box()["width"] for p in ("step", "tests")]
+    def widths():
+        return [page.locator(f"#{p}-pane").bounding_box()["width"] for p in ("step", "tests")]
 
-        tab.enter("kv.html")
-        page.get_by_role("separator", name="Height of the tests").hover()
-        page.mouse.down()
-        page.mouse.move(700, 600)
-        page.mouse.up()
-        assert page.locator("#tests-pane").bounding_box()["y"] == pytest.approx(600, abs=1)
-        tab.set_display(1920, "light")
-        _, tests = widths()
-        page.get_by_role("separator", name="steps").hover()
-        page.mouse.down()
-        page.mouse.move(400, 400)
-        page.mouse.up()
-        page.get_by_role("separator", name="tests").press("ArrowLeft")
-        tab.click("Dark theme")
-        tab.enter("kv.html")
-        assert widths() == pytest.approx([400, tests + 0.02 * 1920], abs=1)
-        assert page.locator("html").get_attribute("data-theme") == "dark"
-        tab.click("Handout")
-        assert "Conditional puts" in tab.text("dialog")
-        page.keyboard.press("Escape")
-        assert tab.accessibility_violations() == []
-        tab.open("kv.html")
-        assert page.locator("html").get_attribute("data-theme") == "dark"
+    tab.enter("kv.html")
+    page.get_by_role("separator", name="Height of the tests").hover()
+    page.mouse.down()
+    page.mouse.move(700, 600)
+    page.mouse.up()
+    assert page.locator("#tests-pane").bounding_box()["y"] == pytest.approx(600, abs=1)
+    tab.set_display(1920, "light")
+    _, tests = widths()
+    page.get_by_role("separator", name="steps").hover()
+    page.mouse.down()
+    page.mouse.move(400, 400)
+    page.mouse.up()
+    page.get_by_role("separator", name="tests").press("ArrowLeft")
+    tab.click("Dark theme")
+    tab.enter("kv.html")
+    assert widths() == pytest.approx([400, tests + 0.02 * 1920], abs=1)
+    assert page.locator("html").get_attribute("data-theme") == "dark"
+    tab.click("Handout")
+    assert "Conditional puts" in tab.text("dialog")
+    page.keyboard.press("Escape")
+    assert tab.accessibility_violations() == []
+    tab.open("kv.html")
+    assert page.locator("html").get_attribute("data-theme") == "dark"
 
 
-def test_editing_on_a_phone(browser, address):
+def test_editing_on_a_phone(tab):
     """The panes are tabs. The editor shows code that an earlier release saved."""
-    with open_workspace(browser, address, PHONE, python=False) as tab:
-        page = tab.page
-        tab.enter("first.html")
-        assert page.locator("#step h2").is_visible()
-        for name, pane in (("Step", "step"), ("Tests", "tests"), ("Code", "code")):
-            page.locator("#pane-tabs").get_by_text(name).click()
-            assert page.locator("main > section:visible").get_attribute("id") == f"{pane}-pane"
-            assert page.locator("main > section:visible").evaluate(IS_IN_VIEW)
-        page.wait_for_function(
-            IS_IN_VIEW, arg=page.wait_for_selector(".cm-activeLine:has-text('raise')")
-        )
-        tab.click("Menu")
-        assert all(each.evaluate(IS_IN_VIEW) for each in page.locator("header button").all())
+    tab.resize(PHONE)
+    page = tab.page
+    tab.enter("first.html")
+    assert page.locator("#step h2").is_visible()
+    for name, pane in (("Step", "step"), ("Tests", "tests"), ("Code", "code")):
+        page.locator("#pane-tabs").get_by_text(name).click()
+        assert page.locator("main > section:visible").get_attribute("id") == f"{pane}-pane"
+        assert page.locator("main > section:visible").evaluate(IS_IN_VIEW)
+    page.wait_for_function(
+        IS_IN_VIEW, arg=page.wait_for_selector(".cm-activeLine:has-text('raise')")
+    )
+    tab.click("Menu")
+    assert all(each.evaluate(IS_IN_VIEW) for each in page.locator("header button").all())
 
-        page.evaluate("localStorage['course/raft/raft.py'] = '# saved earlier ' + 'x '.repeat(80)")
-        page.evaluate("localStorage['course-records/progress/raft'] = '{corrupt'")
-        page.evaluate("localStorage['course-records/results/raft:logs'] = '{\"tests\": [null]}'")
-        tab.enter("raft.html")
-        page.locator("#pane-tabs").get_by_text("Code").click()
-        tab.click("raft.py")
-        assert "# saved earlier" in tab.editor.inner_text()
-        scroller = page.locator(".cm-scroller:visible")
-        assert scroller.evaluate("box => box.scrollWidth <= box.clientWidth")
+    page.evaluate("localStorage['course/raft/raft.py'] = '# saved earlier ' + 'x '.repeat(80)")
+    page.evaluate("localStorage['course-records/progress/raft'] = '{corrupt'")
+    page.evaluate("localStorage['course-records/results/raft:logs'] = '{\"tests\": [null]}'")
+    tab.enter("raft.html")
+    page.locator("#pane-tabs").get_by_text("Code").click()
+    tab.click("raft.py")
+    assert "# saved earlier" in tab.editor.inner_text()
+    scroller = page.locator(".cm-scroller:visible")
+    assert scroller.evaluate("box => box.scrollWidth <= box.clientWidth")
 
 
-def test_the_longest_line_of_all_stubs_does_not_wrap(browser, address):
+def test_the_longest_line_of_all_stubs_does_not_wrap(tab):
     lines = [line for file in own_files() for line in (GIVEN / file).read_text("utf-8").split("\n")]
-    with open_workspace(browser, address, python=False) as tab:
-        tab.enter("kv.html")
-        tab.edit(SERVER, "\n" * 100 + max(lines, key=len))
-        for width in (1280, 1440, 1920):
-            tab.set_display(width, "light")
-            empty, longest = tab.editor.locator(".cm-line").all()[-2:]
-            assert longest.bounding_box()["height"] == empty.bounding_box()["height"], width
+    tab.enter("kv.html")
+    tab.edit(SERVER, "\n" * 100 + max(lines, key=len))
+    for width in (1280, 1440, 1920):
+        tab.set_display(width, "light")
+        empty, longest = tab.editor.locator(".cm-line").all()[-2:]
+        assert longest.bounding_box()["height"] == empty.bounding_box()["height"], width
 
 
-def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(browser, address):
-    with open_workspace(browser, address, python=False) as tab:
-        tab.open("kv_lab.html")
-        note = "test_memory_of_many_clients and test_memory_of_missing_keys measure"
-        bar = tab.page.locator(".live-bar", has_text=note)
-        bar.get_by_role("link").click()
-        tab.editor.wait_for()
-        assert note in tab.text("#step")
-        assert tab.text("#progress") == "0 of 38 tests passed"
+def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(tab):
+    tab.open("kv_lab.html")
+    note = "test_memory_of_many_clients and test_memory_of_missing_keys measure"
+    bar = tab.page.locator(".live-bar", has_text=note)
+    bar.get_by_role("link").click()
+    tab.editor.wait_for()
+    assert note in tab.text("#step")
+    assert tab.text("#progress") == "0 of 38 tests passed"

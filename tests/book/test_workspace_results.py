@@ -47,18 +47,26 @@ PARSE = """async ([module, texts]) => {
 }"""
 
 
-@pytest.fixture
-def tab(browser, address):
-    """The lock lab, finished with code that imports two of the reader's other files."""
+@pytest.fixture(scope="module")
+def scripted_tab(browser, address):
     with open_workspace(browser, address) as tab:
         tab.page.add_init_script(SCRIPTED_WORKER)
-        tab.enter("lock.html")
-        store(tab, "lock/util.py", "from mapreduce import (\n  worker,\n)")
-        store(tab, "mapreduce/worker.py", "# mine")
-        tab.edit(LOCK, "from . import util")
-        tab.run("Run all steps")
-        assert "You finished the lab: 24 of 24" in tab.text("#finished")
         yield tab
+
+
+@pytest.fixture
+def tab(scripted_tab):
+    """The lock lab, finished with code that imports two of the reader's other files."""
+    tab = scripted_tab
+    tab.enter("lock.html")
+    store(tab, "lock/util.py", "from mapreduce import (\n  worker,\n)")
+    store(tab, "mapreduce/worker.py", "# mine")
+    tab.edit(LOCK, "from . import util")
+    tab.run("Run all steps")
+    assert "You finished the lab: 24 of 24" in tab.text("#finished")
+    yield tab
+    tab.page.unroute_all()
+    tab.clear()
 
 
 def store(tab, file, text):

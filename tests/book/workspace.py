@@ -14,6 +14,7 @@ SERVER, CLERK = KV_FILES = ("kv/server.py", "kv/clerk.py")
 SOLUTION = {file: (REPOSITORY / "solutions" / file).read_text("utf-8") for file in KV_FILES}
 STUB = {file: (REPOSITORY / "labs" / file).read_text("utf-8") for file in KV_FILES}
 PROGRESS_FILE = "workspace-progress.json"
+IDLE_WORKER = "window.Worker = class { postMessage() {} }"
 # The first lab's answers, in the order of its stubs.
 ECHO = "return EchoOk(request.echo)"
 UNIQUE_IDS = ("pass", "return GenerateOk(str(self.random.getrandbits(128)))")
@@ -79,11 +80,10 @@ class Workspace(Session):
 
 
 @contextmanager
-def open_workspace(browser, address, width=WIDE, python=True) -> Iterator[Workspace]:
+def open_workspace(browser, address, python=True) -> Iterator[Workspace]:
     """Open a blank tab. Without `python`, its worker does nothing, which saves several seconds."""
-    with open_session(browser, address, width, accept_downloads=True) as session:
+    # With motion, the blinking cursor keeps the browser drawing while a test waits.
+    with open_session(browser, address, WIDE, reduced_motion="reduce") as session:
         if not python:
-            session.page.context.route(
-                "**/worker.js", lambda route: route.fulfill(content_type="text/javascript", body="")
-            )
+            session.page.context.add_init_script(IDLE_WORKER)
         yield Workspace(session.page, address, session.errors)

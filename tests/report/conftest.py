@@ -21,6 +21,7 @@ NAMES = ("chromium-headless-shell", "chromium", "chromium-browser", "google-chro
 # These optimizations of Pyodide's WebAssembly take more time than they save in a test.
 V8_FLAGS = "--js-flags=--no-wasm-inlining --no-wasm-loop-unrolling --no-wasm-loop-peeling"
 HEIGHT = 900  # viewport height in pixels
+MEDIA = {"media": "screen", "color_scheme": "light", "reduced_motion": "no-preference"}
 # Injected scripts call `hacked`, which records that they ran.
 TRAP = "window.ran = []; window.hacked = (what) => window.ran.push(String(what));"
 
@@ -64,6 +65,7 @@ class Reader:
 
     browser: Browser
     folder: Path
+    shared_tab: Watched | None = None  # a new context costs more than most pages do
 
     @contextmanager
     def opens(self, html: str, width: int = 1100, **options: Any) -> Iterator[Watched]:
@@ -78,7 +80,19 @@ class Reader:
 
     @contextmanager
     def tab(self, width: int, **options: Any) -> Iterator[Watched]:
-        """Open an empty page in a new browser context."""
+        """Open an empty page, in the shared tab unless `options` require a context of their own."""
+        if self.shared_tab and options.keys() <= MEDIA.keys():
+            page = self.shared_tab.page
+            page.set_viewport_size({"width": width, "height": HEIGHT})
+            page.emulate_media(**MEDIA | options)
+            self.shared_tab.trouble.clear()
+            try:
+                yield self.shared_tab
+            finally:
+                page.evaluate("localStorage.clear()")
+                page.goto("about:blank")
+                page.mouse.move(0, 0)
+            return
         context = self.browser.new_context(viewport={"width": width, "height": HEIGHT}, **options)
         try:
             yield watch(context.new_page())
@@ -122,6 +136,11 @@ def launched() -> Iterator[Browser]:
 browser = pytest.fixture(scope="module", name="browser")(launched)
 
 
+@pytest.fixture(scope="module")
+def shared_tab(browser: Browser) -> Watched:
+    return watch(browser.new_page())
+
+
 @pytest.fixture
-def reader(browser: Browser, tmp_path: Path) -> Reader:
-    return Reader(browser, tmp_path)
+def reader(browser: Browser, shared_tab: Watched, tmp_path: Path) -> Reader:
+    return Reader(browser, tmp_path, shared_tab)
