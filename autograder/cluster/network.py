@@ -194,6 +194,7 @@ class Network:
         """
         if not self._cluster.routes_messages:
             raise Unsupported("messages cannot be held: this host's nodes communicate directly")
+        self._holds = [hold for hold in self._holds if hold._left > 0]  # every message visits them
         self._holds.append(Hold(self._cluster, fits, limit))
         return self._holds[-1]
 

@@ -59,6 +59,7 @@ MAX_RUN_AHEAD = 200_000  # waits in one step, after which the step counts as end
 _READS_PER_WAIT = 10  # clock reads that count as one wait toward that limit
 _MAX_INSPECTED = 2_000  # sleeps in one step at which the tasks are recorded for a failure report
 _OUTPUT = ("out", "err", "advice")  # the notes that are kept from a step with an infinite loop
+_START, _INVOCATIONS = msgspec.json.Decoder(Start), msgspec.json.Decoder(list[Invocation])
 
 
 class InlineHost:
@@ -104,7 +105,10 @@ class InlineHost:
         node's step or another test.
         """
         process.disconnect_disk()
-        self._abandoned.append((process, asyncio.all_tasks(process.loop)))
+        tasks = asyncio.all_tasks(process.loop)
+        self._abandoned.append((process, tasks))
+        for task in tasks:  # `all_tasks` visits the tasks of every loop
+            asyncio._unregister_task(task)
 
     def close(self) -> None:
         """Finalize the abandoned tasks without any effect, and undo every change to the process."""
@@ -250,13 +254,13 @@ class InlineProcess(Stepped):
         return Resume(self.loop.now, [], answer)
 
 
-def _as_received(value: ResultT, kind: type[ResultT]) -> ResultT:
+def _as_received(value: ResultT, decoder: msgspec.json.Decoder[ResultT]) -> ResultT:
     """Return the copy of the test's values that a process would decode, with lists for tuples.
 
     Values that JSON cannot carry are passed on unchanged, since only an inline test can have them.
     """
     try:
-        return msgspec.json.decode(encode(value), type=kind)
+        return decoder.decode(encode(value))
     except ENCODE_ERRORS:
         return value
 
@@ -287,7 +291,7 @@ class InlineHandle(NodeHandle):
     def _build(self) -> int | None:
         """Create the node. Return an exit code if that fails."""
         try:
-            self._node = build(self._process, _as_received(self._start, Start))
+            self._node = build(self._process, _as_received(self._start, _START))
         except (KeyboardInterrupt, DebuggerQuit):
             raise
         except BaseException as problem:
@@ -299,7 +303,7 @@ class InlineHandle(NodeHandle):
         if self._process.endless is not None:
             raise Unsupported(f"{self._start.id} blocks without end: use --host process")
         if resume.invocations:
-            resume.invocations = _as_received(resume.invocations, list[Invocation])
+            resume.invocations = _as_received(resume.invocations, _INVOCATIONS)
         self._context.run(self._process.schedule_input, self._node, resume)
         self._step()
 

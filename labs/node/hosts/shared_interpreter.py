@@ -145,9 +145,13 @@ class InterpreterPatches:
 def in_debugger() -> bool:
     """Return whether the running node's stack, as opposed to the test's, includes a debugger."""
     frame: FrameType | None = sys._getframe()
-    while frame is not None and frame.f_code.co_name != "run_as":
-        if str(frame.f_globals.get("__name__")).startswith(_DEBUGGERS):
+    while frame is not None:
+        module = str(frame.f_globals.get("__name__"))
+        if module.startswith(_DEBUGGERS):
             return True
+        # Reading `f_code` is slow, because it runs the audit hooks.
+        if module.endswith(".inline") and frame.f_code.co_name == "run_as":
+            return False
         frame = frame.f_back
     return False
 

@@ -16,7 +16,11 @@ from typing import Any
 from labs.node.hosts.control import Change, FieldKind
 from labs.node.hosts.state_values import (
     CUT,
+    HIDDEN,
     MAX_ITEMS,
+    OBJECT,
+    OPAQUE,
+    SCALAR,
     Form,
     Shape,
     attributes,
@@ -35,8 +39,6 @@ _KEY_WIDTH = 60  # characters
 _GIVEN = ("id", "peers")  # the library sets these on every node
 _ROUTINE = (asyncio.TimerHandle, asyncio.Task, asyncio.Event)  # they change in almost every step
 _NOTHING = object()
-# Looking an enum member up in its class is slow.
-_SCALAR, _OBJECT, _OPAQUE, _HIDDEN = Shape.SCALAR, Shape.OBJECT, Shape.OPAQUE, Shape.HIDDEN
 
 Path = tuple[str, ...]
 
@@ -90,7 +92,7 @@ class StateTree:
             self._known = {real_id(owner): f"<{root.path[0]}>"}
             form = form_of(owner)
             fields = attributes(owner, form)
-            for name in _GIVEN if form.shape is _HIDDEN else ():
+            for name in _GIVEN if form.shape is HIDDEN else ():
                 fields.pop(name, None)
             self._update_children(root, fields, is_part=True)
         return self._described
@@ -114,7 +116,7 @@ class StateTree:
                 present += 1
                 continue
             form = form_of(value)
-            if is_part and form.shape is _HIDDEN:
+            if is_part and form.shape is HIDDEN:
                 if child is not None:
                     changed = self._remove(children.pop(name))
                 continue
@@ -144,22 +146,22 @@ class StateTree:
     def _update(self, field: _Field, value: object, form: Form, in_part: bool) -> str | None:
         """Update a field. Return the line of a change, or None if there was none."""
         shape, known, key = form.shape, self._known, real_id(value)
-        is_fixed = shape is _SCALAR or (form.is_frozen and not field.stamp and is_constant(value))
+        is_fixed = shape is SCALAR or (form.is_frozen and not field.stamp and is_constant(value))
         field.constant = value if is_fixed else _NOTHING
-        field.is_routine = shape is _OPAQUE and (form.base is None or form.base in _ROUTINE)
+        field.is_routine = shape is OPAQUE and (form.base is None or form.base in _ROUTINE)
         if field.cls is not form.cls:
             field.cls, field.items = form.cls, None
-        if shape is _SCALAR or shape is _OPAQUE or shape is _HIDDEN or key in known:
+        if shape is SCALAR or shape is OPAQUE or shape is HIDDEN or key in known:
             field.stamp = field.items = None
             if field.children:
                 self._update_children(field, {})
             text = describe(value, known)
             # The event loop changes the state of a future or a lock between the program's lines.
-            is_unattributed = shape is _OPAQUE and (field.text or "")[:5] == text[:5]
+            is_unattributed = shape is OPAQUE and (field.text or "")[:5] == text[:5]
             kind = FieldKind.ROUTINE if form.base in _ROUTINE else FieldKind.VALUE
             return self._set(field, text, kind, "" if is_unattributed else self._line)
         has_room = len(field.path) < MAX_DEPTH and (self._size < MAX_FIELDS or bool(field.children))
-        if in_part and shape is _OBJECT and not form.is_record and has_room:
+        if in_part and shape is OBJECT and not form.is_record and has_room:
             field.stamp = field.items = None
             known[key] = f"<{form.name}: see {field.path[-1]}>"
             self._update_children(field, attributes(value, form), is_part=True)
@@ -168,7 +170,7 @@ class StateTree:
 
     def _update_value(self, field: _Field, value: object, form: Form, has_room: bool) -> str | None:
         """Update a collection or a record, which has both a description and children."""
-        if form.shape is _OBJECT:
+        if form.shape is OBJECT:
             fields = attributes(value, form)
             size, keys, values = len(fields), list(fields), list(fields.values())
         else:
@@ -202,7 +204,7 @@ class StateTree:
 
     def _named(self, form: Form, size: int, keys: list[Any], values: list[Any]) -> dict[str, Any]:
         """Return the children of a collection or record by name: `[3]`, `['n2']` or `term`."""
-        if form.shape is _OBJECT:
+        if form.shape is OBJECT:
             return dict(zip(keys[:MAX_ITEMS], values, strict=False))
         if form.shape is Shape.SEQUENCE:
             return {f"[{index}]": each for index, each in enumerate(values, size - len(values))}
@@ -234,7 +236,7 @@ def _stamp(form: Form, size: int, keys: list[Any], values: list[Any]) -> bytes |
         stamp = marshal.dumps((form.name, size, keys, values))
     except ValueError:
         item = form_of(values[0])
-        if item.shape is not _OBJECT or len(set(map(real_id, map(type, values)))) > 1:
+        if item.shape is not OBJECT or len(set(map(real_id, map(type, values)))) > 1:
             return None
         readers = [*item.slots.values(), *filter(None, [item.read_dict])]
         try:

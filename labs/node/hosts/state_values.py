@@ -60,6 +60,10 @@ class Shape(enum.Enum):
     HIDDEN = enum.auto()  # the node, its equipment, and a class that sets `_is_test_equipment`
 
 
+# Looking an enum member up in its class is slow.
+SCALAR, OBJECT, OPAQUE, HIDDEN = Shape.SCALAR, Shape.OBJECT, Shape.OPAQUE, Shape.HIDDEN
+
+
 class Form(NamedTuple):
     """The facts about a class that describing its instances needs.
 
@@ -186,7 +190,7 @@ def is_constant(value: object, depth: int = 3) -> bool:
     """Return whether a value is a scalar, or a small frozen object that holds only constants."""
     form = form_of(value)
     if not (form.is_frozen and depth):
-        return form.shape is Shape.SCALAR
+        return form.shape is SCALAR
     if form.shape is Shape.OBJECT:
         items = list(attributes(value, form).values())
     else:
@@ -197,19 +201,19 @@ def is_constant(value: object, depth: int = 3) -> bool:
 def describe(value: Any, known: Known, width: int = WIDTH, depth: int = _MAX_NESTING) -> str:
     """Describe a value in about `width` characters. A description that omits anything contains `CUT`."""
     form = form_of(value)
-    if form.shape is Shape.SCALAR:
+    if form.shape is SCALAR:
         return _describe_scalar(value, form, width)
     if form.base is asyncio.Queue and depth:
         items = attributes(value, form).get("_queue")
         return f"<{form.name} {describe(items, known, width - 16, depth - 1)}>"
-    if form.shape is Shape.OPAQUE or form.shape is Shape.HIDDEN:
+    if form.shape is OPAQUE or form.shape is HIDDEN:
         return _describe_opaque(value, form, width)
     if real_id(value) in known:
         return known[real_id(value)]
     if not depth:
         return CUT
     known = {**known, real_id(value): f"<cycle to {form.name}>"}
-    if form.shape is Shape.OBJECT:
+    if form.shape is OBJECT:
         fields = attributes(value, form)
         pairs = ((f"{name}=", each) for name, each in fields.items())
         texts = _fitting(pairs, known, width - len(form.name) - 2, depth - 1)
