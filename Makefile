@@ -120,6 +120,7 @@ unit: environment ## Run the tests in tests/ from both tiers; select some with A
 reference: ## Check that the reference solutions earn every point, on three seeds
 	$(call install,grader)
 	@echo '== reference solutions'
+	@rm -rf _build/.reference
 	@$(PYTEST) $(if $(LAB),$(addprefix solutions/,$(LAB)),solutions) -p tests.reference
 
 # A chapter's cell outputs are cached in _build/.outputs until its code or dependencies change.

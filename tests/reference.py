@@ -14,13 +14,13 @@ that the book's guarantee table claims for it, and must need no file that a hand
 from __future__ import annotations
 
 from collections.abc import Generator
-from contextlib import nullcontext
 from dataclasses import replace
 from pathlib import Path
 from unittest.mock import patch
 
 import pytest
 
+from autograder.catalog import own_files
 from autograder.cluster.network import Network
 from autograder.cluster.runner.decorators import fallback_of
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
@@ -30,10 +30,12 @@ from autograder.suites.seeds import LONG
 from autograder.suites.support.marks import needs_processes
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
+from tests import reference_runs
 from tests.helpers import first_difference, recording
 from tests.mutants.runner import HybridRunner
+from tests.reference_runs import SOLUTIONS, ReferenceRun, counting_steps, trace_hash
 from tests.suites.claimed_faults import false_claims
-from tests.suites.handed_out import only_files_of
+from tests.suites.handed_out import require_handed_out, watching_files
 
 
 class _ReferenceRunner(Runner):
@@ -44,18 +46,21 @@ class _ReferenceRunner(Runner):
         self._process_runs = process_runs
         self.lab = ""  # of the current test
 
-    def _require_same_run_inline(
-        self, test: Test, seed: int, on_processes: list[list[bytes]]
-    ) -> None:
-        if needs_processes.mark in getattr(test, "pytestmark", ()):
-            return
-        lab = self.lab
-        # The other tests may use the student's lower labs. `test_export.py` runs them without those.
-        is_alone = test.__name__ in suite_of(lab) and not fallback_of(test)
-        with only_files_of(lab) if is_alone else nullcontext(), recording(self._inline) as inline:
-            self._inline.run_once(test, seed)
-        difference = first_difference(on_processes, inline)
+    def _repeat_inline(self, test: Test, seed: int, on_processes: list[list[bytes]]) -> None:
+        """Require the same run as on processes, and save its summary."""
+        with watching_files() as files, counting_steps() as count, recording(self._inline) as runs:
+            outcome = self._inline.run_once(test, seed)
+        difference = first_difference(on_processes, runs)
         assert not difference, f"seed {seed} runs differently on the two hosts: {difference}"
+        # The other tests may use the student's lower labs. `test_export.py` runs them without those.
+        if test.__name__ in suite_of(self.lab) and not fallback_of(test):
+            require_handed_out(files, self.lab)
+        own = [file for file in own_files() if SOLUTIONS / file in files]
+        self._save(test, outcome, ReferenceRun(count.steps, own, trace_hash(outcome.trace)))
+
+    def _save(self, test: Test, outcome: Outcome, run: ReferenceRun) -> None:
+        if outcome.verdict is Verdict.PASS and self.settings.root == SOLUTIONS:
+            reference_runs.save(self.lab, test.__name__, outcome.seed, run)
 
     def run_once(self, test: Test, seed: int, root: Path | None = None) -> Outcome:
         outcome = super().run_once(test, seed, root)
@@ -64,10 +69,12 @@ class _ReferenceRunner(Runner):
         return outcome
 
     def run(self, test: Test, run_seeds: list[int]) -> list[Outcome]:
-        with recording(self) as runs:
+        with counting_steps() as count, recording(self) as runs:
             on_processes = super().run(test, run_seeds[: self._process_runs])
-        if on_processes:
-            self._require_same_run_inline(test, run_seeds[0], runs)
+        if on_processes and needs_processes.mark in getattr(test, "pytestmark", ()):
+            self._save(test, on_processes[0], ReferenceRun(count.steps, [*own_files()]))
+        elif on_processes:
+            self._repeat_inline(test, run_seeds[0], runs)
         inline = (
             self._stage.run(test, seed, self.settings.root, inline=True)
             for seed in run_seeds[self._process_runs :]

@@ -106,8 +106,8 @@ def all_mutants() -> list[Mutant]:
 def apply(mutant: Mutant, solutions: Path, target: Path) -> Path:
     """Copy `solutions` to `target` and apply the mutant there, or raise `MutantError`."""
     edited = edited_files(mutant, solutions)
-    ignore = shutil.ignore_patterns("__pycache__")
-    shutil.copytree(solutions, target, ignore=ignore)
+    ignore = shutil.ignore_patterns("__pycache__", "*.md")
+    shutil.copytree(solutions, target, ignore=ignore, copy_function=shutil.copyfile)
     if design := mutant.recipe.design:
         shutil.copytree(DESIGNS / design, target, ignore=ignore, dirs_exist_ok=True)
     for file, text in edited.items():

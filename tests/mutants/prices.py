@@ -19,6 +19,7 @@ from autograder.catalog import LABS
 from autograder.cluster.runner.runs import Outcome, seeds_for
 from autograder.grading.tests import ListedTest, lab_verdict, list_tests, undecided
 from autograder.verdict import TestVerdict, Verdict
+from tests import reference_runs
 from tests.mutants.mutants import HERE, SOLUTIONS, Mutant, apply, read
 from tests.mutants.runner import HybridRunner
 
@@ -34,24 +35,38 @@ def committed_rows() -> dict[str, str]:
 def measure_row(name: str, scratch: Path) -> str:
     """Run a mutant's whole suite, and return its row."""
     mutant = read(HERE / f"{name}.toml")
-    return row_of(mutant, [*verdicts(mutant.lab, apply(mutant, SOLUTIONS, scratch / name))])
+    root = apply(mutant, SOLUTIONS, scratch / name)
+    return row_of(mutant, [test for test, _ in verdicts(mutant.lab, root)])
 
 
-def verdicts(lab: str, root: Path) -> Iterator[TestVerdict]:
-    """Run each test with points on its first public seed, inline if possible, which is cheaper."""
+def verdicts(lab: str, root: Path) -> Iterator[tuple[TestVerdict, int]]:
+    """Yield the verdict and the number of steps of each test with points, on its first public seed.
+
+    Tests run inline if possible, which is cheaper. A test that loads no edited file would repeat
+    the reference's run, so it takes that run's result if `make reference` has saved one.
+    """
     with closing(HybridRunner(root, None)) as runner:
         for test in list_tests(LABS[lab]):
             [seed] = seeds_for(test.name, None, 1)
-            outcome = runner.run(test.function, seed, root, inline=True)
+            reference = reference_runs.find(lab, test.name, seed)
+            if reference and reference.is_same_for(root):
+                yield _passed(test), reference.steps
+                continue
+            with reference_runs.counting_steps() as count:
+                outcome = runner.run(test.function, seed, root, inline=True)
             assert outcome.verdict is not Verdict.UNKNOWN, f"{test.name}: {outcome.seen}"
             assert not outcome.is_stuck, f"{test.name}: {outcome.seen}"
-            yield _verdict(test, outcome)
+            yield _verdict(test, outcome), count.steps
+
+
+def _passed(test: ListedTest) -> TestVerdict:
+    return msgspec.structs.replace(undecided(test, ""), verdict=Verdict.PASS, points=test.points)
 
 
 def _verdict(test: ListedTest, outcome: Outcome) -> TestVerdict:
-    blank = msgspec.structs.replace(undecided(test, ""), findings=outcome.findings)
     if outcome.verdict is Verdict.PASS or outcome.is_excused:
-        return msgspec.structs.replace(blank, verdict=Verdict.PASS, points=test.points)
+        return msgspec.structs.replace(_passed(test), findings=outcome.findings)
+    blank = msgspec.structs.replace(undecided(test, ""), findings=outcome.findings)
     return msgspec.structs.replace(blank, verdict=Verdict.FAIL, failure=outcome.failure)
 
 

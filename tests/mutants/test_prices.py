@@ -1,10 +1,7 @@
 """Common mistakes and lazy programs get the scores in `prices.md`."""
 
-from contextlib import closing
-
 import pytest
 
-from autograder.cluster.scheduler import Scheduler
 from autograder.testing import LABS, Verdict
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 from tests.mutants.prices import committed_rows, measure_row, row_of, verdicts
@@ -20,23 +17,12 @@ def test_a_mistake_has_its_price(mutant, tmp_path):
 
 
 @pytest.mark.parametrize("lab", LABS)
-def test_a_lazy_program_has_its_price_within_twice_the_references_steps(lab, tmp_path, monkeypatch):
-    steps, handle_report = 0, Scheduler.handle_report
-
-    def count_step(*arguments):
-        nonlocal steps
-        steps += 1
-        handle_report(*arguments)
-
-    monkeypatch.setattr(Scheduler, "handle_report", count_step)
+def test_a_lazy_program_has_its_price_within_twice_the_references_steps(lab, tmp_path):
     lazy = read(HERE / lab / "lazy.toml")
-    tests = [*verdicts(lab, apply(lazy, SOLUTIONS, tmp_path / "root"))]
+    tests, lazy_steps = zip(*verdicts(lab, apply(lazy, SOLUTIONS, tmp_path / "root")), strict=True)
     assert any(test.verdict is Verdict.FAIL for test in tests)
     assert row_of(lazy, tests) == ROWS[str(lazy)], CHANGED
 
-    lazy_steps, steps = steps, 0
-    with closing(verdicts(lab, SOLUTIONS)) as reference:
-        while 2 * steps < lazy_steps:  # the reference runs only as far as the comparison needs
-            test = next(reference, None)
-            assert test, f"the lazy program took {lazy_steps:,} steps, and the reference {steps:,}"
-            assert test.verdict is Verdict.PASS
+    tests, reference_steps = zip(*verdicts(lab, SOLUTIONS), strict=True)
+    assert all(test.verdict is Verdict.PASS for test in tests)
+    assert sum(lazy_steps) <= 2 * sum(reference_steps)

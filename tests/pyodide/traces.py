@@ -1,7 +1,6 @@
 """A test runner that records the hash of every trace, so that Python versions can be compared.
 
-Tests run on the inline host. Traces contain the paths of a suite's programs, so the project directory
-is removed before hashing.
+Tests run on the inline host. If `make reference` has made the same run on this Python, its hash is used.
 
 usage: python -m tests.pyodide.traces FILE TEST..., where each TEST is a pytest argument
 """
@@ -9,12 +8,10 @@ usage: python -m tests.pyodide.traces FILE TEST..., where each TEST is a pytest 
 from __future__ import annotations
 
 import sys
-from hashlib import sha256
 from pathlib import Path
 
 import pytest
 
-PROJECT = str(Path.cwd()).encode()
 OPTIONS = ["--host", "inline", "--seeds", "1", "-p", "no:cacheprovider", "-q"]
 
 
@@ -23,25 +20,30 @@ class Traces:
 
     def __init__(self) -> None:
         self.lines: list[str] = []
-        self._test = ""
+        self._lab = ""
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         from autograder.cluster.runner.runs import Outcome, Test
         from autograder.plugin import suite_session  # pytest must import this module first
+        from autograder.verdict import Verdict
+        from tests import reference_runs
 
         runner = suite_session(session.config).runner
         run_once = runner.run_once
 
         def run_and_record(test: Test, seed: int, root: Path | None = None) -> Outcome:
+            name = f"{self._lab} {test.__name__} {seed}"
+            if saved := reference_runs.find(self._lab, test.__name__, seed):
+                self.lines.append(f"{name} {saved.trace}\n")
+                return Outcome(seed, Verdict.PASS, "", 0, 0.0, 0.0)
             outcome = run_once(test, seed, root)
-            trace = b"\n".join(outcome.trace.lines()).replace(PROJECT, b"")
-            self.lines.append(f"{self._test} {seed} {sha256(trace).hexdigest()}\n")
+            self.lines.append(f"{name} {reference_runs.trace_hash(outcome.trace)}\n")
             return outcome
 
         runner.run_once = run_and_record  # type: ignore[method-assign]
 
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
-        self._test = item.nodeid
+        self._lab = item.path.parent.name
 
 
 def main(file: str, *tests: str) -> int:

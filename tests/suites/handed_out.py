@@ -17,13 +17,18 @@ _DIRECTORIES = tuple(f"{REPOSITORY / name}/" for name in ("autograder", "labs", 
 
 
 @contextmanager
-def only_files_of(lab: str) -> Iterator[None]:
-    """Fail if this process opens a file of the project that is not in the lab's handout or solution."""
-    allowed, opened = _students_files(lab), _opened_files()
+def watching_files() -> Iterator[set[Path]]:
+    """Yield a set that, after the block, holds the project's files that this process opened in it."""
+    files, opened = set[Path](), _opened_files()
     opened.clear()
-    yield
+    yield files
     paths = {Path(source_from_cache(name) if name.endswith(".pyc") else name) for name in opened}
-    missing = sorted(str(path) for path in paths - allowed if path.is_file())
+    files.update(filter(Path.is_file, paths))
+
+
+def require_handed_out(files: set[Path], lab: str) -> None:
+    """Fail unless each of the files is in the lab's handout or solution."""
+    missing = sorted(map(str, files - _students_files(lab)))
     assert not missing, f"a handout of only {lab} lacks {missing}"
 
 

@@ -10,9 +10,9 @@ import pytest
 
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.runner.decorators import points_of
-from autograder.cluster.runner.runs import Runner, Settings
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
+from tests.mutants.runner import HybridRunner
 
 SOLUTIONS = REPOSITORY / "solutions"
 MIN_POINTS = 30
@@ -23,7 +23,7 @@ MIN_POINTS = 30
 def test_half_a_lab_earns_points(lab: str, missing: str, tmp_path: Path) -> None:
     shutil.copytree(SOLUTIONS / lab, tmp_path / lab)
     shutil.copy(GIVEN / lab / missing, tmp_path / lab / missing)
-    runner = Runner(Settings(tmp_path, GIVEN))
+    runner = HybridRunner(tmp_path, None)
     # Run the memory tests last: they are slow, and the others may earn enough points.
     tests = sorted(suite_of(lab).items(), key=lambda item: "memory" in item[0])
     earned = {}
@@ -31,7 +31,7 @@ def test_half_a_lab_earns_points(lab: str, missing: str, tmp_path: Path) -> None
         for name, test in tests:
             if (
                 sum(earned.values()) < MIN_POINTS
-                and runner.run_once(test, 1).verdict is Verdict.PASS
+                and runner.run(test, 1, tmp_path, inline=True).verdict is Verdict.PASS
             ):
                 earned[name] = points_of(test)
     assert sum(earned.values()) >= MIN_POINTS, earned
