@@ -14,7 +14,9 @@ from autograder.report.failure_text import format_failure
 from autograder.verdict import PROPERTY, AuditFinding, TestVerdict, Verdict
 
 BINDING_PROPERTY = "binding"  # marks an optional test whose failure fails pytest
-_CHARGED = "(This test is about other rules. It fails because no test of this rule has failed.)"
+_CHARGED = (
+    "(This test is about other rules, but a safety violation always fails at least one test.)"
+)
 
 
 def charge_findings(tests: list[TestVerdict], binding: Container[str] = ()) -> list[TestVerdict]:
