@@ -31,7 +31,6 @@ from tests.course.classes import (
     make_grade,
     make_lab_verdict,
     result,
-    use_tiny_lock_suite,
 )
 from tests.course.solution_lines import leaks
 from tests.course.term import make_course
@@ -165,8 +164,7 @@ def run(home: Path) -> dict[str, Any]:
     return results
 
 
-def test_run_autograder_grades_a_submission(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    use_tiny_lock_suite(monkeypatch, "test_own_store")
+def test_run_autograder_grades_a_submission(home: Path) -> None:
     (home / "submission" / "lock.py").write_text(SOLVED)
     results = run(home)
     tests = {test["name"]: test for test in results["tests"]}

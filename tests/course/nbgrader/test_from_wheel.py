@@ -17,8 +17,6 @@ from tests.course.sample_class import cell, solution
 from tests.course.test_installed import site
 from tests.helpers import write_root
 
-pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
-
 __all__ = ["site"]  # a fixture
 
 # A busy machine, on which no check fits into nbgrader's usual limit.
@@ -67,6 +65,7 @@ def test_a_lab_is_added_and_autograded(account):
     assert "100 of 100 points" in course.feedback("ada")
 
 
+@pytest.mark.usefixtures("tiny_lock_suite")
 @pytest.mark.parametrize("name", os.environ.get("CYCLE_LABS", "lock").split())
 def test_the_whole_cycle(name, account, browser):
     account(".").run("-m", "nbgrader", "quickstart", "cs451")
