@@ -64,7 +64,9 @@ def load_ipython_extension(shell: Any) -> None:
     shell.ast_transformers.append(recorder)
     shell.events.register("post_run_cell", recorder.finish_cell)
     # Python looks up an attribute of the hook for every event, which is slow for a bound method.
-    sys.addaudithook(lambda event, args: event in _EVENTS and recorder.observe(event, args))
+    sys.addaudithook(
+        lambda event, args: recorder.observe(event, args) if event in _EVENTS else None
+    )
 
 
 class _Recorder:
