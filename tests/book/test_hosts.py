@@ -6,6 +6,8 @@ import gzip
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+import pytest
+
 from tests.book.session import WIDE, open_session
 from tests.book.site import QuietHandler, Site, served
 
@@ -23,44 +25,55 @@ NGINX_TYPES = {
     ".woff2": "font/woff2",
     ".zip": "application/zip",
 }
-# The worker loads all .gz files with one function, so each can arrive in a different way.
-ENCODED = (
-    "pyodide.asm.wasm.gz",
-    "packages.zip.gz",
-    "labs.json.gz",
-)  # the browser decompresses these
-DECOMPRESSED = ("pyodide.asm.mjs.gz", "course.zip.gz", "editor.js.gz")  # the server does
-# Makes IndexedDB fail in the worker, as it does if the reader blocks site data.
-DENY_STORAGE = b'indexedDB.open = () => { throw new Error("denied"); };'
 
 
-def test_a_cell_runs(browser: Browser, site: Site) -> None:
-    requested = set()
+class StockNginx(QuietHandler):
+    """Sends files of unknown types as `application/octet-stream`."""
 
-    class Host(QuietHandler):
-        def do_GET(self) -> None:  # noqa: N802
-            file = Path(self.translate_path(self.path))
-            requested.add(file.name)
-            body = file.read_bytes()
-            self.send_response(200)
-            self.send_header(
-                "Content-Type", NGINX_TYPES.get(file.suffix, "application/octet-stream")
-            )
-            if file.name in ENCODED:
-                self.send_header("Content-Encoding", "gzip")
-            elif file.name in DECOMPRESSED:
-                body = gzip.decompress(body)
-            elif file.name == "bytecode.js":
-                body = DENY_STORAGE + body
-            self.send_header("Content-Length", str(len(body)))
-            self.end_headers()
-            self.wfile.write(body)
+    def guess_type(self, path: object) -> str:
+        return NGINX_TYPES.get(Path(str(path)).suffix, "application/octet-stream")
 
-    with (
-        served(site.html, Host) as address,
-        open_session(browser, address, WIDE, reduced_motion="reduce") as session,
-    ):
+
+class ContentEncoding(StockNginx):
+    """Sends a .gz file with `Content-Encoding: gzip`, so that the browser decompresses it."""
+
+    def end_headers(self) -> None:
+        if self.path.endswith(".gz"):
+            self.send_header("Content-Encoding", "gzip")
+        super().end_headers()
+
+
+class Decompressing(StockNginx):
+    """Decompresses a .gz file before sending it."""
+
+    def do_GET(self) -> None:  # noqa: N802
+        if not self.path.endswith(".gz"):
+            super().do_GET()
+            return
+        body = gzip.decompress(Path(self.translate_path(self.path)).read_bytes())
+        self.send_response(200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class WithoutStorage(StockNginx):
+    """Makes IndexedDB fail in the worker, as it does if the reader blocks site data."""
+
+    def do_GET(self) -> None:  # noqa: N802
+        if not self.path.endswith("/bytecode.js"):
+            super().do_GET()
+            return
+        self.send_response(200)
+        self.send_header("Content-Type", NGINX_TYPES[".js"])
+        self.end_headers()
+        self.wfile.write(b'indexedDB.open = () => { throw new Error("denied"); };')
+        self.wfile.write(Path(self.translate_path(self.path)).read_bytes())
+
+
+@pytest.mark.parametrize("host", [WithoutStorage, ContentEncoding, Decompressing])
+def test_a_cell_runs(browser: Browser, site: Site, host: type[QuietHandler]) -> None:
+    with served(site.html, host) as address, open_session(browser, address, WIDE) as session:
         session.open("networks.html")
         session.press("Change and run")
         session.wait_for("Done.")
-    assert requested >= {*ENCODED, *DECOMPRESSED, "python_stdlib.zip.gz", "bytecode.js"}
