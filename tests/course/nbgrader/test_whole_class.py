@@ -35,14 +35,14 @@ from tests.course.clone import (
 )
 from tests.course.sample_class import CLASS, LOCK, MARKER, MUTANT, Student, put_files
 from tests.helpers import write_root
-from tests.report.conftest import Reader, browser, reader
+from tests.report.conftest import Reader, browser, reader, shared_tab
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser, Route
 
 pytestmark = pytest.mark.usefixtures("tiny_lock_suite")
 
-__all__ = ["browser", "reader"]  # fixtures
+__all__ = ["browser", "reader", "shared_tab"]  # fixtures
 
 
 @pytest.fixture(scope="module")
