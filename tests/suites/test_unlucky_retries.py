@@ -10,9 +10,11 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.cluster.network_profile import NetworkProfile
-from autograder.testing import suite_of
+from autograder.suites.storage.service import start_service
+from autograder.testing import rules, suite_of
 from autograder.verdict import Verdict
 from tests.helpers import run_on, write_root
+from tests.mutants.mutants import SOLUTIONS
 from tests.suites.test_allowed_variations import replaced, solution
 
 pytestmark = pytest.mark.slow
@@ -84,3 +86,22 @@ def test_a_clerk_that_stops_retrying_fails_although_the_faults_end(root):
     outcome = run_on(root, suite_of("kv")["test_unreliable_network"], SEEDS[0])
     assert outcome.verdict is Verdict.FAIL
     assert "still waiting after 50 s" in outcome.seen
+
+
+def test_a_worker_may_wait_long_for_each_lost_message(root):
+    timers = ("TIMEOUT = 0.3", "TIMEOUT = 29"), ("TRIES = 50", "TRIES = 2")  # rule 7 allows 60 s
+    patient = replaced(solution("mapreduce/worker.py"), *timers)
+    (root / "mapreduce/worker.py").write_text(patient, encoding="utf-8")
+    outcome = run_on(root, suite_of("mapreduce")["test_many_losses"], SEEDS[0])
+    assert outcome.verdict is Verdict.PASS, outcome.seen
+
+
+def test_a_storage_need_not_progress_until_the_faults_end():
+    async def unlucky(cluster):
+        cluster.network.rule(lambda message, random: rules.LOST, what="every message is lost")
+        service = await start_service(cluster, clients=1)
+        await service.work_with_crashes(rounds=3, within=4)
+        assert cluster.trace.count("crash")
+
+    outcome = run_on(SOLUTIONS, unlucky, SEEDS[0])
+    assert outcome.verdict is Verdict.PASS, outcome.seen

@@ -18,14 +18,15 @@ from autograder.suites.mapreduce.recovery import (
     scenarios,
     start_small_job,
 )
-from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, HANDOVER, REASSIGN_LIMIT
+from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, GIVE_UP_LIMIT, REASSIGN_LIMIT
 from autograder.suites.support.marks import needs_crash_points
 from autograder.suites.support.scripts import log_step
 from autograder.testing import Cluster, First, Message, enforces, is_request, points, rules
 
 OUTAGE = 7.0  # seconds; a worker may give up only after fifteen
 MANY_INPUTS = 110  # about one message is lost per input
-PER_TASK = HANDOVER + REASSIGN_LIMIT  # seconds for each input, whose first attempt may be lost
+LOSSY_PERIOD = 15.0  # seconds without a new call of `map`, after which those losses pause
+PER_TASK = GIVE_UP_LIMIT + REASSIGN_LIMIT  # seconds from the last loss to that call
 JOB_LIMIT = 16 * REASSIGN_LIMIT  # seconds, if each task of the largest job is lost once
 
 
@@ -59,11 +60,27 @@ async def test_unreliable_network(cluster: Cluster) -> None:
 @enforces(6)
 async def test_many_losses(cluster: Cluster) -> None:
     """A single worker completes the job although messages are lost frequently."""
-    cluster.network.rule(SpacedLosses(), what="some messages are lost, but never the next three")
+    losses, lossy_until = SpacedLosses(), cluster.now + LOSSY_PERIOD
+    cluster.network.rule(
+        lambda message, random: (
+            losses(message, random) if cluster.now < lossy_until else rules.PASS
+        ),
+        what="some messages are lost, but never the next three",
+    )
     job = Job(cluster, dict.fromkeys(map(str, range(MANY_INPUTS)), "sea"), n_reduce=1, lenient=True)
-    cluster.allow(2 * MANY_INPUTS * PER_TASK)
+    cluster.allow(MANY_INPUTS * (LOSSY_PERIOD + PER_TASK))
     await job.start(1)
-    await job.finish(within=MANY_INPUTS * PER_TASK)
+    [worker] = job.workers
+    for nth in range(1, MANY_INPUTS + 1):
+        has_begun = await job.wait_for_call(worker, "map", nth, LOSSY_PERIOD + PER_TASK)
+        if not (has_begun or job.is_complete()):
+            raise req.PROGRESSES.broken(
+                f"after {nth - 1} of {MANY_INPUTS} map calls, {worker.id} began no other call "
+                f"in {PER_TASK:g} s without a lost message",
+                involved=(job.coordinator.id, worker.id),
+            )
+        lossy_until = cluster.now + LOSSY_PERIOD
+    await job.finish()
 
 
 @points(1)

@@ -64,11 +64,14 @@ class Service:
                 pass  # the history records the error
 
     async def work_with_crashes(self, rounds: int, within: float) -> None:
-        """Run `work` while the server is killed repeatedly, with or without a power failure."""
-        crashing = asyncio.create_task(self._crash())
+        """Run `work` while the server is killed repeatedly, with or without a power failure.
+
+        All faults end after half of the time, so that bad luck cannot use it up.
+        """
+        crashing = asyncio.create_task(self._crash(until=self._cluster.now + within / 2))
         working = asyncio.create_task(self.work(rounds, within))
         await asyncio.wait((crashing, working), return_when=asyncio.FIRST_COMPLETED)
-        if crashing.done():
+        if crashing.done() and crashing.exception():
             working.cancel()
             crashing.result()
         crashing.cancel()
@@ -102,9 +105,9 @@ class Service:
                 versions[request["key"]] = version + (message.type == "put_ok")
         return True
 
-    async def _crash(self) -> None:
+    async def _crash(self, until: float) -> None:
         cluster, random, server = self._cluster, self._cluster.random, self._server
-        while True:
+        while cluster.now < until:
             await asyncio.sleep(random.uniform(_KILL_WINDOW, 0.3))
             if not server.running:
                 advice = "; ".join(server.printed("advice")[-1:])
@@ -115,6 +118,7 @@ class Service:
             await (cluster.lose_power if random.random() < 0.5 else cluster.crash)(server)
             await asyncio.sleep(random.uniform(0, _LONGEST_OUTAGE))
             await cluster.restart(server)
+        cluster.network.heal()
 
     def _on_file_access(self, access: FileAccess) -> CrashDecision:
         if self._countdown is None or access.node != self._server.id:
