@@ -85,6 +85,14 @@ def test_a_harmless_deviation_passes_another_test(mutant, tmp_path) -> None:
     assert outcome.verdict is Verdict.PASS
 
 
+def test_a_deviation_is_only_a_finding_in_a_test_of_another_rule(tmp_path) -> None:
+    recipe = mutants.read(mutants.HERE / "twopc" / "overruled_handler_aborts_elsewhere.toml")
+    root = mutants.apply(recipe, mutants.SOLUTIONS, tmp_path / "labs")
+    outcome = run_test(suite_of("twopc")["test_first_decision_wins"], root, host="inline")
+    assert outcome.is_excused
+    assert [finding.failure.rule.number for finding in outcome.findings] == [6]
+
+
 def test_a_decision_keeps_its_released_form() -> None:
     assert str(Decision(True, "TC1", "A")) == "TC1 sent Commit to A"
     assert str(Decision(False, server="TC2", group="")) == "TC2 replied aborted to the client"

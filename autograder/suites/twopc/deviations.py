@@ -3,7 +3,7 @@
 Each stage of the protocol has a *probe*, a few plain transactions, and one test that always runs it.
 Any other test that has seen a deviation restarts the coordinator, and runs the probes too. If one of
 them shows a deviation, that stage's test reports it. Otherwise the deviation needs this test's
-scenario, so this test fails.
+scenario, so this test fails if it declares the rule, and reports a finding if not.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from enum import IntEnum
 from functools import cached_property
 
 from autograder.cluster.client import Client
+from autograder.cluster.runner.audits import audit
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.final_checks import heal
@@ -83,7 +84,8 @@ class Deviations:
         trace = self._cluster.trace
         trace.labels = self._monitor.deviation_cases
         trace.faults_since = self._cluster.engine.now  # the latest faults came after the mistake
-        raise first
+        with audit(self._cluster):
+            raise first
 
     async def _probe(self, stage: Stage) -> bool:
         """Run a stage's transactions, and return whether the coordinator deviates in one of them."""

@@ -86,7 +86,10 @@ async def test_one_no_aborts(cluster: Cluster) -> None:
 @points(2)
 @enforces(6, 8)
 async def test_missing_vote_aborts(cluster: Cluster) -> None:
-    """If a vote never arrives, the transaction aborts, and the silent group receives the abort later."""
+    """If a vote never arrives, the transaction aborts, and the silent group receives the abort later.
+
+    An abort, whatever its reason, goes only to the groups that store the transaction's keys.
+    """
     peers = await start(cluster)
     silences = pairwise(
         {"A is silent": "A", "B is silent": "B", "every group is silent": "ABZ"},

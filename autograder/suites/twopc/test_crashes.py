@@ -65,7 +65,10 @@ async def test_recovery_without_client(cluster: Cluster) -> None:
 @points(3)
 @enforces(6, 7, 8, 10)
 async def test_coordinator_snapshots(cluster: Cluster) -> None:
-    """A coordinator that restarts from a snapshot knows its open transactions and its past outcomes."""
+    """A coordinator that restarts from a snapshot knows its open transactions and its past outcomes.
+
+    After a restart, it still contacts each group only about that group's keys.
+    """
     peers = await scripted_peers.start(cluster)
     await recover_backlog(
         peers, restart_from_snapshot, "the coordinator restarts from a snapshot", "Z"
