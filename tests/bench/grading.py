@@ -15,8 +15,8 @@ from tests.bench.commands import Cost, run_module
 from tests.bench.harness import cores
 from tests.bench.results import Row, at_most
 
-RELEASE = "2e497e52"
-TARGET = 1.1  # of the release's CPU time, for all of the release's labs together
+RELEASE = "ba1f809d"
+TARGET = 1.0  # of the release's CPU time, for all of the release's labs together
 TARGET_SECONDS = 10  # real time to grade a lab, unless its suite sets `GRADING_SECONDS`
 _TOTALS = re.compile(r"(\d+) starts +(\d+) steps +in total")
 
