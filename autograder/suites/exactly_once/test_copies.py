@@ -22,7 +22,7 @@ _OUTAGE = 5 * HALF_AN_HOUR  # through which a clerk keeps retrying
 @enforces(2, 5)
 async def test_copies_at_once(cluster: Cluster) -> None:
     """A request and a simultaneous duplicate are applied once, with one result, whatever their number."""
-    store = await start_server(cluster, 4, number=1_000)
+    store = await start_server(cluster, 4, number=10_000)  # too large to compare with `is`
     with store.duplicate_requests(0):
         for n in range(4):
             await store.at_once(clerk.append("k", unique(clerk.id, n)) for clerk in store.clerks)

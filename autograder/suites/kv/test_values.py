@@ -33,7 +33,7 @@ MIB = 1 << 20
 CLIENTS, KEYS = 4_000, 200
 CLERKS = 100
 MANY_KEYS = 1_100  # enough to overflow a cache of 1,024 keys
-_MANY_VERSIONS = 300  # of one key; more than fit in a byte
+_MANY_VERSIONS = 1_030  # of one key; Python 3.15 can compare up to 1,024 with `is`
 HOUR = 3_600.0  # seconds
 DELIVERY_TIME = 0.001  # seconds until a put has reached the server
 # After these rounds, the server's heap is large enough for a round's concurrent requests and

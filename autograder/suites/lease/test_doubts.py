@@ -21,7 +21,7 @@ from autograder.suites.support.fake_store import (
 )
 from autograder.testing import Cluster, cases, enforces, points, rules, within
 
-MANY_HOLDS = 130  # each hold adds at least two versions to the lease's key
+MANY_HOLDS = 515  # of two versions each; Python 3.15 can compare up to 1,024 with `is`
 
 
 class _Race(NamedTuple):
@@ -51,6 +51,7 @@ async def test_every_put_is_a_maybe(cluster: Cluster) -> None:
     """
     holders = await start(cluster, ThrottlingStore(cluster, always_maybe), clients=4)
     await holders.all_visit("a", 0.5)
+    cluster.allow(MANY_HOLDS * 2 * holders.timeout)
     for _ in cluster.rounds(MANY_HOLDS):
         await holders.must_acquire(holders.clients[0], "a")
         await holders.release(holders.clients[0], "a")

@@ -19,7 +19,7 @@ from autograder.suites.support.fake_store import (
 from autograder.suites.support.scripts import script
 from autograder.testing import Cluster, cases, enforces, points, rules
 
-MANY_HOLDS = 270  # each hold adds at least two versions to the lock's key
+MANY_HOLDS = 540  # of two versions each; Python 3.15 can compare up to 1,024 with `is`
 RACE_OUTCOMES = {"rejected puts raise PreconditionFailed": False, "puts raise Maybe": True}
 LATENCY = 0.07  # seconds that a reply of the unreliable store can take, with the network's delays
 
@@ -36,6 +36,7 @@ async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
     client, other = sections.clients
     sections.allow_for(LATENCY, maybes=True)
     sections.timeout *= 3  # the other client may acquire and release the lock first
+    cluster.allow(MANY_HOLDS * 2 * sections.timeout)
     await sections.must_enter(client, "a")
     visit = asyncio.create_task(sections.visit(other, "a"))
     await asyncio.sleep(0.5)
