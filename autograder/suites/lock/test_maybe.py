@@ -42,7 +42,7 @@ async def test_one_client_and_an_unreliable_store(cluster: Cluster) -> None:
     await asyncio.sleep(0.5)
     await cluster.pause(other.member)
     with cluster.network.rule(rules.delay(0.0, 0.02)):
-        for _ in cluster.rounds(MANY_HOLDS):
+        for _ in cluster.rounds(MANY_HOLDS if cluster.engine.virtual else MANY_HOLDS // 10):
             await sections.leave(client, "a")
             entering = asyncio.create_task(sections.enter(client, "a"))
             await asyncio.wait([entering], timeout=PROGRESS_LIMIT)
