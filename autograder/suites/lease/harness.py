@@ -105,7 +105,8 @@ class Holders(Contenders):
     def _grant(self, client: Client, name: str, token: int, called: float) -> int:
         operation = last_acquire(self.cluster, client, name)
         # An acquire may return the lease that a canceled one has obtained.
-        since = self._first_put(client, self._canceled.pop((client, name), called))
+        began = self._canceled.pop((client, name), called)
+        since = min(self._put_times(client, began), default=began)
         grant = Grant(client, token, called, since, self.cluster.now, operation)
         self._check_token(grant, self._grants.setdefault(name, []))
         if not self._was_overtaken(grant, name):
@@ -213,6 +214,14 @@ class Holders(Contenders):
     def _check_duration(self, grant: Grant, name: str) -> None:
         other = self._held.get(name)
         if other and grant.returned < other.since + self.seconds:
+            puts = self._put_times(grant.client, grant.since)
+            if puts and puts[-1] + self.seconds <= other.since:  # rule 3 allows such a late return
+                raise req.HIGHER_TOKEN.broken(
+                    f"{grant.client.id} received token {grant.token} at {grant.returned:.3f} s for a "
+                    f"lease that had expired and passed to {other.client.id}; expected a token below "
+                    f"{other.client.id}'s, {other.token}",
+                    (other.operation, grant.operation),
+                )
             raise req.FULL_DURATION.broken(
                 f"{grant.client.id} acquired the lease {name!r} at {grant.returned:.3f} s, although "
                 f"{other.client.id} has held it only since {other.since:.3f} s; "
@@ -220,16 +229,11 @@ class Holders(Contenders):
                 (other.operation, grant.operation),
             )
 
-    def _first_put(self, client: Client, called: float) -> float:
-        """Return the earliest possible start of a lease whose `acquire` began at time `called`.
-
-        That is the time of the first applied put from the client's process since then, or else
-        `called`.
-        """
+    def _put_times(self, client: Client, since: float) -> list[float]:
+        """Return the times of the applied puts from the client's process. Each may start a lease."""
         requests = self.store.requests
-        recent = requests[bisect_left(requests, called, key=lambda request: request.now) :]
-        puts = (each.now for each in recent if each.client == client.member.id and each.applied)
-        return next(puts, called)
+        recent = requests[bisect_left(requests, since, key=lambda request: request.now) :]
+        return [each.now for each in recent if each.client == client.member.id and each.applied]
 
 
 def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
