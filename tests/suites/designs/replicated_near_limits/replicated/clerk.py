@@ -7,7 +7,7 @@ from labs.node import PreconditionFailed, RPCError, Unavailable
 
 TIMEOUT = 1.2  # 3 s to find the leader if two servers are silent
 NEXT_SERVER = 0.22  # 1 s to find it among five
-NEXT_ROUND = 3.0  # with the rest of two rounds, 5 s after an election
+NEXT_ROUND = 2.8  # with one timeout and the four other servers, 5 s after an election
 LINGER = 0.005  # 100 puts per second
 
 
