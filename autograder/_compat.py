@@ -1459,7 +1459,7 @@ NAMES: dict[str, str] = {
         ALL=_ALL_GROUPS COME_AND_GO=_JOINS_AND_LEAVES LATE=_DUPLICATE_DELAY OFTEN=_OPERATIONS
         _OWN SLOW=_STEP_DELAY SLOWED=_DELAYED_STEPS_LABEL SLOWER=_FREEZE_DELAY
         SLOWEST=_OPERATION_LIMIT _STEPS UNHEARD=_DROPPED_REPLIES_LABEL come_and_go=_apply_changes
-        kill_leaders=_crash_leaders open_town=join_initial_groups
+        open_town=join_initial_groups
         over_the_stand_in=_run_on_fake_log repeated=_duplicate_steps slowed=_delay_steps
         trade_while_servers_die=_check_under_crashes unheard=_drop_replies_before_freeze""",
     "suites.shards.test_server": """

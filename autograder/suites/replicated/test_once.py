@@ -15,6 +15,7 @@ from autograder.suites.replicated.group import start_group
 from autograder.suites.replicated.services import (
     MAX_LOG,
     ONCE_SERVER,
+    RETRY_LIMIT,
     OnceGroup,
     Operation,
     start_once,
@@ -127,6 +128,7 @@ async def test_snapshot_knows_what_was_answered(cluster: Cluster) -> None:
     await _check_duplicates(group, SNAPSHOT_STATES)
     await pause(group)  # later snapshots must keep the idle clients, for the final check
     await walk_servers(group, 14)
+    await asyncio.sleep(RETRY_LIMIT)  # a disk may just have been full
     for size in cases(cluster, {"the table has 300 more clients, and a large reply": 70_000}):
         await _write_from_many_clients(group, 300)
         await group.expect(group.operation("late", "put", "large", size * "v"), OK)

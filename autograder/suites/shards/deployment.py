@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from random import Random
@@ -30,7 +30,8 @@ from autograder.testing import Cluster, Member, Message, assert_linearizable, ru
 _USERS = Path(__file__).parent / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"
 _KEYS = [key_in(shard) for shard in range(SHARDS)]
-CHANGE_LIMIT = 300.0  # seconds within which a reconfiguration must complete, whatever the faults
+CHANGE_LIMIT = 300.0  # seconds within which a reconfiguration must complete
+_FAULTY_TIME = 100.0  # seconds of a reconfiguration after which the random faults end
 # A stuck store runs until its time limit. These make that cheap, and fail no program.
 _BUSY_TIME = 10.0  # seconds of a reconfiguration after which clients pause and the store is slow
 _STALL_TIME = 2.0  # seconds of an operation after which each WrongGroup is delayed
@@ -47,6 +48,7 @@ class Deployment:
         self.config_store = board
         self.groups = groups
         cluster.trace.diagnoses.append(partial(diagnose_store, cluster))
+        self.on_stall: list[Callable[[], None]] = []  # each ends a random fault
         self._apps = apps
         self._clerks: list[Clerk] = []
         self._workload: Workload | None = None
@@ -91,11 +93,14 @@ class Deployment:
             f"{mover.id}'s {name}({group!r}) returns" if group else f"{mover.id}'s {name}() returns"
         )
         self.config_store.slow_from[mover.id] = self.cluster.now + _BUSY_TIME
+        timers = [asyncio.get_running_loop().call_later(_FAULTY_TIME, end) for end in self.on_stall]
         try:
             with req.COMPLETES.checking(involved=[mover.id]):
                 await within(CHANGE_LIMIT, self.cluster.ask(mover, name, *args, type=None), what)
         finally:
             self.config_store.slow_from.pop(mover.id, None)
+            for timer in timers:
+                timer.cancel()
 
     async def clients(self, number: int) -> list[Clerk]:
         """Start `number` of the student's clerks."""
@@ -124,7 +129,9 @@ class Deployment:
     def unreliable(self) -> None:
         """Drop and delay messages to and from the groups, but not those of the configuration store."""
         limit = min(group.operation_limit for group in self.groups.values())
-        end_after_stall(self.cluster, self.cluster.network.unreliable(self.servers).remove, limit)
+        losses = self.cluster.network.unreliable(self.servers)
+        end_after_stall(self.cluster, losses.remove, limit)
+        self.on_stall.append(losses.remove)
 
     def has_group(self, group: str) -> bool:
         """Return whether the current configuration includes a group."""

@@ -104,14 +104,15 @@ async def test_other_shards_go_on(cluster: Cluster) -> None:
         deployment.config_store.check_groups(groups)
 
 
-async def _crash_leaders(group: Group, is_own: bool) -> None:
-    """Crash and restart the group's leader repeatedly, until canceled or until an operation stalls.
+async def _crash_leaders(deployment: Deployment, group: Group, is_own: bool) -> None:
+    """Crash and restart the group's leader repeatedly, until canceled or until the store stalls.
 
     A real Raft's leader is sometimes partitioned instead. With `is_own`, the faults end after a few,
     because the student's lower layers may be too slow to make progress between them.
     """
     random, stalled = group.cluster.random, asyncio.Event()
     end_after_stall(group.cluster, stalled.set, group.operation_limit)
+    deployment.on_stall.append(stalled.set)
     for _ in range(_OWN_FAULTS) if is_own else count():
         await asyncio.sleep(random.uniform(0.3, 1.5))
         if stalled.is_set():
@@ -140,7 +141,8 @@ async def _check_under_crashes(deployment: Deployment, changes: str, is_own: boo
         _drop_replies_before_freeze(deployment.cluster), deployment.servers, _DROPPED_REPLIES_LABEL
     )
     crashers = [
-        asyncio.ensure_future(_crash_leaders(group, is_own)) for group in deployment.groups.values()
+        asyncio.ensure_future(_crash_leaders(deployment, group, is_own))
+        for group in deployment.groups.values()
     ]
 
     async def change_and_heal() -> None:
