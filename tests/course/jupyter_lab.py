@@ -9,9 +9,11 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
+
+import psutil
 
 from tests.helpers import STARTUP
 
@@ -66,7 +68,15 @@ def jupyter_lab(folder: Path, home: Path) -> Iterator[int]:
             drain.submit(server.stderr.read)  # a full pipe would stop the server
             yield int(match[1])
         finally:
-            server.terminate()
+            _kill(psutil.Process(server.pid))
+
+
+def _kill(server: psutil.Process) -> None:
+    """Kill a server and its kernels. After SIGTERM, it can wait forever for a request's AnyIO thread."""
+    server.suspend()  # so that it starts no more kernels
+    for process in (*server.children(recursive=True), server):
+        with suppress(psutil.NoSuchProcess):
+            process.kill()
 
 
 class OpenNotebook:
