@@ -31,6 +31,7 @@ from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.failure import Failure, Kind
+from autograder.grading.advice import attach_advice
 from autograder.grading.findings import BINDING_PROPERTY
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
@@ -85,6 +86,7 @@ def run_cluster_test(item: pytest.Function) -> None:
     if not verdict.is_attempted:
         item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
         fail(item, verdict, verdict.evidence)
+    attach_advice(item, outcomes)
     attach_warning(item, outcomes, lambda seed: session.command(item, seed, None))
     if any(outcome.trace.events for outcome in outcomes):
         item.user_properties.append((SANDBOX, session.runner.sandbox()))

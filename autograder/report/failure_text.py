@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
+from autograder.cluster.runner.discovery import locate_test
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.task_report import FAILED_HEADING, without_tasks
+from autograder.failure import Kind
 from autograder.report.diagram_input import cause_fields
 from autograder.report.wrapping import format_fields
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
@@ -16,6 +18,8 @@ _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat
 # The first exception of a chain has no heading if none of its frames is in the program.
 _TRACEBACK = re.compile(r"\nTraceback |\n.*\n\n(?:The|During handling of the) above exception")
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
+_EVENTS = "observed", "warning", "faults", "steps"
+_SHOWN = *_EVENTS, "expected", "handout", "at fault", "code", "test", "repeat"
 
 
 def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
@@ -42,6 +46,27 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
     if not verdict.command:  # the test is hidden, and its faults would reveal its script
         fields["faults"] = fields["steps"] = fields["warning"] = ""
     return {label: text for label, text in fields.items() if text}
+
+
+def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], dict[str, str]]:
+    """Return the fields that a report shows by default, and those that it folds.
+
+    If the test is in the suite of `lab`, the shown fields have its file and line on this machine.
+    """
+    folded = failure_fields(verdict)
+    shown = {label: folded.pop(label) for label in _SHOWN if label in folded}
+    if verdict.expected != verdict.promise:
+        folded = {"purpose": line(verdict.promise, MAX_SENTENCE)} | folded
+    shown["test"] = locate_test(lab, verdict.name) or line(verdict.name, MAX_SENTENCE)
+    if verdict.failure and verdict.failure.kind is Kind.ERROR and not verdict.failure.rule:
+        shown.pop("expected", None)  # only that there is no error
+    observed = shown.get("observed", "")
+    if shown.get("warning", "") in observed:
+        shown.pop("warning", None)
+    if verdict.code and (traceback := _TRACEBACK.search(observed)):
+        shown["observed"], rest = observed[: traceback.start()], observed[traceback.start() :]
+        folded["details"] = f"{rest}\n{folded.get('details', '')}".strip("\n")
+    return shown, folded
 
 
 def essential_fields(verdict: TestVerdict) -> dict[str, str]:

@@ -1,4 +1,4 @@
-"""The status of each of a lab's rules, with which every report begins."""
+"""The status of each of a lab's rules, for the full form of a report."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def rule_statuses(lab: str, tests: Sequence[TestVerdict]) -> dict[Rule, Status]:
             statuses |= dict.fromkeys(test.enforces, Status.NOT_BROKEN)
         elif test.counts or test.is_attempted:
             statuses |= dict.fromkeys(statuses.keys() & test.enforces, Status.PARTLY_REACHED)
-    statuses |= dict.fromkeys(_describe_findings(tests), Status.BROKEN_IN_AUDITS)
+    statuses |= dict.fromkeys(describe_findings(tests), Status.BROKEN_IN_AUDITS)
     for test in sorted(tests, key=lambda test: test.counts):
         cited = cited_rule(test)
         if test.failure is None or (cited and cited.lab != lab):
@@ -62,7 +62,7 @@ def describe_rules(lab: str, tests: Sequence[TestVerdict]) -> dict[Status, str]:
     for status in Status:
         rules = [rule for rule in statuses if statuses[rule] is status]
         if rules and status is Status.BROKEN_IN_AUDITS:
-            found = _describe_findings(tests)
+            found = describe_findings(tests)
             lists[status] = "; ".join(found[rule.key] for rule in rules)
         elif len(rules) == len(statuses) > 1:
             lists[status] = f"all {len(rules)} tested rules"
@@ -90,12 +90,13 @@ def rule_label(rule: Rule) -> str:
     return line(f"{rule.key} ({rule.title})" if rule.number else rule.title, _MAX_LABEL)
 
 
-def _describe_findings(tests: Sequence[TestVerdict]) -> dict[str, str]:
-    """Return one line about each rule that an audit found broken, by the rule's key."""
+def describe_findings(tests: Sequence[TestVerdict]) -> dict[str, str]:
+    """Return one line about each rule that only an audit found broken, by the rule's key."""
     lines: dict[str, str] = {}
+    cited = {*map(cited_rule, tests)}
     for test in tests:
         for finding in test.findings:
-            if rule := finding.failure.rule:
+            if (rule := finding.failure.rule) and rule not in cited:
                 guarantee, observed = finding.failure.guarantee, finding.evidence.partition("\n")[0]
                 label = rule_label(rule) + (guarantee and f", which breaks {guarantee},")
                 text = f"{label} in {test.name}: {observed}"

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+import re
+
 from autograder.checkers.labels import counted
 from autograder.cluster.sandbox import SANDBOX_LEVELS
-from autograder.failure import Kind
-from autograder.report.rule_status import rule_label
-from autograder.sanitize import MAX_EVIDENCE, line
+from autograder.failure import Kind, case_prefix
+from autograder.report.rule_status import describe_findings, rule_label
+from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import (
     NEEDS_PROCESSES,
     NOT_ATTEMPTED,
@@ -19,6 +21,7 @@ from autograder.verdict import (
 _MAX_GUARANTEES = 2  # named next to a total
 _HUGE = 2_000  # events; such a run is hard to read and slow to minimize, even without faults
 _MAX_NAME = 120  # characters in the name of a guarantee, a method or a test
+_PLACE = re.compile(r"[\w/]{1,80}\.py:\d+")
 _TITLES = {  # of the failures that cite no rule
     Kind.SAFETY: "A safety guarantee is broken",
     Kind.ERROR: "An error in the program",
@@ -61,11 +64,10 @@ def confinement(level: str) -> str:
 
 
 def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
-    """Group the tests that did not pass by their problem, with the gravest problem first.
+    """Group the tests that did not pass by their problem, with the clearest problem first.
 
-    Each group starts with the test to show in full: the shortest failure of the gravest kind,
-    preferably one that names a program and needs few faults, which could distract. Equally
-    grave groups keep the order of `tests`.
+    Each group starts with its clearest failure, according to `preference`. Equally clear groups keep
+    the order of `tests`.
 
     Tests that this system cannot run are omitted; see `describe_unavailable`. So are optional tests
     that were not attempted; see `describe_optional`.
@@ -75,7 +77,7 @@ def group_failures(tests: list[TestVerdict]) -> list[list[TestVerdict]]:
         groups.setdefault(problem_of(test), []).append(test)
     for group in groups.values():
         group.insert(0, group.pop(group.index(min(group, key=preference))))
-    return sorted(groups.values(), key=lambda group: gravity(group[0]))
+    return sorted(groups.values(), key=lambda group: preference(group[0]))
 
 
 def problem_of(test: TestVerdict) -> object:
@@ -86,31 +88,24 @@ def problem_of(test: TestVerdict) -> object:
     return failure.stub or failure.rule or (failure.kind, exception)
 
 
-def _rank(test: TestVerdict) -> tuple[bool, bool, int]:
-    """Rank a failure by its kind. Stubs come late, so that they hide no bug."""
-    return not test.counts, is_stub(test), test.failure.kind.rank if test.failure else len(Kind)
-
-
-def gravity(test: TestVerdict) -> tuple[int, ...]:
-    """Return the sort key of a group's first test. A problem that needs no fault is more basic."""
-    needs_faults = bool(test.failure and (test.failure.faults or test.failure.script))
-    return *_rank(test), not _names_program(test), needs_faults
-
-
-def _names_program(test: TestVerdict) -> bool:
-    return bool(test.failure and (test.failure.at_fault or test.failure.files))
-
-
 def preference(test: TestVerdict) -> tuple[int, ...]:
-    """Return the sort key that selects the test of a group to show in full."""
-    if test.failure is None or test.failure.stub:
-        return _rank(test)
+    """Return the key that sorts failures from the clearest to the least clear.
+
+    Stubs come late, so that they hide no bug, and so do mere costs and deviations. Otherwise a short
+    scripted run precedes a long or generated one, whatever their kinds. Faults could distract.
+    """
+    if (failure := test.failure) is None or failure.stub:
+        return not test.counts, is_stub(test), True
     is_hidden = not test.command  # students cannot repeat it
-    complications = len(test.failure.faults) + len(test.failure.script)
-    if test.smaller:  # the remaining steps are all needed, so they count as one fault
-        complications = min(complications, 1)
-    size = test.events > _HUGE, complications, test.events
-    return *_rank(test), is_hidden, not _names_program(test), *size
+    is_mild = failure.kind in (Kind.COST, Kind.DEVIATION)
+    is_long = len(failure.script) > 1 or test.events > _HUGE
+    is_anonymous = not (failure.at_fault or failure.files)
+    size = test.events > _HUGE, len(failure.faults) + len(failure.script), test.events
+    clarity = is_hidden, is_mild, is_long, failure.kind.rank, is_anonymous, *size
+    return not test.counts, False, False, *clarity
+
+
+gravity = preference
 
 
 def is_stub(test: TestVerdict) -> bool:
@@ -147,6 +142,22 @@ def list_problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[Te
         label = "Undecided" if first.verdict is Verdict.UNKNOWN else f"Problem {number}"
         titled.append((title if is_stub(first) else f"{label}: {title}", group))
     return titled
+
+
+def problem_lines(lab: str, tests: list[TestVerdict], skip: int = 0) -> list[str]:
+    """Return a line for each problem after the first `skip`. All unfinished stubs share one line."""
+    lines, stubs = [], []
+    for heading, (test, *_) in list_problems(lab, tests)[skip:]:
+        if test.failure and test.failure.stub:
+            place = _PLACE.search(line(test.evidence, MAX_SENTENCE))
+            stubs.append(test.failure.stub + (f" ({place[0]})" if place else ""))
+        else:
+            cases = case_prefix(test.failure.cases if test.failure else ())
+            message = test.evidence.partition("\n")[0].removeprefix(cases)
+            lines.append(f"{heading}: {message}")
+    lines += [f"Also broken: rule {text}" for text in describe_findings(tests).values()]
+    lines += [f"Not written yet: {', '.join(stubs)}"] if stubs else []
+    return [line(text, MAX_SENTENCE) for text in lines]
 
 
 def later_exception(tests: list[TestVerdict]) -> str:

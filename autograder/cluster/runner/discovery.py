@@ -5,11 +5,13 @@ from __future__ import annotations
 import importlib
 import inspect
 from collections.abc import Callable, Coroutine, Iterator
+from pathlib import Path
 from types import ModuleType
 from typing import Any
 
 from autograder.catalog import LABS, Lab
-from autograder.cluster.runner.decorators import is_optional
+from autograder.cluster.runner.decorators import is_optional, original_name
+from autograder.shell import display_path
 
 Test = Callable[..., Coroutine[Any, Any, None]]
 
@@ -31,3 +33,16 @@ def suite_of(lab: str, optional: bool = False) -> dict[str, Test]:
     """Return a lab's test functions by name, the optional ones only on request."""
     modules = (module_of(LABS[lab], path.stem) for path in LABS[lab].suite)
     return {name: test for module in modules for name, test in functions_in(module, optional)}
+
+
+def locate_test(lab: str, name: str) -> str:
+    """Return the `file:line` of a test on this machine, or "" if it is not in a lab's suite."""
+    tests = suite_of(lab, optional=True) if lab in LABS and LABS[lab].has_suite else {}
+    test = tests.get(original_name(name)) or tests.get(name)
+    return source_of(test) if test else ""
+
+
+def source_of(test: Test) -> str:
+    """Return the `file:line` at which a test's definition begins."""
+    code = inspect.unwrap(test).__code__
+    return f"{display_path(Path(code.co_filename))}:{code.co_firstlineno}"

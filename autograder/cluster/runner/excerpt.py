@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 
+from autograder.catalog import LABS
 from autograder.cluster.member import Member
+from autograder.sanitize import line
 from labs.node.hosts.control import Note
 from labs.node.hosts.output import TAG
 
@@ -12,6 +15,8 @@ OUTPUT_HEADING = "the nodes printed:"
 PYTEST_HINT = "add -s or --logs DIR to the repeat command"
 LAST_LINES = 8  # lines of output shown per node
 _LINE_LENGTH = 200  # characters
+MAX_WARNING = 300  # characters
+_PLACE = re.compile(r"(\w+)/\w+\.py:\d+: ")
 _PRINTED = ("out", "err")
 
 
@@ -41,6 +46,17 @@ def excerpt(members: Iterable[Member], room: int, hint: str = PYTEST_HINT) -> li
     else:
         return [OUTPUT_HEADING, *lines]
     return [OUTPUT_HEADING, f"  ({cut}.", f"  To see everything, {hint}.)", *lines]
+
+
+def advice_on(members: Iterable[Member]) -> tuple[str, ...]:
+    """Return one warning for each line of the student's files that a node has warned about."""
+    advice: dict[str, str] = {}
+    for member in members:
+        for note in member.notes:
+            is_advice = note.kind == "advice" and not note.traceback  # or else a routine RPC error
+            if is_advice and (place := _PLACE.match(note.text)) and place[1] in LABS:
+                advice.setdefault(place[0], line(note.text, MAX_WARNING))
+    return tuple(advice.values())
 
 
 def notes_to_show(log: list[Note]) -> list[Note]:

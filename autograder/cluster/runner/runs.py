@@ -29,6 +29,7 @@ from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.audits import Subject, subject_of
 from autograder.cluster.runner.decorators import fallback_of
+from autograder.cluster.runner.excerpt import advice_on
 from autograder.cluster.runner.judgment import judge
 from autograder.cluster.runner.secret import PUBLIC
 from autograder.cluster.runner.variants import Variant, variants_of
@@ -129,6 +130,7 @@ class Outcome:
         is_stuck: Whether a node looped or blocked without end, which takes seconds to detect.
         findings: The broken requirements of rules that a suite's test does not declare.
         is_excused: Whether the failure is only one of `findings`, so that the test keeps its points.
+        advice: The warnings about lines of the student's files.
     """
 
     seed: int
@@ -154,6 +156,7 @@ class Outcome:
     is_stuck: bool = field(default=False, repr=False, compare=False)
     findings: tuple[AuditFinding, ...] = field(default=(), repr=False, compare=False)
     is_excused: bool = field(default=False, repr=False, compare=False)
+    advice: tuple[str, ...] = field(default=(), repr=False, compare=False)
 
     @property
     def digest(self) -> str:
@@ -280,6 +283,7 @@ class Runner:
         events, virtual, real, reported = 0, 0.0, 0.0, None
         transcripts: tuple[Transcript, ...] = ()
         findings: tuple[AuditFinding, ...] = ()
+        advice: tuple[str, ...] = ()
         warning = ""
         for number, variant in enumerate(variants_of(test)):
             own_seed = _variant_seed(seed, number)
@@ -289,6 +293,7 @@ class Runner:
             if reported is None or _gravity(last) >= _gravity(reported):
                 reported = replace(last, variant=number)
             findings += last.findings
+            advice += last.advice
             transcripts += last.transcripts
             warning = warning or last.warning
             events += last.events
@@ -297,7 +302,9 @@ class Runner:
             if last.verdict is not Verdict.PASS and not last.is_excused:
                 break
         assert reported is not None, "a test has at least one variant"
-        last = replace(reported, transcripts=transcripts, warning=warning, findings=findings)
+        last = replace(
+            reported, transcripts=transcripts, warning=warning, findings=findings, advice=advice
+        )
         return replace(last, seed=seed, events=events, virtual_seconds=virtual, real_seconds=real)
 
     def _run_variant(
@@ -324,6 +331,7 @@ class Runner:
                 cluster.trace.watchers.append(states.watch)
             try:
                 judgment = judge(cluster, variant.test, subject)
+                advice = advice_on(cluster.members.values())
             finally:
                 cluster.states = None  # the end of the test is not a crash
                 cluster.close()
@@ -350,6 +358,7 @@ class Runner:
             is_stuck=judgment.is_stuck,
             findings=judgment.findings,
             is_excused=judgment.is_excused,
+            advice=advice,
         )
 
     def cluster(
