@@ -36,7 +36,7 @@ from autograder.grading.findings import BINDING_PROPERTY
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.minimizing import CHOSEN, DEFERRED_PROPERTY, can_defer
-from autograder.grading.node_states import node_states, quote_code, summarize_state
+from autograder.grading.node_states import node_states
 from autograder.grading.optional_tests import fail, is_binding, note_fallback
 from autograder.grading.options import lab_options
 from autograder.grading.own_tests import with_error_locations
@@ -48,6 +48,7 @@ from autograder.grading.task_warnings import attach_warning
 from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.failure_text import format_failure
+from autograder.report.states.failed_run import quote_code, summarize_state
 from autograder.suites.seeds import runs_of
 from autograder.suites.support.own_layers import lower_lab
 from autograder.verdict import (

@@ -4,26 +4,21 @@ from __future__ import annotations
 
 import argparse
 import math
-import os
 import time
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import cast
 
 import pytest
-from msgspec import structs
 
-from autograder.catalog import GIVEN, own_files
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
 from autograder.cluster.shrinking.search import cost_of
 from autograder.cluster.states import States
-from autograder.failure import Kind
 from autograder.grading.optional_tests import reports_with
 from autograder.grading.options import lab_options
 from autograder.report.states import text
-from autograder.report.states.code_excerpt import code_excerpt
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.report.summary import preference, problem_of
 from autograder.verdict import TestVerdict, Verdict
@@ -127,33 +122,6 @@ class NodeStates:
 def node_states(config: pytest.Config) -> NodeStates:
     """Return the `NodeStates` of a pytest run."""
     return cast(NodeStates, config.pluginmanager.get_plugin(NodeStates.NAME))
-
-
-def summarize_state(outcome: Outcome) -> str:
-    """Describe the final state of the nodes that a failure involves, or return "" if none is recorded."""
-    if outcome.states is None or outcome.verdict is not Verdict.FAIL:
-        return ""
-    from autograder.report.events.blame import relevant_nodes  # slow to import
-
-    failure = outcome.failure
-    relevant = relevant_nodes(outcome.seen, outcome.trace.events, [*outcome.history], failure)
-    return text.summary(outcome.states, relevant, failure)
-
-
-def quote_code(outcome: Outcome) -> str:
-    """Quote the student's code that ran before a failure, or return "" if none is recorded."""
-    if outcome.states is None or (failure := outcome.failure) is None:
-        return ""
-
-    files = failure.files or own_files()
-
-    def is_students(file: str) -> bool:
-        return file in files or not os.path.exists(GIVEN / file)
-
-    ends = [each.returned for each in outcome.evidence if each.returned is not None]
-    if failure.moment is None and failure.kind is Kind.SAFETY and ends:
-        failure = structs.replace(failure, moment=max(ends))  # a history is checked much later
-    return code_excerpt(outcome.states, failure, [*outcome.history], is_students)
 
 
 def _parse(option: str, value: str) -> Moment:

@@ -8,11 +8,11 @@ import pytest
 
 from autograder.cluster.runner.violation import Requirement
 from autograder.failure import Failure, Kind
-from autograder.grading.node_states import summarize_state
 from autograder.report.diagram import draw
 from autograder.report.events.blame import relevant_nodes
 from autograder.report.events.timeline import build_events
 from autograder.report.logs.text import build_log
+from autograder.report.states.failed_run import summarize_state
 from autograder.testing import run_test
 from tests.helpers import write_root
 from tests.report.scenes import RunBuilder, started

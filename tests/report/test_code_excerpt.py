@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 from autograder.failure import Kind
-from autograder.grading.node_states import quote_code
+from autograder.report.states.failed_run import quote_code
 from autograder.report.wrapping import wrap
 from autograder.testing import Requirement, run_test
 
