@@ -69,12 +69,12 @@ def test_handout_contains_no_solutions_mutants_or_history(handout: Path) -> None
     tops = {path.name for path in handout.iterdir()}
     assert tops == {
         "LICENSE", "README.md", "autograder", "labs", "mypy.ini", "pyproject.toml",
-        "pyrightconfig.json", "requirements.txt", "ruff.toml", ".devcontainer.json",
+        "pyrightconfig.json", "requirements.txt", "ruff.toml", ".devcontainer.json", ".gitignore",
         "pytest_distributed_systems_course.py",
     }  # fmt: skip
     found = texts(handout)
     hidden = [name for name in found if any(part.startswith(".") for part in Path(name).parts)]
-    assert hidden == [".devcontainer.json"]
+    assert sorted(hidden) == [".devcontainer.json", ".gitignore"]
     given = {Path(name).name for name in found}
     assert given.isdisjoint(path.name for path in Path(mutants.__file__).parent.rglob("*.toml"))
     assert not any("BEGIN SOLUTION" in text for name, text in found.items() if "labs/" in name)

@@ -110,7 +110,7 @@ def test_description_has_no_relative_links(site: Path) -> None:
 @pytest.mark.usefixtures("tiny_lock_suite")
 def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None:
     names = {path.name for path in work.iterdir()}
-    settings = {".devcontainer.json", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
+    settings = {".devcontainer.json", ".gitignore", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
     assert names == {"README.md", "labs", *settings}
     assert "pytest labs/" in (work / "README.md").read_text(encoding="utf-8")
     failed = run_module(site, work, "pytest", "labs/kv", "-k", "put_and_get", code=1)

@@ -23,10 +23,13 @@ from autograder.course.distribution.manifest import (
     released_manifest,
 )
 from autograder.grading import fingerprints
+from autograder.grading.notebook.cell_record import back_up
+from autograder.grading.notebook.conflict import save_cell
 from autograder.version import SERIES
 from tests.course.classes import environment
 from tests.course.test_old_handouts import HANDOUTS, notebook
 from tests.grading.test_plugin import run
+from tests.test_gitignore import git
 
 STUB, PROVIDED = "labs/kv/server.py", "labs/kv/messages.py"
 HANDOUT, NOTEBOOK = "labs/kv/README.md", "labs/kv/kv.ipynb"
@@ -283,8 +286,8 @@ def test_ruff_settings_are_added_without_overriding_the_students(
 
 
 @pytest.mark.parametrize("has_own", [False, True])
-def test_container_is_added_without_overwriting_the_students(work: Path, has_own: bool) -> None:
-    name = ".devcontainer.json"
+@pytest.mark.parametrize("name", [".devcontainer.json", ".gitignore"])
+def test_settings_never_overwrite_the_students(work: Path, name: str, has_own: bool) -> None:
     settings = (work / name).read_bytes()
     (work / name).unlink()
     manifest = json.loads((work / MANIFEST_FILE).read_bytes())
@@ -295,6 +298,14 @@ def test_container_is_added_without_overwriting_the_students(work: Path, has_own
     assert name in update(work)
     found = {path.name: path.read_bytes() for path in work.glob(f"{name}*")}
     assert found == ({name: WORK, f"{name}.new": settings} if has_own else {name: settings})
+
+
+def test_git_tracks_every_delivered_file_but_no_record_or_backup(work: Path) -> None:
+    delivered = {path.relative_to(work).as_posix() for path in work.rglob("*") if path.is_file()}
+    save_cell(work / STUB, "MINE = 1")
+    back_up(work / STUB, WORK)
+    git(work, "init")
+    assert {*git(work, "ls-files", "--others", "--exclude-from=.gitignore")} == delivered
 
 
 def test_pytest_asks_for_an_update_after_an_upgrade(work: Path) -> None:

@@ -36,6 +36,18 @@ _LABS_INIT = Path("labs", "__init__.py")
 _HANDOUT_README, _START_README = (
     Path(__file__).with_name(f"{name}.md") for name in ("handout", "start")
 )
+_GITIGNORE = """\
+# Records and backups of notebook cells, which would conflict in a merge
+.ipynb_checkpoints/
+*.backup-*
+
+# Generated files
+__pycache__/
+*.egg-info/
+.venv/
+/out/
+*.zip
+"""
 _WARM_UP = """\
 Begin with the book's warm-up, which takes about half an hour: `echo.py` and then `unique_ids.py` in
 `labs/gossip`. `-k echo` and `-k ids` select their tests. The rest of `gossip` is an extra.
@@ -153,8 +165,9 @@ def _workspace_files(labs: Sequence[Lab]) -> list[Path]:
 
 
 def _contents(files: Sequence[Path], readme: Path, labs: Sequence[Lab]) -> dict[Path, bytes]:
-    """Read the files, and add a README and the settings for type checkers, ruff and a container."""
+    """Read the files, and add a README and the settings for Git, type checkers, ruff and a container."""
     generated = {"README.md": _render_readme(readme, labs), **TYPE_CHECKER_SETTINGS}
+    generated[".gitignore"] = _GITIGNORE
     generated[CONTAINER_FILE] = container_settings(is_handout=readme == _HANDOUT_README)
     return {
         **{Path(name): text.encode() for name, text in generated.items()},
