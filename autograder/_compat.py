@@ -940,7 +940,7 @@ NAMES: dict[str, str] = {
     "notebook.live": """
         Brief=NoTraceback SHOWN=_MAX_FAILURES TOLD=_MAX_ERROR_LENGTH UNDER=_INDENT
         WIDTH=_ERROR_WIDTH checks=_build_request in_lines=wrap_failure
-        root_of=_find_solution_directory take=autograder.grading.notebook.check_run:_handle_event""",
+        root_of=find_solution_directory take=autograder.grading.notebook.check_run:_handle_event""",
     "notebook.magics": """
         ABOVE=_PREAMBLE _FUTURE HERE=_HEREDOC _INDENT KEPT=_COMMENT_OR_IMPORT _MAGICS
         TARGET=_REDIRECTION WRITES=_WRITE_COMMAND below=_command_body dedented=_dedent_cell

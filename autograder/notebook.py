@@ -3,9 +3,11 @@
 Each lab's notebook starts with these lines::
 
     %load_ext autograder.notebook
-    from autograder.notebook import check
+    from autograder.notebook import check, open_lab
 
-You write your code in `%%labfile` cells, or edit the `.py` files next to the notebook, and call
+    open_lab("kv")
+
+You write your code in `%%labfile` cells, or edit the `.py` files in the lab's directory, and call
 `check` to test it. These helpers run only in your own kernel. Grading tests your code without
 running the notebook.
 """
@@ -20,7 +22,28 @@ if TYPE_CHECKING:
     from autograder.explorer.report import Exploration
     from autograder.explorer.scenario import Scenario
 
-__all__ = ["check", "explore", "load_ipython_extension"]
+__all__ = ["check", "explore", "load_ipython_extension", "open_lab"]
+
+
+def open_lab(lab: str) -> None:
+    """Choose the directory of a lab's files for cells, checks and imports, and change to it.
+
+    For "kv", that is the current directory if it is named `kv`, or else `kv` next to your other labs,
+    or else `labs/kv`. If the lab's files are not there yet, this adds the stubs, the provided files and
+    the handout. The choice lasts until the kernel restarts, even after `%cd`.
+
+    Args:
+        lab: The lab's name, such as "kv".
+
+    Raises:
+        CannotCheck: If the lab does not exist, or its directory cannot be created.
+    """
+    from autograder.grading.notebook.kernel import current_shell
+    from autograder.grading.notebook.lab_directory import choose_directory, require_lab
+
+    choose_directory(require_lab(lab))
+    if shell := current_shell():
+        load_ipython_extension(shell)
 
 
 def check(
@@ -36,8 +59,8 @@ def check(
     """Run a lab's tests on your files and display the results.
 
     The tests run on the files on disk, so run a `%%labfile` cell after you edit it. Only while a
-    file is still the stub does its saved cell count instead, as it would in a submission. The working
-    directory must be the lab's directory or its parent, which is the case in the lab's notebook.
+    file is still the stub does its saved cell count instead, as it would in a submission.
+    Without `open_lab`, the working directory must be the lab's directory or contain your labs.
 
     In a notebook, a table shows each verdict as it arrives. With ipywidgets, you can then select any
     failure, rerun the failed tests and try more seeds. Without it, up to two different failures follow
@@ -101,7 +124,7 @@ def explore(
         replay: A schedule to run instead of searching, as printed with a counterexample. Its log
             is printed too.
         seed: The seed of the replayed run.
-        root: The solution directory. The default is the one that contains the notebook.
+        root: The solution directory. The default is the one that contains the lab's directory.
 
     Raises:
         CannotExplore: If the lab, the scenario or the directory does not exist, or an argument is
@@ -134,9 +157,10 @@ def load_ipython_extension(shell: Any) -> None:
     """
     from autograder.grading.notebook.file_cells import install_magics, take_stock
     from autograder.grading.notebook.imports import install_imports
+    from autograder.grading.notebook.lab_directory import lab_directory
     from autograder.grading.notebook.ungraded_cells import skip_when_validating
 
     install_magics(shell)
-    install_imports(shell, pathlib.Path.cwd())
-    take_stock(pathlib.Path.cwd())
-    skip_when_validating(shell, pathlib.Path.cwd())
+    install_imports(shell, lab_directory())
+    take_stock(lab_directory())
+    skip_when_validating(shell, lab_directory())

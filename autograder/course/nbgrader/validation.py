@@ -17,7 +17,9 @@ from typing import Any
 # In seconds. The suites have their own limits, so a check never needs these to end a loop.
 _LIMITS = {"timeout": 1800, "startup_timeout": 300, "iopub_timeout": 60}
 _USUAL_TIMEOUT = 30
-_SETUP_CELL = re.compile(r"(?:(?:%load_ext|from) autograder\.notebook\b[\w, ]*\n+)+")
+_SETUP_CELL = re.compile(
+    r"(?:(?:%load_ext|from) autograder\.notebook\b[\w, ]*\n+)+(?:open_lab\(\S+\n+)?"
+)
 RELEASED_FILE = "nbgrader_config.json"
 RELEASED_SETTINGS = json.dumps({"Validator": {"Execute": _LIMITS}}, indent=2) + "\n"
 

@@ -2,6 +2,7 @@
 
 `cells.py` extracts files from a notebook, both for grading and in a student's kernel. A lab file has
 two copies, itself and its cell: `file_cells.py` decides when a cell may write, and `file_sync.py` decides
-which copy counts. For `check`, start with `live_checks.py`, which starts `runner.py` in a subprocess and
+which copy counts. `lab_directory.py` decides where the files are.
+For `check`, start with `live_checks.py`, which starts `runner.py` in a subprocess and
 displays its events.
 """

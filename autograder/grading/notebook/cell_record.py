@@ -26,7 +26,7 @@ class CellRecord(msgspec.Struct):
         declined: The cell's text that the student gave up in a conflict.
         older_notebooks: The saved notebooks at the last write. They hold no newer text until they change.
         earlier: The cell's texts in those notebooks.
-        kernel: The kernel of the last write.
+        kernel: The kernel of the last write, or "" if the file arrived together with its notebook.
         edited: The latest hidden copy, if it is from an editor and no cell has written since.
     """
 

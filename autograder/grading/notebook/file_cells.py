@@ -6,9 +6,11 @@ Released notebooks use IPython's `%%writefile`, which follows the same rule once
 
 from __future__ import annotations
 
+import ast
 import enum
 import functools
 import os
+import traceback
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
@@ -30,6 +32,7 @@ from autograder.grading.notebook.file_sync import (
     saved_notebooks,
 )
 from autograder.grading.notebook.kernel import NoTraceback, current_shell, is_validating
+from autograder.grading.notebook.lab_directory import lab_directory
 from autograder.grading.notebook.magics import MAGIC, split_header
 from autograder.grading.notebook.versions import origin_comment, origin_of, same_text, version_of
 
@@ -99,10 +102,10 @@ def _run_cell(path: Path, name: str, text: str, origin: str) -> None:
     match choose_action(path, file, text, saved, origin):
         case WriteAction.WRITE:
             note = ""
-            if _reverts_unsaved_work(path, file, text, notebooks):
-                note = f" A later version is in {back_up(path, path.read_bytes()).name}."
+            if saved.is_work(file, read_text(path)) and _may_be_older(path, text):
+                note = f" Its previous version is in {back_up(path, path.read_bytes()).name}."
             save_cell(path, text)
-            print(f"Saved {name}.{note}")
+            print(f"Saved {name}.{note}{_describe_syntax_error(name, text)}")
         case WriteAction.LOAD_FILE:
             on_disk = path.read_text("utf-8-sig", "replace")
             source = f"{MAGIC} {name}  {origin_comment(on_disk)}\n{on_disk.rstrip()}"
@@ -117,16 +120,21 @@ def _run_cell(path: Path, name: str, text: str, origin: str) -> None:
             )
 
 
-def _reverts_unsaved_work(path: Path, file: str, text: str, notebooks: list[SavedNotebook]) -> bool:
-    """Return whether an old cell replaces later text from another kernel, which no notebook holds."""
-    on_disk, record = read_text(path) or "", read_record(path)
-    copies = (text, *(each.texts.get(file) for each in notebooks))
-    return (
-        record.kernel != THIS_KERNEL
-        and record.written[-1:] == [version_of(on_disk)]
-        and version_of(text) in record.earlier
-        and not any(same_text(on_disk, copy) for copy in copies)
-    )
+def _may_be_older(path: Path, text: str) -> bool:
+    """Return whether a cell may predate its file, as after `git pull` or closing without saving."""
+    record, on_disk = read_record(path), version_of(read_text(path) or "")
+    if record.kernel == THIS_KERNEL or record.written[-1:] != [on_disk]:
+        return False
+    is_unknown = not record.kernel or not record.earlier
+    return on_disk != version_of(text) and (is_unknown or version_of(text) in record.earlier)
+
+
+def _describe_syntax_error(name: str, text: str) -> str:
+    try:
+        ast.parse(text if name.endswith(".py") else "", name)
+    except (SyntaxError, ValueError) as error:
+        return f" It cannot run yet:\n{''.join(traceback.format_exception_only(error)).rstrip()}"
+    return ""
 
 
 def _append(path: Path, text: str) -> None:
@@ -145,7 +153,7 @@ def _adopt(path: Path, file: str, notebooks: list[SavedNotebook]) -> None:
     on_disk, record = read_text(path) or "", read_record(path)
     is_saved = any(same_text(on_disk, each.edited_cells().get(file)) for each in notebooks)
     if is_saved and record.written[-1:] != [version_of(on_disk)]:
-        record.written = [version_of(on_disk)]
+        record.written, record.kernel = [version_of(on_disk)], ""
         write_record(path, record)
 
 
@@ -197,7 +205,7 @@ def keep(line: str) -> None:
 
 
 def _absolute(name: str) -> Path:
-    return Path(os.path.abspath(os.path.expanduser(name)))
+    return Path(os.path.abspath(lab_directory() / os.path.expanduser(name)))
 
 
 def install_magics(shell: Any) -> None:

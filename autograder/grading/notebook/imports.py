@@ -57,6 +57,9 @@ def _from_main_module(lab: str, name: str) -> object:
 
 def install_imports(shell: Any, folder: Path) -> None:
     """Make the labs importable, if `folder` is a lab's directory or contains one."""
+    # A released notebook imports the provided `mapreduce` before its setup cell.
+    if str(GIVEN) in sys.path:
+        load.swap_modules([name for name in sys.modules if name.partition(".")[0] in LABS], {})
     lab = find_lab(folder)
     directories = {name: (folder.parent if lab else folder) / name for name in LABS}
     imports = LabImports(directories | ({lab.name: folder} if lab else {}))

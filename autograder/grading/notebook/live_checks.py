@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import Lab
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CannotCheck, CheckRun
@@ -19,6 +19,11 @@ from autograder.grading.notebook.display import ResultsTable, Screen, create_scr
 from autograder.grading.notebook.events import Checks
 from autograder.grading.notebook.file_cells import take_stock
 from autograder.grading.notebook.kernel import NoTraceback
+from autograder.grading.notebook.lab_directory import (
+    find_solution_directory,
+    lab_directory,
+    require_lab,
+)
 from autograder.grading.notebook.panel import Panel
 from autograder.report.summary import group_failures
 from autograder.report.wrapping import LABEL_WIDTH, wrap, wrap_fields
@@ -51,12 +56,8 @@ def show_checks(
     """Run and display the selected tests. See `autograder.notebook.check`."""
     if _stuck_test:
         raise ChecksFailed(f"{AFTER_LOOP}.\nValidate stopped at {_stuck_test}.")
-    if name not in LABS:
-        raise CannotCheck(f"there is no lab {name!r}: the labs are {', '.join(LABS)}.")
-    lab, directory = LABS[name], Path.cwd()
-    if not lab.has_suite:
-        raise CannotCheck(f"the tests of lab {name} are not included in this copy of the course.")
-    root = _find_solution_directory(directory, lab)
+    lab = require_lab(name)
+    root = find_solution_directory(lab_directory(), lab)
     _validate_seeds(seed, seeds)
     take_stock(root / name)
     request = _build_request(root, lab, part, "", tests, pictures)
@@ -124,17 +125,6 @@ def wrap_failure(verdict: TestVerdict, words: str) -> str:
     if len(command) > _ERROR_WIDTH - len(_INDENT) and not WINDOWS:
         command = command.replace(" --", f" \\\n{_INDENT}--")
     return f"{wrap_fields(fields, _ERROR_WIDTH, strict=True)}\nrepeat    {command}"
-
-
-def _find_solution_directory(folder: Path, lab: Lab) -> Path:
-    """Return the solution directory, given the lab's directory or its parent."""
-    if folder.name == lab.name:
-        return folder.parent
-    if (folder / lab.name).is_dir():
-        return folder
-    raise CannotCheck(
-        f"the notebook of {lab.name} must be in a directory named {lab.name}, not {folder.name}."
-    )
 
 
 def _build_request(

@@ -16,6 +16,7 @@ from autograder.explorer.simulator import SEED
 from autograder.grading.locations import nearest_solution_dir
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.file_sync import sync_warnings
+from autograder.grading.notebook.lab_directory import lab_directory
 
 
 def show_exploration(
@@ -55,7 +56,7 @@ def show_exploration(
 
 
 def _solution_directory(root: str | Path | None, lab: str) -> Path:
-    here = Path.cwd()
+    here = lab_directory()
     if root is not None:
         directory = Path(root)
     elif lab and here.name == lab:

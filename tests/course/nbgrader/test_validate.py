@@ -77,6 +77,7 @@ def test_only_a_labs_needless_cells_are_skipped(folder, id, skipped, tmp_path, m
     ("setup", "configured", "limits"),
     [
         (SETUP, 30, [1800, 30, 1800]),
+        (f'{SETUP}, open_lab\n\nopen_lab("lock")', 30, [1800, 30, 1800]),
         (SETUP, 1800, [1800, 30, 1800]),
         (f"{SETUP}\nwhile True: pass", 60, [60, 60, 1800]),
         ("import os", 60, [60, 60, 60]),

@@ -279,7 +279,26 @@ def test_a_damaged_record_is_a_conflict_unless_the_cell_was_saved(folder, damage
     conflict(YOURS)
     save_cell(folder, MINE)
     run_cell(YOURS)
-    assert (on_disk(folder), backups(folder)) == (YOURS, [])
+    assert (on_disk(folder), backups(folder)) == (YOURS, [MINE.encode()])
+
+
+@pytest.mark.parametrize("checks_first", [False, True])
+def test_an_old_tab_backs_up_a_file_that_git_changed(folder, checks_first, capsys):
+    save_cell(folder, MINE)
+    run_cell(MINE)
+    save_cell(folder, YOURS)
+    (folder / "lock.py").write_text(YOURS)
+    if checks_first:
+        file_cells.take_stock(folder)
+    run_cell(MINE + "# edited in the old tab")
+    assert backups(folder) == [YOURS.encode()]
+    assert "lock.py.backup-1" in capsys.readouterr().out
+
+
+def test_a_cell_with_a_syntax_error_is_saved_and_shows_the_line(folder, capsys):
+    run_cell("class Lock\n")
+    assert on_disk(folder) == "class Lock\n"
+    assert '"lock.py", line 1\n    class Lock' in capsys.readouterr().out
 
 
 def test_cells_that_append_can_run_again(folder):

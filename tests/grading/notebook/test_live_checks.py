@@ -112,7 +112,7 @@ def test_the_wrong_working_directory_is_rejected(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
-    with pytest.raises(live_checks.CannotCheck, match="must be in a directory named lock"):
+    with pytest.raises(live_checks.CannotCheck, match="is not the directory of lab lock"):
         check("lock")
 
 
