@@ -30,11 +30,11 @@ from autograder.garbage import collect_less_often
 from autograder.grading.cluster_fixture import cluster as cluster
 from autograder.grading.cluster_fixture import coroutine_of, is_cluster_test
 from autograder.grading.cluster_runs import run_cluster_test
+from autograder.grading.explaining import DeferredExplanations, Hooks
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.findings import ChargedFindings
 from autograder.grading.infinite_loops import InfiniteLoops
 from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
-from autograder.grading.minimizing import DeferredSearches, Hooks
 from autograder.grading.no_processes import NoProcesses
 from autograder.grading.node_states import BREAK_AT_HELP, STATE_AT_HELP, NodeStates
 from autograder.grading.optional_tests import OWN_LAYERS_HELP, OptionalTests
@@ -104,6 +104,7 @@ def _add_hidden_options(add: Callable[..., None]) -> None:
     add("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
     add("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
     add("--forked-workers", type=int, help=argparse.SUPPRESS)  # for grading
+    add("--every-problem", action="store_true", help=argparse.SUPPRESS)  # for `grade -v`
     add("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
     add("--display-name", "--shown", help=argparse.SUPPRESS)  # for the root in reports
 
@@ -159,8 +160,8 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(TaskWarnings())
     config.pluginmanager.register(PlanNotices())
     config.pluginmanager.register(InfiniteLoops())
-    config.pluginmanager.register(DeferredSearches())
     config.pluginmanager.register(ChargedFindings())
+    config.pluginmanager.register(DeferredExplanations())  # runs after the findings are charged
     config.pluginmanager.register(Sweeps(config), Sweeps.NAME)
 
 

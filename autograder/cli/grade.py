@@ -35,7 +35,14 @@ from autograder.grading.course_points import (
     is_working_in,
     with_cap,
 )
-from autograder.grading.grade import GradingRequest, Progress, append_to_journal, exit_code, grade
+from autograder.grading.grade import (
+    Advice,
+    GradingRequest,
+    Progress,
+    append_to_journal,
+    exit_code,
+    grade_with_advice,
+)
 from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.source_warnings import find_notices
@@ -44,6 +51,7 @@ from autograder.main_path import in_path_order, lab_label
 from autograder.report import terminal
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import grade_page
+from autograder.report.short_report import ROWS, count_rows
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.shell import relative_path
 from autograder.suites.seeds import SEEDS
@@ -104,7 +112,7 @@ _SEARCHES = 1  # the default of --minimize
     is_flag=True,
     help="Also run the group tests on your own lower layers, such as your Raft, as optional tests.",
 )
-@click.option("-v", "--verbose", is_flag=True, help="List every test, even for several labs.")
+@click.option("-v", "--verbose", is_flag=True, help="Show every rule, problem and test.")
 @click.option("--figures", type=click.Path(path_type=Path), hidden=True)  # a directory for diagrams
 @click.option("--journal", type=Output(), hidden=True)  # see `append_to_journal`
 @click.option("--display-name", "--shown", hidden=True)  # for the root in reports
@@ -132,7 +140,7 @@ def grade_command(
     defaults to the current directory. Tests that you wrote yourself are not run. If a file is still the
     stub and you edited its cell in the lab's notebook, the saved cell is graded.
 
-    For several labs, the report has one line per lab, the failures, and a total.
+    For each lab, the report has the points, the clearest failure, and a line for each other problem.
 
     Exit codes: 0 full points, 1 points lost, 2 invalid arguments or submission, 3 undecided tests
     (an internal error, or tests that cannot run on Windows). An optional test affects it only
@@ -153,22 +161,34 @@ def grade_command(
     with counted_files(root) as files:
         display_name = display_name or (None if files == root else relative_path(root.absolute()))
         request = GradingRequest(
-            files, labs, seed, seeds, clock, jobs, figures, sandbox, display_name, minimize
+            files,
+            labs,
+            seed,
+            seeds,
+            clock,
+            jobs,
+            figures,
+            sandbox,
+            display_name,
+            minimize,
+            verbose=verbose,
         )
         if html_file is None:
-            result = _grade_with_progress(request, console, on_verdict)
+            result, advice = _grade_with_progress(request, console, on_verdict)
         else:
-            result = _grade_to_html(request, console, html_file, on_verdict)
-    terminal.show(result, console, verbose=verbose)
-    for note in (note for practice in practices for note in practice.notes):
-        console.print(Text(note), soft_wrap=True)
+            result, advice = _grade_to_html(request, console, html_file, on_verdict)
+    notes = [Text(note) for practice in practices for note in practice.notes]
     differences = [
         line(warning, MAX_SENTENCE)
         for lab in labs
         for warning in sync_warnings(root / lab.name, lab, cells_count=True)
     ]
-    for notice in (*differences, *find_notices(root, [lab.name for lab in labs])):
-        console.print(Text.assemble(("warning", "bold yellow"), f"  {notice}"), soft_wrap=True)
+    notices = *differences, *find_notices(root, [lab.name for lab in labs])
+    notes += [Text.assemble(("warning", "bold yellow"), f"  {notice}") for notice in notices]
+    rows = ROWS - sum(count_rows(note.plain, console.width) for note in notes)
+    terminal.show(result, console, verbose=verbose, advice=advice, rows=rows)
+    for note in notes:
+        console.print(note, soft_wrap=True)
     if json_file is not None:
         json_file.write_bytes(msgspec.json.format(msgspec.json.encode(result), indent=2) + b"\n")
     sys.exit(exit_code(result))
@@ -239,13 +259,15 @@ def _prepare_practice_grade(clock: str, sandbox: str) -> None:
 
 def _grade_to_html(
     request: GradingRequest, console: Console, page: Path, on_verdict: Progress
-) -> Grade:
+) -> tuple[Grade, Advice]:
     """Grade, and write the report as a single HTML page that includes its diagrams."""
     with tempfile.TemporaryDirectory(prefix="figures-") as directory:
         figures = request.figures or Path(directory)
-        result = _grade_with_progress(replace(request, figures=figures), console, on_verdict)
+        result, advice = _grade_with_progress(
+            replace(request, figures=figures), console, on_verdict
+        )
         page.write_text(grade_page(result, figures_in(figures)), encoding="utf-8")
-    return result
+    return result, advice
 
 
 def _select_labs(root: Path, names: tuple[str, ...]) -> list[Lab]:
@@ -267,7 +289,9 @@ def _select_labs(root: Path, names: tuple[str, ...]) -> list[Lab]:
     return labs
 
 
-def _grade_with_progress(request: GradingRequest, console: Console, on_verdict: Progress) -> Grade:
+def _grade_with_progress(
+    request: GradingRequest, console: Console, on_verdict: Progress
+) -> tuple[Grade, Advice]:
     """Grade with the labs' safety caps, and pass each verdict to `on_verdict`.
 
     Progress is a bar on a terminal. Elsewhere, for several labs, it is a line on standard error
@@ -290,9 +314,9 @@ def _grade_with_progress(request: GradingRequest, console: Console, on_verdict: 
             ):
                 click.echo(f"graded {done} of {total} tests", err=True)
 
-        result = grade(request, progress)
+        result, advice = grade_with_advice(request, progress)
     caps = (lab.safety_cap for lab in request.labs)
-    return msgspec.structs.replace(result, labs=list(map(with_cap, result.labs, caps)))
+    return msgspec.structs.replace(result, labs=list(map(with_cap, result.labs, caps))), advice
 
 
 @click.command("labs")

@@ -25,6 +25,7 @@ from autograder.cluster.runner.decorators import (
     original_name,
     points_of,
 )
+from autograder.cluster.runner.discovery import source_of
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Outcome, Test, seeds_for, shortest_failure
 from autograder.cluster.runner.variants import variants_of
@@ -32,16 +33,18 @@ from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
 from autograder.failure import Failure, Kind
 from autograder.grading.advice import attach_advice
-from autograder.grading.findings import BINDING_PROPERTY
+from autograder.grading.explaining import CHOSEN, can_defer
+from autograder.grading.failure_reports import FIELDS_PROPERTY
+from autograder.grading.findings import BINDING_PROPERTY, DEFERRED_PROPERTY
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.instructor_tests import lab_name
-from autograder.grading.minimizing import CHOSEN, DEFERRED_PROPERTY, can_defer
-from autograder.grading.node_states import node_states
+from autograder.grading.node_states import is_worth_replaying, node_states
 from autograder.grading.optional_tests import fail, is_binding, note_fallback
 from autograder.grading.options import lab_options
 from autograder.grading.own_tests import with_error_locations
 from autograder.grading.plans import ran_whole_seed, run_plan
 from autograder.grading.run_logs import run_logs
+from autograder.grading.selection import is_course_file
 from autograder.grading.suite_session import SuiteSession, is_students_test, suite_session
 from autograder.grading.sweep.sweeps import sweeps_of
 from autograder.grading.task_warnings import attach_warning
@@ -49,6 +52,7 @@ from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
 from autograder.report.failure_text import format_failure
 from autograder.report.states.failed_run import quote_code, summarize_state
+from autograder.report.wrapping import format_fields
 from autograder.suites.seeds import runs_of
 from autograder.suites.support.own_layers import lower_lab
 from autograder.verdict import (
@@ -68,7 +72,7 @@ def run_cluster_test(item: pytest.Function) -> None:
     test = _bind_arguments(item)
     logs = run_logs(item.config)
     if CHOSEN in item.stash:
-        _report_minimized(session, item, test, item.stash[CHOSEN])
+        _explain(session, item, test, item.stash[CHOSEN])
         return
 
     def log_run(outcome: Outcome) -> None:
@@ -95,12 +99,12 @@ def run_cluster_test(item: pytest.Function) -> None:
         item.user_properties.append((BINDING_PROPERTY, True))
     if reported.is_stuck:
         item.user_properties.append((STUCK_PROPERTY, True))
-    if plan is None and reported.verdict is Verdict.FAIL:
-        if can_defer(item):
-            is_worthwhile = session.shrinker.would_search(reported)
-            item.user_properties.append((DEFERRED_PROPERTY, is_worthwhile))
-        else:
-            verdict, reported, plan = _minimize(session, item, test, verdict, reported)
+    if reported.verdict is Verdict.FAIL and can_defer(item):
+        item.user_properties.append(
+            (DEFERRED_PROPERTY, is_worth_replaying(session.runner, reported))
+        )
+    elif reported.verdict is Verdict.FAIL and plan is None:
+        verdict, reported, plan = _minimize(session, item, test, verdict, reported)
     _report(item, test, verdict, reported, plan)
 
 
@@ -113,16 +117,18 @@ def _deciding_run(item: pytest.Function, outcomes: list[Outcome]) -> Outcome:
     return replace(reported, verdict=Verdict.PASS, seen="", failure=None)
 
 
-def _report_minimized(
+def _explain(
     session: SuiteSession, item: pytest.Function, test: Test, verdict: TestVerdict
 ) -> None:
-    """Repeat the failed run of a verdict, and report it again if it can be minimized."""
+    """Repeat the failed run of a verdict, and report it again, minimized and with its state."""
     session.runner.observer = None
     failed = session.runner.run_once(test, verdict.seed)
-    if _requirement(failed.failure) == _requirement(verdict.failure):
-        verdict, reported, plan = _minimize(session, item, test, verdict, failed)
-        if plan is not None:
-            _report(item, test, verdict, reported, plan)
+    if _requirement(failed.failure) != _requirement(verdict.failure):
+        return
+    if failed.is_excused:  # its verdict explains why the test was charged
+        _report(item, test, verdict, failed, None)
+    else:
+        _report(item, test, *_minimize(session, item, test, verdict, failed))
 
 
 def _requirement(failure: Failure | None) -> object:
@@ -148,7 +154,9 @@ def _report(
     session, sweeps = suite_session(item.config), sweeps_of(item.config)
     logs, states = run_logs(item.config), node_states(item.config)
     logs.attach_output(item, reported)
-    reported = states.record(session.runner, test, reported, plan, verdict)
+    reported = states.record(
+        session.runner, test, reported, plan, states.may_be_shown(item, verdict)
+    )
     verdict = msgspec.structs.replace(
         verdict, state=summarize_state(reported), code=quote_code(reported)
     )
@@ -158,8 +166,14 @@ def _report(
     item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
     if verdict.verdict is not Verdict.PASS:
         diagram = _write_diagrams(item, verdict, reported)
-        log = logs.report_line(item, reported, minimized=plan is not None)
-        fail(item, verdict, format_failure(verdict, diagram) + log + sweeps.report_line(item))
+        log = logs.describe_log(item, reported, minimized=plan is not None)
+        fields = {"log": log, "runs": sweeps.describe_runs(item)}
+        text = f"{format_failure(verdict, diagram)}\n{format_fields(*fields.items())}".rstrip()
+        fields["diagram"] = str(diagram or "")
+        if verdict.command and not is_course_file(item.path):
+            fields["test"] = source_of(item.obj)
+        item.user_properties.append((FIELDS_PROPERTY, fields))
+        fail(item, verdict, text)
 
 
 def _bind_arguments(item: pytest.Function) -> Test:

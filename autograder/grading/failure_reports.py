@@ -1,6 +1,6 @@
-"""The pytest plugin that reports each lab's total and rules, and one failure for each problem.
+"""The pytest plugin that prints each lab's short report, or with -v, its rules and every failure.
 
-Only the section FAILURES is shortened. Everything else includes every failure.
+Other plugins, such as the one for JUnit XML, still get every failure in full.
 """
 
 from __future__ import annotations
@@ -9,25 +9,25 @@ import os
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 import pytest
 
 from autograder.catalog import LABS, Lab
+from autograder.grading.advice import advice_of
 from autograder.grading.course_points import PointsError, for_practice, is_working_in, with_cap
 from autograder.grading.findings import verdict_of
+from autograder.grading.optional_tests import EXPLAINED
 from autograder.grading.options import lab_options
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
 from autograder.report.rule_status import rule_lines
-from autograder.report.summary import (
-    describe_others,
-    describe_total,
-    later_exception,
-    list_problems,
-)
-from autograder.report.wrapping import format_fields, wrap, wrap_fields
+from autograder.report.short_report import advice_lines, short_failure, short_report, shown_failure
+from autograder.report.summary import describe_total, problem_lines
+from autograder.report.wrapping import terminal_width, wrap, wrap_fields
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import TestVerdict
+
+FIELDS_PROPERTY = "report_fields"  # the fields of a failure that its verdict lacks, such as "log"
 
 
 @dataclass(frozen=True)
@@ -44,25 +44,19 @@ class _Failure:
 
     text: str
     reprcrash: _Summary
-    heading: str = ""
-    others: str = ""
+    short: str = ""  # replaces the text on the terminal
 
     def __str__(self) -> str:
         return self.text
 
     def toterminal(self, writer: Any) -> None:
-        if self.heading:
-            writer.line(wrap(self.heading), bold=True)
-        writer.line(wrap_fields(self.text))
-        if self.others:
-            writer.line(wrap_fields(format_fields(("also", self.others))))
+        writer.line(self.short or wrap_fields(self.text))
 
 
 @dataclass(frozen=True)
 class _Result:
     report: pytest.TestReport
     verdict: TestVerdict
-    failure: _Failure | None
 
 
 class FailureReports:
@@ -71,13 +65,13 @@ class FailureReports:
     def __init__(self) -> None:
         self._results: dict[str, dict[tuple[str, str], _Result]] = {}  # by lab, file and test
         self._failed: list[pytest.TestReport] = []
+        self._reported: list[tuple[Lab, list[_Result]]] = []
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         """Replace a report's text. With pytest-xdist, this also runs in the process that prints."""
         if report.when != "call" or (verdict := verdict_of(report)) is None:
             return
-        failure = None
         if report.failed and isinstance(report.longrepr, str):
             observed = line(verdict.evidence.partition("\n")[0], MAX_EVIDENCE)
             failure = _Failure(report.longrepr, _Summary(observed))
@@ -86,7 +80,7 @@ class FailureReports:
         results = self._results.setdefault(path.parent.name, {})
         key = path.name, verdict.name
         if key not in results or results[key].report is report or verdict.findings:
-            results[key] = _Result(report, verdict, failure)
+            results[key] = _Result(report, verdict)
 
     def pytest_minimized_report(self, report: pytest.TestReport) -> None:
         self.pytest_runtest_logreport(report)
@@ -95,29 +89,35 @@ class FailureReports:
     def pytest_terminal_summary(
         self, terminalreporter: pytest.TerminalReporter, config: pytest.Config
     ) -> Generator[None]:
-        """Print the totals and rules, and choose the failures that pytest's own sections show."""
-        terminal = terminalreporter
-        self._failed = terminal.stats.get("failed", [])
-        labs = [] if terminal.no_summary else list(self._labs(config))
-        if labs:
-            terminal.section("points and rules")
-        totals = [_print_overview(terminal, lab, results) for lab, results in labs]
-        shows_all = terminal.verbosity > 0
-        groups = [group for lab, results in labs for group in _group(lab, results)]
-        grouped = {report for group in groups for report in group}
-        shown = [report for group in groups for report in (group if shows_all else group[:1])]
-        shown += [report for report in self._failed if report not in grouped]
-        _list_failures(terminal, shown)
+        """Keep the labs' failures out of pytest's own section, unless it is verbose."""
+        self._failed = terminalreporter.stats.get("failed", [])
+        self._reported = [] if terminalreporter.no_summary else list(self._labs(config))
+        if terminalreporter.verbosity <= 0:
+            explained = {result.report for _, results in self._reported for result in results}
+            config.stash[EXPLAINED] = explained
+            others = [report for report in self._failed if report not in explained]
+            _list_failures(terminalreporter, others)
+            for report in others:
+                _shorten(report)
         yield
-        if groups and "f" in terminal.reportchars:
-            if omitted := len(self._failed) - len(shown):
-                terminal.line(wrap(f"Each problem is explained once. Add -v for {omitted} more."))
-            terminal.line(wrap("\n".join(totals)), bold=True)
 
     @pytest.hookimpl(wrapper=True, trylast=True, specname="pytest_terminal_summary")
     def pytest_other_summaries(self, terminalreporter: pytest.TerminalReporter) -> Generator[None]:
-        """Restore every failure for other plugins and the short summary, which scripts may read."""
-        _list_failures(terminalreporter, self._failed)
+        """Print the labs' reports after pytest's list of failures, and before other plugins' notices."""
+        terminal = terminalreporter
+        if self._reported:
+            # Scripts may read the list, but on a screen it would repeat the report.
+            if not terminal.isatty() or terminal.config.option.reportchars != "fE":
+                _list_failures(terminal, self._failed)
+            terminal.short_test_summary()
+            terminal.reportchars = ""
+            terminal.section("points")
+        _list_failures(terminal, self._failed)
+        for lab, results in sorted(self._reported, key=lambda each: bool(_shown(each[1]))):
+            for text in _describe(terminal, lab, results).split("\n"):
+                is_problem, is_advice = text.startswith("Problem "), text.startswith("Advice:")
+                is_heading = text.startswith((f"{lab.assignment}: ", "Problem 1:"))
+                terminal.line(text, bold=is_heading, red=is_problem, yellow=is_advice)
         yield
 
     def _labs(self, config: pytest.Config) -> Iterator[tuple[Lab, list[_Result]]]:
@@ -134,27 +134,41 @@ class FailureReports:
                 yield course, [replace(r, verdict=weighted(course, r.verdict)) for r in found]
 
 
-def _print_overview(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result]) -> str:
-    """Print a lab's total and rules, and return the total."""
+def _extra_fields(report: pytest.TestReport) -> dict[str, str]:
+    return cast(dict[str, str], dict(report.user_properties).get(FIELDS_PROPERTY, {}))
+
+
+def _shorten(report: pytest.TestReport) -> None:
+    """Shorten the failure of a cluster test that is not a lab's, such as the student's own."""
+    failure: object = report.longrepr
+    if isinstance(failure, _Failure) and (verdict := verdict_of(report)):
+        failure.short = short_failure(verdict, terminal_width(), _extra_fields(report))
+
+
+def _shown(results: list[_Result]) -> pytest.TestReport | None:
+    shown = shown_failure([result.verdict for result in results])
+    return next((result.report for result in results if result.verdict is shown), None)
+
+
+def _describe(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result]) -> str:
     tests = [result.verdict for result in results]
+    advice = [text for result in results for text in advice_of(result.report)]
+    total = _describe_total(lab, tests)
+    if terminal.verbosity > 0 or terminal.config.option.tbstyle in ("no", "line"):
+        rules = [f"  {text}" for text in rule_lines(lab.name, tests) if terminal.verbosity > 0]
+        return wrap(
+            "\n".join([total, *rules, *problem_lines(lab.name, tests), *advice_lines(advice)])
+        )
+    extra = _extra_fields(shown) if (shown := _shown(results)) else {}
+    return short_report(lab.name, total, tests, advice, terminal_width(), extra)
+
+
+def _describe_total(lab: Lab, tests: list[TestVerdict]) -> str:
     graded, planned = [test for test in tests if test.counts], len(list_tests(lab))
     part = f" ({len(graded)} of {planned} tests ran)" if len(graded) < planned else ""
     summed = sum_up(lab.name, graded, [])
     points = describe_total(summed if part else with_cap(summed, lab.safety_cap)) + part
-    total = f"{lab.assignment}: {points if graded else 'only optional tests ran'}"
-    terminal.line(wrap(total), bold=True)
-    for text in filter(None, [*rule_lines(lab.name, tests), later_exception(tests)]):
-        terminal.line(wrap(f"  {text}"))
-    return total
-
-
-def _group(lab: Lab, results: list[_Result]) -> Iterator[list[pytest.TestReport]]:
-    """Yield the reports of each problem, after adding the problem's heading to the first one."""
-    failed = {result.verdict.name: result for result in results if result.failure}
-    for heading, group in list_problems(lab.name, [result.verdict for result in failed.values()]):
-        if first := failed[group[0].name].failure:
-            first.heading, first.others = heading, describe_others(group)
-        yield [failed[test.name].report for test in group]
+    return f"{lab.assignment}: {points if graded else 'only optional tests ran'}"
 
 
 def _list_failures(terminal: pytest.TerminalReporter, failed: list[pytest.TestReport]) -> None:

@@ -14,6 +14,7 @@ from autograder.report.failure_text import format_failure
 from autograder.verdict import PROPERTY, AuditFinding, TestVerdict, Verdict
 
 BINDING_PROPERTY = "binding"  # marks an optional test whose failure fails pytest
+DEFERRED_PROPERTY = "worth_explaining"  # marks a failure that is not yet minimized or replayed
 _CHARGED = (
     "(This test is about other rules, but a safety violation always fails at least one test.)"
 )
@@ -90,5 +91,6 @@ def _log_failure(config: pytest.Config, passed: pytest.TestReport, verdict: Test
         terminal.stats["passed"].remove(passed)
     failed = copy.copy(passed)
     failed.outcome, failed.longrepr = "failed", format_failure(verdict, None)
-    failed.user_properties = [(PROPERTY, msgspec.to_builtins(verdict))]
+    changed = {PROPERTY: msgspec.to_builtins(verdict), DEFERRED_PROPERTY: True}
+    failed.user_properties = [*(dict(passed.user_properties) | changed).items()]
     config.hook.pytest_runtest_logreport(report=failed)

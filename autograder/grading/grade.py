@@ -15,6 +15,7 @@ from autograder.catalog import REPOSITORY, Lab
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.sandbox import BEST
 from autograder.grading import instructor_tests
+from autograder.grading.advice import advice_of
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.provenance import provenance
 from autograder.grading.tests import lab_verdict, pytest_targets, skip_reason
@@ -33,6 +34,7 @@ from autograder.verdict import (
 )
 
 Progress = Callable[[TestVerdict], None]
+Advice = dict[str, list[str]]  # by lab
 
 
 @dataclass(frozen=True)
@@ -53,6 +55,7 @@ class GradingRequest:
     display_name: str | None = None  # the name of `root` in reports, if not its path
     minimize: int = 0  # the number of searches for a smaller failing run
     stops_at_loop: bool = False  # whether to skip the tests after an infinite loop
+    verbose: bool = False  # whether to replay a failure of every problem
 
     def to_json(self) -> str:
         """Serialize the request for another process."""
@@ -75,6 +78,7 @@ class GradingRequest:
         options += ["--clock", self.clock, "--sandbox", self.sandbox]
         options += ["--minimize", str(self.minimize)]
         options += [] if self.stops_at_loop else ["--maxfail=0"]
+        options += ["--every-problem"] if self.verbose else []
         options += [] if self.seed is None else ["--seed", str(self.seed)]
         options += [] if self.seeds is None else ["--seeds", str(self.seeds)]
         options += [] if self.figures is None else ["--figures", str(self.figures)]
@@ -93,7 +97,7 @@ class GradingRequest:
 class VerdictCollector:
     """A pytest plugin that collects verdicts, and the errors of tests that produced none.
 
-    It calls `progress` once per verdict, and `revised` if it is minimized or charged later.
+    It calls `progress` once per verdict, and `revised` if it is explained or charged later.
     """
 
     def __init__(self, progress: Progress, revised: Progress = lambda verdict: None) -> None:
@@ -105,6 +109,7 @@ class VerdictCollector:
         self.after_loop: set[str] = set()  # tests that were skipped after an infinite loop
         self.stuck = ""  # a test that failed with an infinite loop or a blocking call
         self.sandbox_levels: set[str] = set()
+        self.advice: Advice = {}
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         properties = dict(report.user_properties)
@@ -114,6 +119,7 @@ class VerdictCollector:
             verdict = msgspec.convert(data, TestVerdict)
             notify = self._revised if (lab, name) in self.verdicts else self._progress
             self.verdicts[lab, name] = verdict
+            self.advice.setdefault(lab, []).extend(advice_of(report))
             if report.failed and STUCK_PROPERTY in properties:
                 self.stuck = name
             if SANDBOX in properties:
@@ -156,12 +162,19 @@ def grade(order: GradingRequest, progress: Progress = lambda verdict: None) -> G
 
     A test that produces no verdict is reported as `UNKNOWN`, because that is an internal error.
     """
+    return grade_with_advice(order, progress)[0]
+
+
+def grade_with_advice(order: GradingRequest, progress: Progress) -> tuple[Grade, Advice]:
+    """Return the result of `grade`, and the warnings about lines of the student's code."""
     collector = VerdictCollector(progress)
     pytest.main(order.arguments(), plugins=[collector])
     problems = [problem for lab in order.labs for problem in find_problems(order.root, lab)]
     labs = [lab_verdict(lab, collector.decided(lab.name), collector.why) for lab in order.labs]
     inputs = provenance(order.root, order.labs, collector.sandbox_levels)
-    return Grade(order.display_name or _display_path(order.root), labs, problems, inputs)
+    return Grade(
+        order.display_name or _display_path(order.root), labs, problems, inputs
+    ), collector.advice
 
 
 def append_to_journal(journal: Path, verdict: TestVerdict) -> None:

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import argparse
-import math
-import time
 from collections.abc import Iterator
 from dataclasses import replace
 from typing import cast
@@ -14,32 +12,29 @@ import pytest
 from autograder.cluster.replay_plan import Plan
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Test
-from autograder.cluster.shrinking.search import cost_of
 from autograder.cluster.states import States
+from autograder.grading.explaining import CHOSEN, can_defer, explains_every_problem
+from autograder.grading.instructor_tests import lab_name
 from autograder.grading.optional_tests import reports_with
 from autograder.grading.options import lab_options
+from autograder.grading.suite_session import is_students_test
 from autograder.report.states import text
 from autograder.report.states.moments import Moment, NoSuchMoment, parse_moment
 from autograder.report.summary import preference, problem_of
 from autograder.verdict import TestVerdict, Verdict
 
-REPLAY_SECONDS = 5.0  # real time per process for the replays that no option has asked for
-NOT_RECORDED = "Not recorded, to save time."
+REPLAY_EVENTS = 50_000  # in the longest run that is replayed unless an option asks for it
+NOT_RECORDED = "Not recorded, because the run is too long."
 STATE_AT_HELP = (
     "print the nodes' state at a time (1.6869), after a message ('#36') or at the end (end) of the run "
     "with --seed. For one node in full, write n1@MOMENT. May be repeated"
 )
 BREAK_AT_HELP = "open pdb in your code, in the step at a moment; see --state-at"
-_RESERVED_SECONDS = 4.0  # of `REPLAY_SECONDS`, for the failures that a report shows in full
-_SLOWDOWN = 3  # the usual cost of a replay, relative to the run
 _PROPERTY = "node_states"
 
 
 class NodeStates:
     """A pytest plugin that replays runs to record the nodes' state.
-
-    Attributes:
-        seconds_left: The real time that replays of failed runs may still take.
 
     Raises:
         pytest.UsageError: If an option is invalid.
@@ -50,50 +45,36 @@ class NodeStates:
     def __init__(self, config: pytest.Config) -> None:
         option = lab_options(config)
         self._config = config
-        self._shown: dict[object, TestVerdict] = {}  # so far, by problem
+        self._clearest: dict[object, TestVerdict] = {}  # so far, by lab and perhaps by problem
         self._printed = [_parse("--state-at", each) for each in option.state_at]
         self._stop = None if option.break_at is None else _parse("--break-at", option.break_at)
-        self.seconds_left = math.inf if option.pictures or option.logs else REPLAY_SECONDS
+        self._records_all = bool(option.pictures or option.logs)
         if self._printed or self._stop:
             _select_one_run(option, "--break-at" if self._stop else "--state-at")
 
     def record(
-        self,
-        runner: Runner,
-        test: Test,
-        outcome: Outcome,
-        plan: Plan | None,
-        verdict: TestVerdict | None = None,
+        self, runner: Runner, test: Test, outcome: Outcome, plan: Plan | None, is_shown: bool = True
     ) -> Outcome:
-        """Return a reported outcome with its states, if it failed or an option needs them.
-
-        A report shows one failure per problem, so the others may use only part of the time.
-        """
+        """Return an outcome with its states, if it is a shown failure or an option needs them."""
         if self._printed or self._stop:
             return with_states(runner, test, outcome, plan)
-        if outcome.verdict is not Verdict.FAIL or not outcome.trace.events or outcome.is_stuck:
+        if not _can_replay(runner, outcome):
             return outcome
-        if runner.settings.clock != "virtual":
-            return outcome
-        if self.seconds_left < math.inf and outcome.failure and outcome.failure.stub:
-            return outcome  # the message is enough, so the budget is kept for real failures
-        # The run's real time would include its other variants, the zygotes' start and any stall.
-        cost = cost_of(replace(outcome, events=len(outcome.trace.events)))
-        is_shown = verdict is None or self._leads_its_problem(verdict)
-        seconds = self.seconds_left - (0 if is_shown else _RESERVED_SECONDS)
-        if verdict is not None and verdict.smaller:  # it replaces a report that may have had state
-            seconds = max(seconds, REPLAY_SECONDS / 2)
-        if cost * _SLOWDOWN > seconds:
-            return replace(outcome, states=States(notice=NOT_RECORDED))
-        started = time.monotonic()
-        outcome = with_states(runner, test, outcome, plan, seconds)
-        self.seconds_left -= time.monotonic() - started
-        return outcome
+        if self._records_all or (is_shown and is_worth_replaying(runner, outcome)):
+            return with_states(runner, test, outcome, plan)
+        is_long = len(outcome.trace.events) > REPLAY_EVENTS
+        return replace(outcome, states=States(notice=NOT_RECORDED)) if is_long else outcome
 
-    def _leads_its_problem(self, verdict: TestVerdict) -> bool:
-        problem = problem_of(verdict)
-        self._shown[problem] = min(self._shown.get(problem, verdict), verdict, key=preference)
-        return self._shown[problem] is verdict
+    def may_be_shown(self, item: pytest.Item, verdict: TestVerdict) -> bool:
+        """Return whether a failure was chosen or, if the choice cannot wait, is the clearest so far."""
+        if can_defer(item) or verdict.failure is None:
+            return CHOSEN in item.stash
+        key = lab_name(item.path), explains_every_problem(item.config) and problem_of(verdict)
+        clearest = self._clearest.get(key, verdict)
+        if is_students_test(item) or CHOSEN in item.stash:
+            return True
+        self._clearest[key] = min(verdict, clearest, key=preference)
+        return self._clearest[key] is verdict
 
     def inspect(
         self, item: pytest.Item, runner: Runner, test: Test, outcome: Outcome, plan: Plan | None
@@ -122,6 +103,19 @@ class NodeStates:
 def node_states(config: pytest.Config) -> NodeStates:
     """Return the `NodeStates` of a pytest run."""
     return cast(NodeStates, config.pluginmanager.get_plugin(NodeStates.NAME))
+
+
+def _can_replay(runner: Runner, outcome: Outcome) -> bool:
+    repeats = runner.settings.clock == "virtual" and not outcome.is_stuck
+    return repeats and outcome.verdict is Verdict.FAIL and bool(outcome.trace.events)
+
+
+def is_worth_replaying(runner: Runner, outcome: Outcome) -> bool:
+    """Return whether a run is a failure within the budget. For a stub, the message is enough."""
+    is_stub = outcome.failure and outcome.failure.stub
+    return (
+        _can_replay(runner, outcome) and not is_stub and len(outcome.trace.events) <= REPLAY_EVENTS
+    )
 
 
 def _parse(option: str, value: str) -> Moment:

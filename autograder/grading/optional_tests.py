@@ -27,6 +27,7 @@ from autograder.verdict import TestVerdict, Verdict
 OWN_LAYERS_HELP = (
     "run the group tests on your own lower layers, such as your Raft, instead of the suite's fakes"
 )
+EXPLAINED = pytest.StashKey[set[pytest.TestReport]]()  # the tests that a short report covers
 _FAILED, _NOT_ATTEMPTED = "optional failed", "not attempted"  # categories in pytest's summary
 _RESULT, _NOTICE = "optional_result", "fallback_notice"  # user properties
 
@@ -115,8 +116,12 @@ class OptionalTests:
             + format_fields(("repeat", str(command)))
             for test, command in reports_with(terminalreporter, _NOTICE)
         ]
+        explained = {each.head_line for each in terminalreporter.config.stash.get(EXPLAINED, ())}
+        has_failed = bool(terminalreporter.stats.get("failed"))
         for test, result in reports_with(terminalreporter, _RESULT):
             match result:
+                case [category, _] if test in explained and (category == _FAILED or has_failed):
+                    pass
                 case [category, str(text)] if category == _FAILED:
                     lines.append(f"{test} failed\n{wrap_fields(text)}\n")
                 case [_, str(text)]:

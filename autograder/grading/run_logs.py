@@ -98,12 +98,12 @@ class RunLogs:
         stream.flush()
         self._has_shown = True
 
-    def report_line(self, item: pytest.Item, outcome: Outcome, minimized: bool) -> str:
-        """Return the line of a failure report that names the run's log, or "" if it has none."""
+    def describe_log(self, item: pytest.Item, outcome: Outcome, minimized: bool) -> str:
+        """Return the field of a failure report that names the run's log, or "" if it has none."""
         if self._directory is None:
             return ""
         path = self._directory / f"{_file_stem(item, outcome.seed, minimized)}.log"
-        return f"\nlog       {display_path(path)} (and .html)" if path.exists() else ""
+        return f"{display_path(path)} (and .html)" if path.exists() else ""
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
         """Print where the logs are, and a hint if `-s` had nothing to show."""

@@ -27,14 +27,16 @@ class TaskWarnings:
     """
 
     def pytest_terminal_summary(self, terminalreporter: pytest.TerminalReporter) -> None:
-        """Print the warning below the test results."""
+        """Print the warning below the test results, unless a failure needs the room."""
         warnings = [
             (report.head_line, *warning)
             for report in terminalreporter.stats.get("passed", [])
             for name, warning in report.user_properties
             if name == _PROPERTY
         ]
-        if warnings:
+        if warnings and (
+            terminalreporter.verbosity > 0 or not terminalreporter.stats.get("failed")
+        ):
             (test, text, command), others = warnings[0], len(warnings) - 1
             more = f" (and {others} more)" if others else ""
             terminalreporter.section("warning", yellow=True)

@@ -18,6 +18,7 @@ from autograder.verdict import (
     Verdict,
 )
 
+ONLY_STUBS = "; not written yet"  # follows a total
 _MAX_GUARANTEES = 2  # named next to a total
 _HUGE = 2_000  # events; such a run is hard to read and slow to minimize, even without faults
 _MAX_NAME = 120  # characters in the name of a guarantee, a method or a test
@@ -47,7 +48,7 @@ def cause_suffix(lab: LabVerdict) -> str:
     """Return the broken guarantees that follow a total, or the remark that only stubs ran, or ""."""
     decided = [test for test in lab.tests if test.verdict is not Verdict.UNKNOWN]
     if decided and all(map(is_stub, decided)):
-        return "; not written yet"
+        return ONLY_STUBS
     shown = [first.failure.guarantee for first, *_ in group_failures(lab.tests) if first.failure]
     broken = dict.fromkeys(filter(None, [*shown, *lab.broken_guarantees]))
     names = [line(name, _MAX_NAME) for name in broken][:_MAX_GUARANTEES]
@@ -105,9 +106,6 @@ def preference(test: TestVerdict) -> tuple[int, ...]:
     return not test.counts, False, False, *clarity
 
 
-gravity = preference
-
-
 def is_stub(test: TestVerdict) -> bool:
     """Return whether a test failed because it reached a method that is not written yet."""
     return bool(test.failure and test.failure.stub)
@@ -158,16 +156,6 @@ def problem_lines(lab: str, tests: list[TestVerdict], skip: int = 0) -> list[str
     lines += [f"Also broken: rule {text}" for text in describe_findings(tests).values()]
     lines += [f"Not written yet: {', '.join(stubs)}"] if stubs else []
     return [line(text, MAX_SENTENCE) for text in lines]
-
-
-def later_exception(tests: list[TestVerdict]) -> str:
-    """Quote an error that ranks below the first problem, because its line often explains both."""
-    for number, (first, *_) in enumerate(group_failures(tests), 1):
-        if (failure := first.failure) and failure.kind is Kind.ERROR:
-            message = line(first.evidence.partition("\n")[0], _MAX_NAME)
-            is_later = number > 1 and first.counts and not failure.stub
-            return f"Error (problem {number}): {message}" if is_later else ""
-    return ""
 
 
 def describe_others(group: list[TestVerdict]) -> str:

@@ -1,8 +1,8 @@
-"""The grade report for a terminal: the total, the rules, the failures and a table of verdicts."""
+"""The grade report for a terminal: the short report, or else the rules, failures and table in full."""
 
 from __future__ import annotations
 
-from collections import Counter
+from collections.abc import Mapping, Sequence
 
 from rich import box
 from rich.console import Console
@@ -11,15 +11,14 @@ from rich.text import Text
 
 from autograder.report.failure_text import failure_fields
 from autograder.report.rule_status import Status, describe_rules
+from autograder.report.short_report import ROWS, advice_lines, short_report, shown_failure
 from autograder.report.summary import (
     confinement,
     describe_optional,
     describe_others,
     describe_total,
     describe_unavailable,
-    has_failure,
     is_stub,
-    later_exception,
     list_problems,
 )
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
@@ -30,53 +29,53 @@ _STYLES = {Verdict.PASS: "green", Verdict.FAIL: "bold red", Verdict.UNKNOWN: "bo
 _RULE_STYLES = {Status.BROKEN: "bold red", Status.NOT_BROKEN: "green"}
 
 
-def show(grade: Grade, console: Console, real: bool = True, verbose: bool = False) -> None:
-    """Print a grade: every test of a single lab, or one line per lab if there are several.
+def show(
+    grade: Grade,
+    console: Console,
+    real: bool = True,
+    verbose: bool = False,
+    advice: Mapping[str, Sequence[str]] | None = None,
+    rows: int = ROWS,
+) -> None:
+    """Print a grade. Labs with a failure to explain come last, so that it stays on the screen.
 
     Args:
         grade: The grade to print.
         console: The console to print on.
-        real: Whether to include the wall-clock time of each test.
-        verbose: Whether to list every test even if there are several labs.
+        real: Whether a verbose report includes the wall-clock time of each test.
+        verbose: Whether to print every rule, problem and test.
+        advice: Warnings about lines of the student's code, by lab.
+        rows: The height of a lab's short report.
     """
     for problem in grade.problems:
         console.print(Text.assemble(("problem", "bold red"), f"  {line(problem, MAX_SENTENCE)}"))
-    if len(grade.labs) == 1:
-        _show_lab(grade.labs[0], grade.root, console, real)
-    else:
+    has_total = len(grade.labs) != 1
+    for lab in sorted(grade.labs, key=lambda lab: shown_failure(lab.reported) is not None):
+        warnings = (advice or {}).get(lab.lab, ())
+        if verbose:
+            _show_lab(lab, grade.root, console, real)
+            console.print(Text("".join(f"{text}\n" for text in advice_lines(warnings)), "yellow"))
+        else:
+            _show_short(lab, warnings, console, rows - has_total)
+    if has_total:
         console.print(summary(_total(grade)))
-        for lab in grade.labs:
-            if verbose:
-                console.print()
-                _show_lab(lab, grade.root, console, real)
-            elif any(test.verdict is not Verdict.PASS or test.findings for test in lab.reported):
-                console.print()
-                _show_findings(lab, console)
-        if not verbose:
-            console.print("", _overview(grade), "")
-        console.print(summary(_total(grade)))
-    if version := grade.provenance.version:
-        console.print(Text(f"autograder {line(version, MAX_SENTENCE)}", "dim"))
-    if sandbox := confinement(grade.provenance.sandbox):
-        console.print(sandbox, style="bold yellow" if grade.provenance.sandbox == "none" else "dim")
+    version, sandbox = line(grade.provenance.version, MAX_SENTENCE), grade.provenance.sandbox
+    if footer := "; ".join(
+        filter(None, [version and f"autograder {version}", confinement(sandbox)])
+    ):
+        console.print(Text(footer, "bold yellow" if sandbox == "none" else "dim"), soft_wrap=True)
 
 
-def _overview(grade: Grade) -> Table:
-    overview = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
-    overview.add_column("lab")
-    for heading in ("points", "passed", "failed", "undecided"):
-        overview.add_column(heading, justify="right")
-    for lab in grade.labs:
-        counts = Counter(test.verdict for test in lab.tests)
-        overview.add_row(
-            Text(line(lab.lab, MAX_SENTENCE)),
-            f"{lab.total:g}/{lab.max_points}",
-            *(
-                Text(str(counts[kind]), _STYLES[kind] if counts[kind] else "dim")
-                for kind in Verdict
-            ),
-        )
-    return overview
+def _show_short(lab: LabVerdict, advice: Sequence[str], console: Console, rows: int) -> None:
+    if notice := describe_unavailable(lab):
+        console.print(Text(line(notice, MAX_EVIDENCE), "yellow"))
+    total = summary(lab)
+    text = Text(short_report(lab.lab, total.plain, lab.reported, advice, console.width, rows=rows))
+    text.highlight_words([wrap(total.plain, console.width)], total.style)
+    text.highlight_regex(r"(?m)^(Problem 1:.*|Problem \d+:)|(?<=; )breaks .*", "bold red")
+    text.highlight_regex(r"(?m)^(Advice|Undecided|Not written yet|Also broken):", "bold yellow")
+    text.highlight_regex(r"(?m)^([a-z ]{8}  |Add -v .*)", "dim")
+    console.print(text, soft_wrap=True)
 
 
 def _total(grade: Grade) -> LabVerdict:
@@ -93,8 +92,6 @@ def _show_lab(lab: LabVerdict, root: str, console: Console, real: bool = True) -
     _show_findings(lab, console)
     console.print("", table(lab, root, real))
     console.print(summary(lab))  # again, because the start may have scrolled out of view
-    if any(map(has_failure, lab.tests)):
-        console.print("The failures are explained above the table.")
 
 
 def _show_findings(lab: LabVerdict, console: Console) -> None:
@@ -103,8 +100,6 @@ def _show_findings(lab: LabVerdict, console: Console) -> None:
         text = Text(wrap(f"  {status.value}: {rules}", console.width))
         text.highlight_words([f"{status.value}:"], _RULE_STYLES.get(status, "yellow"))
         console.print(text)
-    if exception := later_exception(lab.reported):
-        console.print(Text(wrap(f"  {exception}", console.width)))
     for heading, group in list_problems(lab.lab, lab.reported):
         _show_failure(group, console, heading)
     for notice in filter(None, (describe_unavailable(lab), describe_optional(lab))):

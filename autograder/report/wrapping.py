@@ -18,7 +18,7 @@ _MIN_TEXT_WIDTH = 20  # however narrow the terminal or deep the indentation
 _CARETS = re.compile(r" *[~^]+$")  # a traceback's marks below a line of code
 # Code, a traceback's location, and a rule's number with its title.
 _UNBREAKABLE = re.compile(r'`[^`]+`|File "[^"]+", line \d+|\d \([A-Z]')
-_CODE = re.compile(r" *\d+\| +")  # the number and indentation of a quoted line
+_CODE = re.compile(r">? *\d+\| +")  # the number and indentation of a quoted line
 _GLUE = "\0"  # replaces the spaces at which a line must not break
 
 

@@ -237,7 +237,8 @@ def test_grade_finds_the_solution_directory(
 ) -> None:
     requests: list[GradingRequest] = []
     monkeypatch.setattr(
-        "autograder.cli.grade.grade", lambda request, _: sys.exit(requests.append(request))
+        "autograder.cli.grade.grade_with_advice",
+        lambda request, _: sys.exit(requests.append(request)),
     )
     os.chdir(directory)
     CliRunner().invoke(grade_command, arguments)

@@ -5,5 +5,5 @@ as the test still fails in the same way.
 
 The smallest run that fails at the same place with the same message is reported, and its command
 includes `--plan`. By default, pytest and `autograder grade` search once, and class grading never.
-`--minimize` sets the number of searches, and `grading/minimizing.py` chooses their failures.
+`--minimize` sets the number of searches, and `grading/explaining.py` chooses their failures.
 """

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -16,7 +15,6 @@ from autograder.catalog import REPOSITORY
 from autograder.course.runner.infinite_loops import wait_for_verdict
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.grading.grade import GradingRequest
-from autograder.grading.node_states import REPLAY_SECONDS
 
 # Files in the work directory.
 REQUEST_FILE = "request.json"
@@ -38,15 +36,12 @@ class ExitInfo:
 def run_grader(work_dir: Path, request: GradingRequest, config: GradingConfig) -> ExitInfo:
     """Grade a request in a subprocess, for at most `config.time_limit` seconds.
 
-    Once a failure has recorded state, the limit is extended by the time that replays may take. If a
-    node is in an infinite loop at the time limit, its test gets a little more time to fail.
+    If a node is in an infinite loop at the time limit, its test gets a little more time to fail.
     """
     (work_dir / REQUEST_FILE).write_text(request.to_json(), encoding="ascii")
 
     def extend(process: subprocess.Popen[bytes]) -> int | None:
-        journal = work_dir / JOURNAL
-        code = wait(process, REPLAY_SECONDS) if _has_recorded_state(journal) else None
-        return wait_for_verdict(process, journal, config.jobs) if code is None else code
+        return wait_for_verdict(process, work_dir / JOURNAL, config.jobs)
 
     return run_module(_GRADER, work_dir, config, extend)
 
@@ -97,10 +92,6 @@ def wait(process: subprocess.Popen[bytes], limit: float) -> int | None:
         return process.wait(limit)
     except subprocess.TimeoutExpired:
         return None
-
-
-def _has_recorded_state(journal: Path) -> bool:
-    return journal.exists() and re.search(rb'"state":"[^"]', journal.read_bytes()) is not None
 
 
 def _kill_group(process: subprocess.Popen[bytes]) -> None:

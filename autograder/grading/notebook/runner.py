@@ -7,7 +7,6 @@ descendants.
 
 from __future__ import annotations
 
-import math
 import os
 import signal
 import sys
@@ -30,7 +29,6 @@ from autograder.cluster.runner.discovery import suite_of
 from autograder.grading import instructor_tests
 from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
-from autograder.grading.node_states import node_states
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
 from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
@@ -116,15 +114,13 @@ class Writer(Protocol):
 
 
 class _Details:
-    """A pytest plugin that collects printed output, and always records a single test's node states."""
+    """A pytest plugin that collects printed output."""
 
     def __init__(self) -> None:
         self.outputs: dict[str, str] = {}
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         run_logs(session.config).attaches_output = True
-        if len(session.items) == 1:
-            node_states(session.config).seconds_left = math.inf
 
     @pytest.hookimpl(tryfirst=True)  # before the test's verdict is sent
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:

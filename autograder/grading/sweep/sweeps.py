@@ -133,10 +133,10 @@ class Sweeps:
                     break
                 progress.update()
 
-    def report_line(self, item: pytest.Item) -> str:
-        """Return the line of a failure report that counts the runs, or "" outside a sweep."""
+    def describe_runs(self, item: pytest.Item) -> str:
+        """Return the field of a failure report that counts the runs, or "" outside a sweep."""
         test = self._tests.get(item)
-        return "" if test is None else f"\nruns      {test.tally.describe()}"
+        return "" if test is None else test.tally.describe()
 
     def pytest_report_header(self) -> list[str]:
         """Explain that `-n` turns sweeps off."""
