@@ -16,7 +16,7 @@ diagram.js     shows the diagram of a run in a sandboxed frame
 progress.js    shows which tests of each lab have passed; terminal.js names those that cannot run
 passes.js      saves the passed tests; stamps.js ties each to the code that passed it
 cells.js       runs a chapter's cells
-editors.js     CodeMirror editors, with completion.js, indentation.js and syntax.js
+editors.js     CodeMirror editors, with completion.js, indentation.js, ran_lines.js and syntax.js
 analysis.js    controls a second worker, which answers the editors' requests
 storage.js     saves code, results and progress; edition.js keeps the sites of one origin apart
 python.js      controls the worker and the status bar

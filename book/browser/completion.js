@@ -41,6 +41,7 @@ export function completions(bundle, cursorOf) {
     const cursor = cursorOf(state);
     /** @type {string[] | null} */
     const names = await analyze({ query: "completions", cursor }, () => !context.aborted && view.hasFocus && !!completionStatus(view.state));
+    if (!explicit && names?.includes(word)) return null; // the word is complete, and a list would take the arrow keys
     /** @param {{label: string}} option */
     const info = async ({ label }) => {
       await new Promise((resolve) => setTimeout(resolve, DOCUMENTATION_DELAY_MS));
@@ -49,7 +50,7 @@ export function completions(bundle, cursorOf) {
     return {
       from: pos - word.length,
       options: (names ?? []).map((label) => ({ label, info })),
-      validFor: (text) => !!names && text.startsWith(word) && text.search(WORD) === 0,
+      validFor: (text) => !!names && !names.includes(text) && text.startsWith(word) && text.search(WORD) === 0,
     };
   }
 

@@ -5,6 +5,7 @@ import { element, note } from "./dom.js";
 import { gunzip } from "./gunzip.js";
 import { indentation } from "./indentation.js";
 import { setStatus, statusBar } from "./python.js";
+import { ranLines } from "./ran_lines.js";
 import { loadFile, savedFiles } from "./storage.js";
 import { syntaxErrors } from "./syntax.js";
 
@@ -74,7 +75,7 @@ function assistance(file) {
 // new text and the number of deleted characters; an editor without it is read-only. A file's `label` is its name.
 export function createEditor({ text, label, onEdit, onRun }) {
   const { EditorState, EditorView, closeCompletion, keymap, pythonSetup } = bundle;
-  const syntax = syntaxErrors(bundle);
+  const syntax = syntaxErrors(bundle), ran = ranLines(bundle);
   const view = new EditorView({
     doc: text,
     extensions: [
@@ -86,6 +87,7 @@ export function createEditor({ text, label, onEdit, onRun }) {
       keymap.of([{ key: "Mod-Enter", run: (editor) => (closeCompletion(editor), onRun(), true) }]),
       onEdit ? [assistance(label.endsWith(".py") ? label : "cell.py"), syntax.extension] : [],
       indentation(bundle),
+      ran.extension,
       pythonSetup,
       EditorView.lineWrapping,
       EditorView.decorations.compute(["doc"], hangingIndents),
@@ -95,12 +97,21 @@ export function createEditor({ text, label, onEdit, onRun }) {
     ],
   });
   const keys = note(`${onEdit ? "Ctrl+Enter (⌘Enter on a Mac) runs. Tab completes." : "This file is provided, and read-only."} Escape, then Tab leaves the editor.`);
-  return { view, box: element("div", "live-editor", view.dom, syntax.message, keys) };
+  return { view, markLines: (lines) => ran.mark(view, lines), box: element("div", "live-editor", view.dom, syntax.message, keys) };
 }
 
-// Select a range of an editor's text, and scroll it to the middle.
-export const revealRange = (view, anchor, head) =>
-  view.dispatch({ selection: { anchor, head }, effects: bundle.EditorView.scrollIntoView(anchor, { y: "center" }) });
+// Select a range of an editor's text, and scroll it to the middle or the start.
+export const revealRange = (view, anchor, head, y = "center") =>
+  view.dispatch({ selection: { anchor, head }, effects: bundle.EditorView.scrollIntoView(anchor, { y }) });
+
+// Scroll a range of lines to the middle, without moving the cursor. Of a range that is too long, show the end.
+export function revealLines(view, first, last) {
+  const middle = Math.max(Math.ceil((first + last) / 2), last - Math.floor(linesInView(view) / 2));
+  view.dispatch({ effects: bundle.EditorView.scrollIntoView(view.state.doc.line(Math.min(middle, view.state.doc.lines)).from, { y: "center" }) });
+}
+
+// Return the number of lines that fit an editor, even if a few of them wrap.
+export const linesInView = ({ scrollDOM }) => Math.max(0, scrollDOM.clientHeight / parseFloat(getComputedStyle(scrollDOM).lineHeight) - 4);
 
 export const zip = (...args) => bundle.zipSync(...args);
 export const unzip = (...args) => bundle.unzipSync(...args);

@@ -30,7 +30,7 @@ function setUpCheck(cell, { runnable, terminal }, workspace) {
     const passed = element("span", "live-passed");
     keepRendered(passed, () => {
       const { passed: current, old } = progressOf(workspace);
-      if (runnable.every((name) => current.has(name))) return [terminal.length ? `${runnable.length} of ${runnable.length + terminal.length} passed` : "✓ Passed"];
+      if (runnable.every((name) => current.has(name))) return [terminal.length ? "✓ Passed in the browser" : "✓ Passed"];
       return runnable.every((name) => current.has(name) || old.has(name)) ? [note("Passed with older code")] : [];
     });
     bar.append(buttonLink("Run it in the workspace", stepAddress(workspace, cell)), passed);

@@ -59,10 +59,34 @@ export function progressOf(workspace) {
   return { passed, old, released };
 }
 
+/** @typedef {{ passed: number, old: number, total: number, isComplete: boolean, isFinished: boolean }} Tally */
+
 /**
- * @param {number} passed
- * @param {number} old
+ * Count the passes, including old ones, among the `total` tests for which `counts` is true. The tests are complete
+ * if the current code has passed all that a browser can run, and finished if no pass is from a released page.
+ * @param {{ terminal: string[] }} workspace
+ * @param {Progress} progress
+ * @param {(name: string) => boolean} counts
  * @param {number} total
+ * @returns {Tally}
  */
-export const describeProgress = (passed, old, total) =>
-  `${passed} of ${total} tests passed${old ? `, ${old} to rerun` : ""}`;
+export function tally({ terminal }, progress, counts, total) {
+  const number = (/** @type {Iterable<string>} */ names) => [...names].filter(counts).length;
+  const runnable = total - number(terminal); // saved passes may include tests that no longer exist
+  const current = Math.min(number(progress.passed), runnable), old = Math.min(number(progress.old), runnable - current);
+  const isComplete = current > 0 && current === runnable;
+  const isFinished = isComplete && !number([...progress.released].filter((name) => progress.passed.has(name)));
+  return { passed: current + old, old, total, isComplete, isFinished };
+}
+
+/** @param {Tally} tally */
+export const describeCount = ({ passed, old, total }) => `${passed} of ${total} test${total === 1 ? "" : "s"} passed${old ? ` (${old} old)` : ""}`;
+
+/** @param {Tally} tally */
+export const abbreviateCount = ({ passed, old, total, isComplete }) => `${passed}/${total}${isComplete ? " ✓" : old ? " old" : ""}`;
+
+/** @param {Tally} lab */
+export function describeProgress(lab) {
+  if (!lab.isFinished) return describeCount(lab);
+  return lab.passed < lab.total ? `${lab.passed} of ${lab.total}, finished in the browser ✓` : `${describeCount(lab)} ✓`;
+}

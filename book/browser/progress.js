@@ -1,24 +1,22 @@
 // Shows the reader's progress on the book's pages.
 import { element, link, note } from "./dom.js";
-import { describeProgress, progressOf } from "./passes.js";
+import { abbreviateCount, describeProgress, progressOf, tally } from "./passes.js";
 import { loadFile, onChange } from "./storage.js";
 
 // Count the passes of the current and of older code. The first lab shares its progress with the rest of the gossip lab.
 function passedIn(workspace) {
-  const { only, except, total } = workspace, { passed, old } = progressOf(workspace);
-  const number = (names) => [...names].filter((name) => (only ? only.includes(name) : !except.includes(name))).length;
-  const current = Math.min(number(passed), total);
-  return [current, Math.min(number(old), total - current)];
+  const { only, except, total } = workspace;
+  return tally(workspace, progressOf(workspace), (name) => (only ? only.includes(name) : !except.includes(name)), total);
 }
 
-export const isStarted = (workspace) => workspace.files.some((file) => loadFile(file) !== undefined) || passedIn(workspace).some(Boolean);
+export const isStarted = (workspace) => workspace.files.some((file) => loadFile(file) !== undefined) || passedIn(workspace).passed > 0;
 
 // Return a progress bar for a workspace, followed by the same information as text.
 export function meter(workspace) {
-  const { total } = workspace, [passed, old] = passedIn(workspace);
+  const passes = passedIn(workspace), { passed, total } = passes;
   const bar = Object.assign(element("progress"), { max: total, value: passed });
   bar.setAttribute("aria-hidden", "true");
-  const text = isStarted(workspace) ? `${describeProgress(passed, old, total)}${passed === total ? " ✓" : ""}` : "not started";
+  const text = isStarted(workspace) ? describeProgress(passes) : "not started";
   return [bar, element("span", "", text)];
 }
 
@@ -40,7 +38,7 @@ export function showCourseProgress(container, workspaces) {
     return [
       element("p", "", element("strong", "", "Your progress")),
       element("ul", "live-labs", ...rows),
-      note("This counts the tests that your current code has passed in this browser."),
+      note("This counts the tests that passed in this browser. A pass is old if your code or the tests have changed since."),
     ];
   });
 }
@@ -51,9 +49,9 @@ export function showPageProgress(container, workspaces) {
   if (!workspace) return;
   const only = workspace.parts[page] ?? workspace.only, total = only?.length ?? workspace.total;
   keepRendered(container, () => {
-    const [passed, old] = passedIn({ ...workspace, only, total }), title = describeProgress(passed, old, total);
-    const count = element("span", "", passed === total ? "✓" : `${passed + old}/${total}${old ? " ↻" : ""}`);
-    return passed + old ? [Object.assign(count, { title, role: "img", ariaLabel: title })] : [];
+    const passes = passedIn({ ...workspace, only, total }), title = describeProgress(passes);
+    const count = element("span", "", passes.isComplete ? "✓" : abbreviateCount(passes));
+    return passes.passed ? [Object.assign(count, { title, role: "img", ariaLabel: title })] : [];
   });
 }
 
@@ -63,7 +61,7 @@ export function offerToContinue(container, workspaces) {
   keepRendered(container, () => {
     const last = workspaces.findLast((each) => each.isMain && isStarted(each));
     if (!last) return original.cloneNode(true).childNodes;
-    const { title, address } = (passedIn(last)[0] >= last.total - last.terminal.length && last.next) || last;
+    const { title, address } = (passedIn(last).isComplete && last.next) || last;
     return [link("Continue", address), element("span", "", title)];
   });
 }

@@ -7,7 +7,6 @@ import builtins
 import re
 import shlex
 import tempfile
-from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
 from itertools import pairwise
@@ -17,31 +16,26 @@ from typing import Any
 import msgspec
 import pytest
 
-from autograder.catalog import GIVEN
+from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
-from autograder.cluster.runner.discovery import suite_of
+from autograder.cluster.runner.discovery import locate_test, suite_of
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
-from autograder.cluster.runner.recording import DIFFERS, TOO_SLOW
+from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
-from autograder.failure import INVARIANTS
-from autograder.grading.node_states import NOT_RECORDED
+from autograder.failure import INVARIANTS, case_prefix
+from autograder.grading.advice import advice_of
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.grading.tests import sum_up
+from autograder.report.code_text import LEGEND, parse_excerpt
 from autograder.report.diagram_files import figures_in
-from autograder.report.failure_text import failure_fields
+from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document
-from autograder.report.rule_status import Status, cited_rule, describe_rules, rule_statuses
-from autograder.report.summary import (
-    describe_total,
-    gravity,
-    has_failure,
-    preference,
-    problem_title,
-)
+from autograder.report.rule_status import cited_rule, describe_findings
+from autograder.report.summary import is_stub, preference, problem_title
 from autograder.sanitize import MAX_EVIDENCE, block
 from autograder.verdict import NEEDS_PROCESSES, TestVerdict
 from labs.node.hosts.virtual_loop import forbidden
@@ -49,14 +43,21 @@ from labs.node.hosts.virtual_loop import forbidden
 Send = Callable[[str, str], None]
 _TERMINAL_ADVICE = re.compile(r"; pytest -s shows them| \(pytest -s usually raises [\w ;/.]*\)")
 _LOGGED_PROBLEM = re.compile(r" *[\d.]+ s +\S+ +(?:error|warning):(.*)")  # a line of output
-# The page shows the failure's text itself, without the command that needs a terminal.
-_DIAGRAM_ONLY = "<style>.run-title, .run-finding { display: none !important; }</style>"
+# The page shows the failure's text itself. Beside the editor, it has room only for the diagram's rows.
+_DIAGRAM_ONLY = """
+.run-title, .run-finding { display: none !important; }
+body:not(.fills-window) {
+  .run-steps, .run-side, .run-more, .run-inferred { display: none !important; }
+  .run-main, .run-picture { display: block; margin: 0; padding: 0; border: 0; }
+  .run-stage { display: block !important; }
+  .run-view { max-height: 100vh !important; }
+  @media (max-height: 420px) { .run-fields { display: none; } }
+}
+"""
 _NO_DEBUGGER = (
     "breakpoint() cannot pause in a browser. Use print() instead, or `assert False`: "
     "a failure's diagram shows each node's attributes at every step"
 )
-_RUN_ALONE = "To see the nodes' state in the diagram, run only this test."
-_STATE_NOTICES = {NOT_RECORDED: _RUN_ALONE, TOO_SLOW: _RUN_ALONE, DIFFERS: DIFFERS}
 
 
 class Request(msgspec.Struct):
@@ -68,6 +69,7 @@ class Request(msgspec.Struct):
     seed: str | None = None  # a string, because JavaScript would round a large integer
     log: bool = False  # whether to send the log of one test and seed, instead of results
     plan: str = ""  # for the log of a minimized run
+    source: bool = False  # whether to send the source of one test, instead of results
 
 
 def run_tests(request_json: str, solutions: Path, send: Send) -> None:
@@ -81,6 +83,9 @@ def run_tests(request_json: str, solutions: Path, send: Send) -> None:
     builtins.breakpoint = bdb.Bdb.set_trace = forbidden(_NO_DEBUGGER)  # type: ignore[method-assign]
     if request.log and seed is not None:
         _send_log(request, seed, solutions, send)
+        return
+    if request.source:
+        _send_source(request, send)
         return
     with tempfile.TemporaryDirectory() as figures:
         checks = Checks(
@@ -111,6 +116,29 @@ def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:
     send("log", _TERMINAL_ADVICE.sub("", page.log_page(log, "A log on your own computer")))
 
 
+def _send_source(request: Request, send: Send) -> None:
+    [name] = request.names
+    path, _, number = locate_test(request.lab, name).rpartition(":")
+    file = Path(path).resolve()
+    source = file.relative_to(REPOSITORY).as_posix(), file.read_text("utf-8"), int(number)
+    send("source", msgspec.json.encode(source).decode())
+
+
+def _marks(code: str) -> list[dict[str, object]]:
+    """Describe the functions of an excerpt for the editor, with only the lines that ran."""
+    return [
+        {
+            "file": file,
+            "heading": heading.replace(f"{LEGEND} ", "").removesuffix(":"),
+            "first": lines[0].number,
+            "last": lines[-1].number,
+            "lines": [{"number": each.number, "values": each.values} for each in lines if each.ran],
+        }
+        for file, heading, lines in parse_excerpt(code)
+        if any(each.ran for each in lines)
+    ]
+
+
 def _printed(output: str, observed: str) -> str:
     """Return a run's output without the errors and warnings that its failure already shows."""
     lines = _TERMINAL_ADVICE.sub("", output).splitlines()
@@ -130,7 +158,6 @@ class _Reporter:
         self._send = send
         self._remaining = 0  # planned tests without a result
         self._has_stopped = False
-        self._verdicts: list[TestVerdict] = []
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
@@ -154,6 +181,10 @@ class _Reporter:
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
         self._send("started", item.name)
 
+    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        for text in advice_of(report) if report.when == "call" else ():
+            self._send("advice", text)
+
     def write(self, line: bytes) -> int:
         match msgspec.json.decode(line, type=Event):
             case Refused(reason):
@@ -162,8 +193,6 @@ class _Reporter:
                 self._remaining = len(tests)
                 self._send("planned", str(len(tests)))
             case Decided(verdict, _, output) if not self._has_stopped:
-                others = (test for test in self._verdicts if test.name != verdict.name)
-                self._verdicts = [*others, verdict]  # a finding may fail a test that has passed
                 self._send("result", msgspec.json.encode(self._describe(verdict, output)).decode())
                 self._remaining -= 1
                 self._has_stopped = bool(verdict.infinite_loop)
@@ -177,7 +206,8 @@ class _Reporter:
     def _describe(self, verdict: TestVerdict, output: str) -> dict[str, object]:
         figure = figures_in(self._figures).get((self._lab, verdict.name))
         observed = block(verdict.evidence.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE)
-        fields = failure_fields(msgspec.structs.replace(verdict, evidence=observed))
+        shown, folded = split_fields(msgspec.structs.replace(verdict, evidence=observed))
+        fields = folded | shown
         return {
             "name": verdict.name,
             "verdict": verdict.verdict.value,
@@ -189,50 +219,39 @@ class _Reporter:
             "rule": verdict.citation or verdict.rule,
             "problem": self._describe_problem(verdict, fields) if verdict.failure else None,
             "details": fields.get("details", ""),
-            "overview": self._describe_run(),
+            "breaks": sum_up(self._lab, [verdict], []).broken_guarantees,
+            "findings": describe_findings([verdict]),
             "state": block(verdict.state, MAX_EVIDENCE),
-            "notice": _STATE_NOTICES.get(verdict.state, ""),
+            "notice": DIFFERS if verdict.state == DIFFERS else "",
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
             "plan": dict(pairwise(shlex.split(verdict.command))).get("--plan", ""),
             "output": _printed(output, observed),
             "drawn": figure is not None,
-            "diagram": figure and document(verdict.name, _DIAGRAM_ONLY + figure),
+            "diagram": figure and document(verdict.name, figure, _DIAGRAM_ONLY),
         }
 
     def _describe_problem(self, verdict: TestVerdict, fields: dict[str, str]) -> dict[str, object]:
         from autograder.suites.support.own_layers import lower_lab  # slow to import
 
         rule = cited_rule(verdict)
+        cases = case_prefix(verdict.failure.cases if verdict.failure else ())
         return {
             "title": problem_title(self._lab, verdict),
-            "gravity": gravity(verdict),
+            "message": fields.get("observed", "").partition("\n")[0].removeprefix(cases),
+            "isStub": is_stub(verdict),
             "preference": preference(verdict),
-            "expected": verdict.expected,
+            "expected": fields.get("expected", ""),
             "atFault": fields.get("at fault", ""),
             "warning": fields.get("warning", ""),
             "faults": fields.get("faults", ""),
             "steps": fields.get("steps", ""),
             "code": fields.get("code", ""),
+            "functions": _marks(verdict.code),
             "rule": rule and {"lab": rule.lab, "key": rule.key},
             "isInvariant": rule is not None and rule.section == INVARIANTS,
             "blamesLowerLab": verdict.optional and bool(lower_lab(verdict.failure, self._lab)),
             "hasCitation": bool(verdict.citation),
-        }
-
-    def _describe_run(self) -> dict[str, object] | None:
-        """Return the total and the rules so far, or None without a finding or a failure that counts."""
-        graded = [test for test in self._verdicts if test.counts]
-        if not any(map(has_failure, graded)) and not any(t.findings for t in self._verdicts):
-            return None
-        counts = Counter(rule_statuses(self._lab, self._verdicts).values())
-        names = {each: each.value.lower().partition(" (")[0] for each in Status if counts[each]}
-        text = ", ".join(f"{counts[each]} {name}" for each, name in names.items())
-        rules = describe_rules(self._lab, self._verdicts)
-        return {
-            "total": describe_total(sum_up(self._lab, graded, [])),
-            "counts": text and f"Rules: {text}",
-            "rules": {status.value: names for status, names in rules.items()},
         }
 
 

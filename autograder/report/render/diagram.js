@@ -32,6 +32,7 @@ class Diagram {
     this.data = JSON.parse(figure.querySelector(".run-data").textContent);
     this.data.rows = this.data.rows.map((row) => new Row(row));
     this.failure = this.data.rows.findLastIndex((row) => row.has("found"));
+    if (this.failure >= 0 && "editor" in document.body.dataset) this.data.rows[this.failure].text = "the failure"; // the page describes it
     this.build();
     figure.diagram = this;
     figure.dataset.live = "";
@@ -138,11 +139,12 @@ class Diagram {
     for (const select of this.figure.querySelectorAll(".run-more select")) select.value = "";
   }
 
-  // Return to the first view, in which the failure is selected.
+  // Return to the first view, which selects the moment of the mistake, or else the failure.
   reset() {
     this.revealed = new Set([this.failure]); // rows that were taken out of their folds
     this.scale = 0; // the height when rows are spaced by time, or 0 for even spacing
-    this.cursor = this.failure < 0 ? null : this.failure; // the selected row
+    const first = this.data.rows.findIndex((row) => row.has("moment") || row.has("found"));
+    this.cursor = first < 0 ? null : first; // the selected row
     this.hasStepped = false;
     this.clearFilters();
     this.relayout();
@@ -369,7 +371,7 @@ if (parent !== window) {
   addEventListener("keydown", ({ key }) => key === "Escape" && parent.postMessage({ escape: true }, "*"));
   addEventListener("message", ({ source, data }) => {
     if (source !== parent || typeof data?.fillsWindow !== "boolean") return;
-    setsOwnHeight = !data.fillsWindow;
+    setsOwnHeight = !document.body.classList.toggle("fills-window", data.fillsWindow);
     dispatchEvent(new Event("resize"));
   });
 }

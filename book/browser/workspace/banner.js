@@ -1,12 +1,13 @@
 // The banner above the tests, which announces a finished step or lab and offers the next action.
 import { element, link } from "../dom.js";
 import { runButton } from "../python.js";
+import { terminalNote } from "../terminal.js";
 import { count, lab, required, runnable, scored } from "./lab.js";
 import { inState, unsolved } from "./results.js";
 
 /** @typedef {import("../passes.js").Progress} Progress */
 /** @typedef {{ id: string, title: string, tests: string[] }} Step */
-/** @typedef {{ text: string, next?: [string, string], rerun?: string[], isWarning?: boolean }} Banner */
+/** @typedef {{ text: string, next?: [string, string], rerun?: string[], terminal?: string[], isWarning?: boolean }} Banner */
 
 const box = /** @type {HTMLElement} */ (document.getElementById("finished"));
 /** @type {string[]} */
@@ -21,17 +22,18 @@ export const testsToConfirm = (progress) =>
   unsolved(counted, progress).length ? [] : counted.filter((name) => progress.old.has(name) || progress.released.has(name));
 
 /**
+ * @param {Step} step
  * @param {Progress} progress
  * @returns {Banner}
  */
-function labBanner(progress) {
+function labBanner(step, progress) {
   const rerun = testsToConfirm(progress), terminal = inState(counted, progress, "terminal");
-  if (rerun.length) return { text: `${count(rerun.length, "test")} passed only with older code or tests.`, rerun, isWarning: true };
-  const score = `${inState(counted, progress, "passed").length} of ${counted.length} tests passed.`;
-  const rest = terminal.length > 1 ? `the other ${terminal.length}` : terminal[0];
+  if (rerun.length) return { text: "Some tests passed only with older code or tests.", rerun, isWarning: true };
+  const next = lab.ending && step !== lab.ending ? { title: "put it to work", address: `#${lab.ending.id}` } : lab.next;
   return {
-    text: rest ? `${score} To run ${rest}, export your work to your computer.` : `You finished the lab: ${score}`,
-    next: lab.next && [`Next: ${lab.next.title}`, lab.next.address],
+    text: terminal.length ? "✓ You finished the lab in the browser." : "✓ You finished the lab.",
+    terminal,
+    next: next && [`Next: ${next.title}`, next.address],
   };
 }
 
@@ -52,8 +54,8 @@ function bannerOf(step, progress) {
     return { text, next: [`Back to ${broken.title}`, `#${broken.id}`], isWarning: true };
   }
   const next = [...steps.slice(index + 1), ...steps].find((each) => unsolved(required(each.tests), progress).length);
-  if (!next) return labBanner(progress);
-  const partly = here.length ? "This step passes the tests that a browser can run." : "This step's tests need a terminal.";
+  if (!next) return labBanner(step, progress);
+  const partly = here.length ? "You finished this step in the browser." : "This step's tests need a terminal.";
   return { text: here.length < tests.length ? partly : "You finished this step.", next: [`Next: ${next.title}`, `#${next.id}`] };
 }
 
@@ -70,8 +72,8 @@ export function updateBanner(step, progress, isRunning, run) {
   box.hidden = !banner;
   box.replaceChildren();
   if (!banner) return;
-  const { text, next, rerun, isWarning } = banner;
-  const action = rerun ? runButton(`Rerun ${count(rerun.length, "test")}`, () => run(rerun)) : next && link(...next);
+  const { text, next, rerun, terminal, isWarning } = banner;
+  const action = rerun ? runButton("Rerun them", () => run(rerun)) : next && link(...next);
   box.className = isWarning ? "warning" : "";
-  box.append(element("p", "", text), action ? Object.assign(action, { className: "primary" }) : "");
+  box.append(element("p", "", text, terminal?.length ? terminalNote(terminal) : ""), action ? Object.assign(action, { className: "primary" }) : "");
 }

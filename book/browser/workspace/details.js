@@ -1,4 +1,4 @@
-// The selected test: its guarantee, its failure with links to the rule, hint and code, and its diagram.
+// The selected test: what happened, links to the rule, hint and code, the diagram, and the rest folded.
 import { diagramFrame } from "../diagram.js";
 import { button, element, link, note } from "../dom.js";
 import { runButton } from "../python.js";
@@ -6,14 +6,16 @@ import { terminalNote } from "../terminal.js";
 import { goToLine, resolveFile } from "./files.js";
 import { byId, count, lab } from "./lab.js";
 import { showLog } from "./log.js";
+import { showSource } from "./source.js";
 import { revealHint, revealRule, ruleLabel, stepForRule } from "./steps.js";
 
 // Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
 const LOCATION = /(?<![\w/])([\w/]+\.py)(?::|"?, line )(\d+)/g;
+const LONGEST_FIELD = 240; // characters; longer faults or steps are folded, to leave room for the diagram
 const pane = byId("details"), buttons = byId("actions");
 const actionLink = (label, action) => Object.assign(button(label, action), { className: "link" });
 
-function withLinks(text) {
+export function withLinks(text) {
   const parts = [];
   let end = 0;
   for (const { 0: location, 1: path, 2: line, index } of text.matchAll(LOCATION)) {
@@ -28,10 +30,20 @@ function withLinks(text) {
 const withCode = (text) => text.split("`").map((part, index) => (index % 2 ? element("code", "", part) : part));
 const field = (name, content) => element("div", "field", element("h4", "", name), content);
 const block = (text, className = "") => element("pre", className, ...withLinks(text));
+const sentence = (name, text) => text && field(name, element("p", "", ...withCode(text)));
+
+function fold(title, ...parts) {
+  const box = element("details", "", element("summary", "", title), ...parts.filter(Boolean));
+  box.addEventListener("toggle", () => {
+    for (const output of box.querySelectorAll(".output")) output.scrollTop = output.scrollHeight;
+    if (box.open) box.scrollIntoView({ block: "nearest" });
+  });
+  return parts.some(Boolean) ? box : "";
+}
 
 function setFullWindow(box, isFull) {
   box.classList.toggle("full-window", isFull);
-  box.querySelector("button").textContent = isFull ? "Back to the code" : "Fill the window";
+  box.querySelector("button").textContent = isFull ? "Back to the code" : "Step through";
   box.querySelector("iframe").contentWindow.postMessage({ fillsWindow: isFull }, "*");
   for (const other of document.querySelectorAll("header, main > :not(#tests-pane), #tests-pane > :not(#details), #details > :not(.diagram)")) other.inert = isFull;
   box.querySelector("button").focus({ preventScroll: true });
@@ -43,8 +55,8 @@ function leaveFullWindow() {
 }
 
 function diagram({ name, diagram: html, minimized, observed }) {
-  const toggle = button("Fill the window", () => setFullWindow(box, !box.matches(".full-window")));
-  const title = element("h4", "", minimized ? "Diagram of a minimized run" : "Diagram");
+  const toggle = button("Step through", () => setFullWindow(box, !box.matches(".full-window")));
+  const title = element("h4", "", `${name}${minimized ? ", minimized" : ""}`);
   const reminder = element("p", "failed", observed.split("\n")[0]); // shown only in the full window
   const box = element("div", "diagram", element("div", "diagram-bar", title, reminder, toggle), diagramFrame(name, html, { hasEditor: true }));
   return box;
@@ -63,6 +75,53 @@ function helpLinks(name, failure, step) {
   return links;
 }
 
+function describeFailure(name, result, step) {
+  const { guarantee, optional } = lab.tests[name], { observed = "", problem } = result;
+  const { expected = guarantee, atFault, warning, faults, steps, code, functions = [], isStub } = problem ?? {};
+  const help = element("span", "help", ...helpLinks(name, result, step));
+  if (isStub) {
+    const [location] = observed.match(LOCATION) ?? [];
+    return [element("p", "observed", ...withLinks(`${problem.title}${location ? ` (${location})` : ""}.`)), help, element("div", "folds", printed(result))];
+  }
+  const causes = Object.entries({ Faults: faults, Steps: steps }).filter(([, text]) => text), isLong = ([, text]) => text.length > LONGEST_FIELD;
+  const points = optional ? "optional" : result.verdict === "FAIL" && !result.hasOneSeed && `${result.points} of ${count(result.max_points, "point")}`;
+  const more = fold(
+    "More details",
+    sentence("Test", [`\`${name}\``, `seed ${result.seed}`, points].filter(Boolean).join(", ")),
+    expected !== guarantee && sentence("Purpose", guarantee),
+    functions.length && sentence("At fault", atFault),
+    result.details && field("Details", block(result.details)),
+    code && field("Code", block(code)),
+    !result.notice && result.state && field("State", block(result.state)),
+  );
+  return [
+    field("Observed", element("p", "observed", ...observed.split(/(?<=\n)/).map((line) => element("span", "", ...withLinks(line))))),
+    warning && field("Warning", element("p", "", ...withLinks(warning))),
+    expected ? field("Expected", element("p", "", ...withCode(expected), " ", help)) : help,
+    ...causes.filter((each) => !isLong(each)).map(([label, text]) => sentence(label, text.replaceAll("\n", "; "))),
+    !functions.length && sentence("At fault", atFault),
+    result.notice && note(result.notice),
+    result.diagram && !code && !result.state && !result.ranAlone && note("To see the lines that ran, run only this test."),
+    result.diagram ? diagram(result) : result.drawn && note("Repeat the seed to see the diagram again."),
+    element("div", "folds", ...causes.filter(isLong).map(([label, text]) => fold(label, block(text))), printed(result), more),
+  ];
+}
+
+const printed = ({ output }) => fold("Printed output", output && block(output, "output"));
+
+function describeTest(name, result, step) {
+  const { guarantee, optional } = lab.tests[name], isScored = result && !optional && !result.hasOneSeed;
+  return [
+    result?.observed && element("p", "observed", ...withLinks(result.observed)),
+    sentence(name, guarantee),
+    element("p", "help", ...helpLinks(name, undefined, step), isScored ? note(count(result.points, "point")) : ""),
+    optional && note("This test is optional, and costs no points."),
+    lab.terminal.includes(name) && terminalNote([name]),
+    result?.hasOneSeed && result.verdict === "PASS" && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
+    result?.output && field(`Printed output (seed ${result.seed})`, block(result.output, "output")),
+  ];
+}
+
 // Show a test and its result, if it has one. `run` takes the names of tests and an optional seed.
 export function showDetails(name, result, step, run) {
   leaveFullWindow();
@@ -71,36 +130,13 @@ export function showDetails(name, result, step, run) {
   buttons.replaceChildren();
   pane.scrollTop = 0;
   if (!name) return;
-  const { guarantee, optional } = lab.tests[name], failed = result && result.verdict !== "PASS" && result.attempted !== false;
-  const { expected = guarantee, atFault, warning, faults, steps, code } = result?.problem ?? {};
-  const help = helpLinks(name, failed ? result : undefined, step);
-  if (lab.terminal.includes(name)) help.push(terminalNote([name]));
-  else buttons.append(runButton("Run only this test", () => run([name])));
+  const failed = result && result.verdict !== "PASS" && result.attempted !== false;
+  if (!lab.terminal.includes(name)) buttons.append(runButton("Run only this test", () => run([name])));
   if (failed) buttons.append(runButton("Repeat seed", () => run([name], result.seed)));
   if (result && result.verdict !== "UNKNOWN") buttons.append(runButton("Whole log", () => showLog(result)));
-  if (result?.diagram) buttons.append(button("Diagram", () => setFullWindow(pane.querySelector(".diagram"), true)));
-  if (optional) help.push(note("This test is optional, and costs no points."));
-  else if (result && result.verdict !== "UNKNOWN" && !result.hasOneSeed) help.push(note(`${result.points} of ${count(result.max_points, "point")}`));
-  const parts = [
-    element("p", "age", "This result is old: your code or the tests have changed since."),
-    field("Expected", element("p", "", ...withCode(expected))),
-    atFault && field("At fault", element("p", "", atFault)), // early, because the pane is low
-    result?.observed && field(failed && result.verdict === "FAIL" ? `Observed (seed ${result.seed})` : "Observed", block(result.observed, "observed")),
-    warning && field("Warning", element("p", "", warning)),
-    faults && field("Faults", element("p", "", faults.replaceAll("\n", "; "))),
-    !failed && result?.hasOneSeed && note(`The test passed with seed ${result.seed}. Run it again to try all of its seeds.`),
-    help.length && element("p", "help", ...help),
-    steps && field("Steps", block(steps)),
-    code && field("Code", block(code)),
-    expected !== guarantee && field("Test", element("p", "", ...withCode(guarantee))),
-    result?.details && field("Details", block(result.details)),
-    result?.output && field(`Printed output (seed ${result.seed})`, block(result.output, "output")),
-    result?.notice && note(result.notice),
-    result?.diagram && diagram(result),
-    !result?.diagram && !result?.notice && result?.state && field("State", block(result.state)),
-    failed && !result.diagram && result.drawn && note("Repeat the seed to see the diagram again."),
-  ];
-  pane.append(...parts.filter(Boolean));
+  buttons.append(runButton("Read the test", () => showSource(name)));
+  const parts = (failed ? describeFailure : describeTest)(name, result, step);
+  pane.append(element("p", "age", "This result is old: your code or the tests have changed since."), ...parts.filter(Boolean));
   for (const each of pane.querySelectorAll("pre")) each.tabIndex = 0; // so that the keyboard can scroll it
   for (const output of pane.querySelectorAll(".output")) output.scrollTop = output.scrollHeight;
 }

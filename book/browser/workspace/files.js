@@ -1,15 +1,18 @@
-// The middle pane: a tab and an editor for each file. Every edit is saved at once.
-import { button } from "../dom.js";
-import { createEditor, revealRange, stubOf, textOf } from "../editors.js";
+// The right column: a tab and an editor for each file. Every edit is saved at once.
+import { button, element } from "../dom.js";
+import { createEditor, linesInView, revealLines, revealRange, stubOf, textOf } from "../editors.js";
 import { setStatus } from "../python.js";
-import { onChange, savedFiles } from "../storage.js";
+import { loadRecord, onChange, RESULTS, savedFiles, saveRecord } from "../storage.js";
 import { baseName, byId, lab } from "./lab.js";
 import { showPane } from "./layout.js";
 import { keepBeforeEdit, keepVersion, storeText } from "./versions.js";
 
 const UNFINISHED = /(?<=^ *)raise NotImplementedError\("([\w.]+) is not implemented"\)/gm;
 const opened = new Map(); // each file's tab, and its editor once it has been shown
+const CURSOR = `${RESULTS}cursor/${lab.name}`; // like a result, it must not take the room of code or versions
 let current, onRun;
+let marked = []; // the functions that ran before the selected failure
+let unrevealed; // the one to scroll to when a phone shows the editor
 
 export const isProvided = (file) => Object.hasOwn(lab.provided, file);
 const isOwn = (file) => textOf(file) !== undefined || (opened.has(file) && !isProvided(file));
@@ -79,6 +82,7 @@ function showFile(file) {
   }
   entry.tab.scrollIntoView({ block: "nearest", inline: "nearest" });
   if (isNew) selectStub(entry.editor.view);
+  if (isNew) markFile(file);
   return entry.editor.view;
 }
 
@@ -96,7 +100,9 @@ export function setUpFiles(run) {
   // A hidden editor cannot scroll, so on a phone it scrolls to its cursor when it appears.
   addEventListener("panechange", () => {
     const view = opened.get(current)?.editor.view;
-    if (view && document.body.dataset.pane === "code") revealRange(view, view.state.selection.main.anchor, view.state.selection.main.head);
+    if (!view || document.body.dataset.pane !== "code") return;
+    if (marked.includes(unrevealed)) revealFunction(unrevealed);
+    else revealRange(view, view.state.selection.main.anchor, view.state.selection.main.head);
   });
 }
 
@@ -105,9 +111,53 @@ export function showFilesOf(step, names) {
   const files = step.page_files.length ? step.page_files : lab.files;
   for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && stubOf(file) !== undefined;
   const named = names.map((name) => files.find((file) => baseName(file) === name)).find(Boolean);
-  const view = showFile(step.own_files[0] ?? named ?? (files.includes(current) ? current : files[0]));
+  const view = showFile((step.own_files.includes(named) ? named : step.own_files[0]) ?? named ?? (files.includes(current) ? current : files[0]));
   selectStub(view, names);
   return view;
+}
+
+export function saveCursor(step) {
+  const { doc, selection: { main: { anchor, head } } } = opened.get(current).editor.view.state;
+  saveRecord(CURSOR, { step: step.id, file: current, length: doc.length, anchor, head });
+}
+
+// Return to the place where the reader left this step, unless the file has changed since.
+export function restoreCursor({ id }) {
+  const { step, file, length, anchor, head } = loadRecord(CURSOR) ?? {};
+  const isInside = (position) => Number.isInteger(position) && position >= 0 && position <= length;
+  if (step !== id || !opened.has(file) || length !== contents(file).length || ![anchor, head].every(isInside)) return;
+  const view = showFile(file);
+  revealRange(view, anchor, head);
+  view.focus();
+}
+
+const markedIn = (file) => marked.filter((each) => each.file === file);
+
+function markFile(file) {
+  const { tab, editor } = opened.get(file), lines = markedIn(file).flatMap((each) => each.lines);
+  tab.classList.toggle("has-marks", lines.length > 0);
+  editor?.markLines(lines);
+}
+
+// Mark the lines of these functions that ran, in place of any earlier marks.
+export function markFunctions(functions = []) {
+  if (functions[0] === marked[0]) return;
+  marked = functions;
+  for (const file of opened.keys()) markFile(file);
+  const links = marked.map((each) => Object.assign(button(each.heading, () => revealFunction(each)), { className: "" }));
+  byId("marks").replaceChildren(element("b", "", "Marked lines"), ...links);
+  byId("marks").hidden = !links.length;
+}
+
+// Scroll to all marked functions of a file, if they fit, or else to the given one, or to its marked lines.
+export function revealFunction(wanted = marked[0]) {
+  if (!wanted || !resolveFile(wanted.file)) return;
+  const hadFocus = byId("editors").contains(document.activeElement), view = showFile(wanted.file);
+  const whole = ({ first, last }) => [first, last], ran = ({ lines }) => lines.map(({ number }) => number), all = markedIn(wanted.file);
+  const ranges = [all.flatMap(whole), all.flatMap(ran), whole(wanted), [wanted.first, ...ran(wanted)], ran(wanted)].map((numbers) => [Math.min(...numbers), Math.max(...numbers)]);
+  if (hadFocus) view.focus();
+  unrevealed = view.dom.offsetHeight ? undefined : wanted;
+  revealLines(view, ...(ranges.find(([first, last]) => last - first <= linesInView(view)) ?? ranges.at(-1)));
 }
 
 // Return the file that a path in a report refers to, or undefined if the workspace cannot show it.

@@ -10,9 +10,10 @@ from docutils.nodes import make_id
 from markdown_it import MarkdownIt
 
 from autograder.cluster.runner.decorators import Citation
-from autograder.grading.handout_rules import rule_label, section_title
+from autograder.grading.handout_rules import rule_label, rules_in, section_title, with_budgets
 
 LIMITS = "LIMITS.md"  # in `labs/`; every handout links to it
+WARM_UP_SECTIONS = ("Echo", "Unique ids", "General rules")
 
 
 def anchors(citation: Citation) -> list[str]:
@@ -23,9 +24,11 @@ def anchors(citation: Citation) -> list[str]:
 
 def render_handout(labs: Path, lab: str) -> str:
     """Render a lab's handout, followed by the limits. Each anchor's element has a `data-label`."""
-    handout, limits = _render(labs / lab / "README.md"), _render(labs / LIMITS)
-    for heading in handout.find_all(("h2", "h3")):
-        _mark_section(handout, heading)
+    text = (labs / lab / "README.md").read_text("utf-8")
+    handout, limits = (
+        _render_marked(with_budgets(text)),
+        _render((labs / LIMITS).read_text("utf-8")),
+    )
     for link in [*handout.find_all("a"), *limits.find_all("a")]:
         target = str(link["href"])
         if target.endswith(LIMITS):
@@ -39,8 +42,25 @@ def render_handout(labs: Path, lab: str) -> str:
     return f'{handout}<section id="limits">{limits}</section>'
 
 
-def _render(file: Path) -> BeautifulSoup:
-    html = MarkdownIt("commonmark").enable("table").render(file.read_text(encoding="utf-8"))
+def render_warm_up_handout(labs: Path, lab: str) -> str:
+    """Render only the sections of a handout that the warm-up's tests can cite."""
+    parts = rules_in((labs / lab / "README.md").read_text("utf-8"))
+    texts = {part.section: part.text for part in parts if part.number is None}
+    sections = (f"## {title}\n\n{texts[title]}" for title in WARM_UP_SECTIONS)
+    return str(_render_marked("\n\n".join(sections)))
+
+
+def _render_marked(markdown: str) -> BeautifulSoup:
+    handout = _render(markdown)
+    for heading in handout.find_all(("h2", "h3")):
+        _mark_section(handout, heading)
+    for table in handout.select("li > table:has(th:-soup-contains(budget))"):
+        table["class"] = "rule-budget"
+    return handout
+
+
+def _render(markdown: str) -> BeautifulSoup:
+    html = MarkdownIt("commonmark").enable("table").render(markdown)
     return BeautifulSoup(html, "html.parser")
 
 

@@ -1,40 +1,41 @@
-// The window's layout: resizable panes, which are tabs on a phone, the menu, and the theme.
+// The window's layout: two resizable columns, or one on a phone, the menu, and the theme.
 import { loadRecord, saveRecord } from "../storage.js";
 import { byId } from "./lab.js";
 
-// Percent of the panes' area. The tests are at the right of a very wide window, and otherwise at the bottom.
-const WIDTHS = { left: 26, right: 28, bottom: 42 };
-const NARROWEST = 15, KEY_STEP = 2;
+const NARROWEST = 15, KEY_STEP = 2; // percent of the window's width
+const RELEASED_DEFAULT = 26; // released pages saved this width even if the reader had not chosen it
+const phone = matchMedia("(max-width: 860px)");
 const root = document.documentElement, prefersDark = matchMedia("(prefers-color-scheme: dark)");
-const paneTabs = byId("pane-tabs").querySelectorAll("button");
+const paneTabs = [...byId("pane-tabs").querySelectorAll("[data-pane]")];
 
-// Bring "step", "code" or "tests" into view. A wide window shows all three anyway.
+// Bring "step", "code" or "tests" into view. A wide window always shows the code.
 export function showPane(name) {
+  if (name === "code" && !phone.matches) return;
+  const focused = document.activeElement.closest("main > section");
   document.body.dataset.pane = name;
   for (const tab of paneTabs) tab.setAttribute("aria-current", tab.dataset.pane === name);
+  if (focused && !focused.offsetWidth) paneTabs.find((tab) => tab.dataset.pane === name).focus();
   dispatchEvent(new Event("panechange"));
 }
 
-function setUpDivider(divider, widths) {
-  const { side } = divider.dataset, other = { left: "right", right: "left" }[side];
-  const resize = (width) => {
-    widths[side] = Math.max(NARROWEST, Math.min(width, 100 - NARROWEST - (widths[other] ?? 0)));
-    root.style.setProperty(`--${side}`, `${widths[side]}%`);
-    divider.setAttribute("aria-valuenow", Math.round(widths[side]));
+function setUpDivider(divider) {
+  const width = () => (100 * divider.getBoundingClientRect().left) / innerWidth;
+  const announce = () => divider.setAttribute("aria-valuenow", Math.round(width()));
+  const resize = (percent) => {
+    root.style.setProperty("--left", `${Math.max(NARROWEST, Math.min(percent, 100 - NARROWEST))}%`);
+    announce();
   };
-  const save = () => saveRecord("panes", widths);
-  resize(widths[side]);
+  const save = () => saveRecord("panes", { left: width() }), saved = loadRecord("panes")?.left;
+  if (Number.isFinite(saved) && saved !== RELEASED_DEFAULT) resize(saved);
+  announce();
+  divider.addEventListener("focus", announce);
   divider.addEventListener("pointerdown", (event) => divider.setPointerCapture(event.pointerId));
-  divider.addEventListener("pointermove", ({ pointerId, clientX, clientY }) => {
-    if (!divider.hasPointerCapture(pointerId)) return;
-    const { width, height, bottom } = divider.parentElement.getBoundingClientRect();
-    resize(100 * { left: clientX / width, right: 1 - clientX / width, bottom: (bottom - clientY) / height }[side]);
-  });
+  divider.addEventListener("pointermove", ({ pointerId, clientX }) => divider.hasPointerCapture(pointerId) && resize((100 * clientX) / innerWidth));
   divider.addEventListener("pointerup", save);
   divider.addEventListener("keydown", ({ key }) => {
     const direction = { ArrowLeft: -1, ArrowUp: -1, ArrowRight: 1, ArrowDown: 1 }[key];
     if (!direction) return;
-    resize(widths[side] + KEY_STEP * (side === "left" ? direction : -direction));
+    resize(width() + KEY_STEP * direction);
     save();
   });
 }
@@ -66,9 +67,8 @@ function switchTheme() {
 }
 
 export function setUpLayout() {
-  const saved = loadRecord("panes");
-  const widths = Object.fromEntries(Object.entries(WIDTHS).map(([side, width]) => [side, Number.isFinite(saved?.[side]) ? saved[side] : width]));
-  for (const divider of document.querySelectorAll(".divider")) setUpDivider(divider, widths);
+  setUpDivider(document.querySelector(".divider"));
+  phone.addEventListener("change", () => document.body.dataset.pane === "code" && showPane("step"));
   for (const tab of paneTabs) tab.addEventListener("click", () => showPane(tab.dataset.pane));
   showPane("step");
   const menu = byId("menu");

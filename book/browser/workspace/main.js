@@ -5,8 +5,8 @@ import { exclusively, startPython } from "../python.js";
 import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../storage.js";
 import { setUpBackup } from "./backup.js";
 import { openDialog } from "./dialog.js";
-import { currentOwnFile, setUpFiles, showFilesOf } from "./files.js";
-import { byId, handout, lab, required } from "./lab.js";
+import { currentOwnFile, restoreCursor, saveCursor, setUpFiles, showFilesOf } from "./files.js";
+import { byId, handout, lab, required, stepsAndEnding } from "./lab.js";
 import { setUpLayout, showPane } from "./layout.js";
 import { unsolved } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
@@ -17,7 +17,7 @@ import { showVersions } from "./versions.js";
 const LAST_STEP = `step/${lab.name}`;
 let step;
 
-const stepWithId = (id) => lab.steps.find((each) => each.id === id);
+const stepWithId = (id) => stepsAndEnding.find((each) => each.id === id);
 const runStep = () => exclusively(() => runTests(step.tests));
 
 function open(next) {
@@ -31,7 +31,7 @@ function open(next) {
 
 function initialStep() {
   const progress = progressOf(lab);
-  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => unsolved(required(each.tests), progress).length) ?? lab.steps.at(-1);
+  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => unsolved(required(each.tests), progress).length) ?? stepsAndEnding.at(-1);
 }
 
 function showSaved() {
@@ -79,6 +79,8 @@ if (await loadEditor()) {
   setUpCommands();
   setUpBackup();
   open(initialStep());
+  restoreCursor(step);
+  document.addEventListener("visibilitychange", () => document.hidden && saveCursor(step));
   showSaved();
   onChange(showSaved);
   addEventListener("beforeunload", (event) => hasUnsavedFiles() && event.preventDefault());

@@ -21,8 +21,8 @@ from autograder.grading.tests import all_tests
 from autograder.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
 from autograder.sanitize import script_json
 from book.browser.pack import SITE_DIRECTORY
-from book.browser.workspace.handout import anchors, render_handout
-from book.browser.workspace.steps import Step, steps_of
+from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
+from book.browser.workspace.steps import Step, ending_of, steps_of
 
 HERE = Path(__file__).parent
 SCRIPTS = tuple(sorted(path for path in HERE.iterdir() if path.suffix in (".js", ".css")))
@@ -38,6 +38,7 @@ class Workspace:
     name: str
     lab: str
     steps: list[Step] = field(default_factory=list)
+    ending: Step | None = None
     next: dict[str, str] | None = None  # the title and address of the page after the lab
 
     @property
@@ -108,13 +109,13 @@ def find_workspaces(pages: Mapping[str, str]) -> list[Workspace]:
         if 'class="lab-check"' not in html:
             continue
         soup = BeautifulSoup(html[html.index("<article") :], "html.parser")
-        following = _next_page(soup)
+        following, ending = _next_page(soup), ending_of(page, soup)
         for step in steps_of(page, soup):
             lab = step.checks[0].lab
             name = FIRST if page == FIRST_PAGE else lab
             workspace = workspaces.setdefault(name, Workspace(name, lab))
             workspace.steps.append(step)
-            workspace.next = following
+            workspace.next, workspace.ending = following, ending
     return list(workspaces.values())
 
 
@@ -161,6 +162,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
         shutil.copyfile(file, directory / file.name)
     template = Template((HERE / "page.html").read_text(encoding="utf-8"))
     for workspace in workspaces:
+        render = render_warm_up_handout if workspace.name == FIRST else render_handout
         page = template.substitute(
             title=escape(workspace.title),
             book_title=escape(book_title),
@@ -170,7 +172,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
                 for page, title in _REFERENCES.items()
                 if (html / page).exists()  # an edition may omit it
             ),
-            handout=render_handout(labs, workspace.lab),
+            handout=render(labs, workspace.lab),
             data=script_json(_describe(workspace, labs)),
         )
         (html / workspace.address).write_text(page, encoding="utf-8")
@@ -206,6 +208,7 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "given": sorted({*given} - {*own_files()}),
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),
+        "ending": msgspec.to_builtins(workspace.ending),
         "tests": tests,
         "rules": {
             rule.key: anchors(Citation(rule.section, (rule.number,) if rule.number else ()))[0]

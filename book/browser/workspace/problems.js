@@ -1,35 +1,89 @@
-// The last run's total and rules, and the grouping of failed tests. Python supplies all texts and sort keys.
-import { element, note } from "../dom.js";
+// One line for each problem of the current step. Python supplies the texts and sort keys.
+import { button, element, note } from "../dom.js";
+import { stampChecker } from "../stamps.js";
+import { count, lab } from "./lab.js";
 
-/** @typedef {{ total: string, counts: string, rules: Record<string, string> }} Overview */
-/** @typedef {{ title: string, gravity: number[], preference: number[] }} Problem */
+/**
+ * @typedef {object} Problem Released pages saved only some of these fields.
+ * @property {string} title
+ * @property {number[]} preference
+ * @property {string} [message]
+ * @property {string} [warning]
+ * @property {string} [code]
+ * @property {boolean} [isStub]
+ * @property {{ key: string }} [rule]
+ */
+/**
+ * @typedef {object} Result
+ * @property {string} name
+ * @property {string} verdict
+ * @property {unknown} code The stamp.
+ * @property {string} [observed]
+ * @property {Problem} [problem]
+ * @property {string[]} [breaks]
+ * @property {Record<string, string>} [findings]
+ */
 
-const box = /** @type {HTMLElement} */ (document.getElementById("overview"));
-/** @type {Problem} */
-const UNRECORDED = { title: "Earlier failures", gravity: [2], preference: [2] };
+const MOST_GUARANTEES = 2;
+const UNRECORDED = [2]; // sorts after every preference
+const list = /** @type {HTMLElement} */ (document.getElementById("problems"));
+/** @type {Map<HTMLElement, Result[]>} */
+let rows = new Map();
 
 /** @type {(a: number[], b: number[]) => number} */
 const compare = (a, b) => a.map((value, index) => value - b[index]).find(Boolean) ?? 0;
 
-/**
- * Group failed tests as `autograder.report.summary.group_failures` does, because they come from several runs.
- * @param {string[]} names
- * @param {(name: string) => Problem | undefined} problemOf
- * @returns {{ title: string, tests: string[] }[]}
- */
-export function groupFailures(names, problemOf) {
-  if (!names.some(problemOf)) return [];
-  const problem = (/** @type {string} */ name) => problemOf(name) ?? UNRECORDED;
-  const preferred = [...names].sort((a, b) => compare(problem(a).preference, problem(b).preference));
-  return [...new Set(names.map((name) => problem(name).title))]
-    .map((title) => ({ title, tests: preferred.filter((name) => problem(name).title === title) }))
-    .sort((a, b) => compare(problem(a.tests[0]).gravity, problem(b.tests[0]).gravity));
+/** @param {Result} result */
+function titleOf({ problem, verdict }) {
+  if (!problem) return verdict === "FAIL" ? "Earlier failures" : "Undecided";
+  return problem.isStub ? "Not written yet" : problem.title;
 }
 
-/** @param {Overview} [overview] */
-export function showOverview(overview) {
-  box.hidden = !overview;
-  if (!overview) return;
-  const rules = Object.entries(overview.rules).map(([status, text]) => element("p", "", element("b", "", `${status}: `), text));
-  box.replaceChildren(element("summary", "", element("b", "", `Last run: ${overview.total}. `), note(overview.counts)), ...rules);
+/**
+ * Group failures as `autograder.report.summary.group_failures` does. They come from several runs, so old ones go last.
+ * @param {Result[]} failures
+ */
+export function groupFailures(failures) {
+  const isCurrent = stampChecker(lab);
+  const key = (/** @type {Result} */ { code, problem }) => [Number(!isCurrent(code)), ...(problem?.preference ?? UNRECORDED), Number(!problem?.code)];
+  const sorted = [...failures].sort((a, b) => compare(key(a), key(b)));
+  return [...new Set(sorted.map(titleOf))].map((title) => sorted.filter((each) => titleOf(each) === title));
+}
+
+/**
+ * @param {Result[][]} groups
+ * @param {(name: string) => void} select
+ */
+export function showProblems(groups, select) {
+  const focused = [...rows].find(([row]) => row === document.activeElement)?.[1][0].name;
+  rows = new Map(groups.map((group) => {
+    const [first] = group, title = `${first.verdict === "FAIL" ? "✗" : "?"} ${titleOf(first)}${lab.tests[first.name].optional ? " (optional)" : ""}`;
+    const row = Object.assign(button(element("b", "", title), () => select(first.name)), { className: "" });
+    row.append(" ", note(first.problem?.message ?? first.observed ?? ""));
+    return [row, group];
+  }));
+  list.replaceChildren(...[...rows.keys()].map((row) => element("li", "", row)));
+  for (const [row, group] of rows) if (group.some(({ name }) => name === focused)) row.focus();
+}
+
+/**
+ * Highlight the problem of the selected test, and mark the problems of older code.
+ * @param {string} selected
+ */
+export function markProblem(selected) {
+  const isCurrent = stampChecker(lab);
+  for (const [row, group] of rows) {
+    row.setAttribute("aria-current", String(group.some(({ name }) => name === selected)));
+    row.classList.toggle("old", !isCurrent(group[0].code));
+  }
+}
+
+/**
+ * Return the text that follows a score, such as "; breaks mutual exclusion", or "".
+ * @param {Result[]} results
+ */
+export function describeBroken(results) {
+  const names = [...new Set(results.flatMap(({ breaks }) => breaks ?? []))], more = names.splice(MOST_GUARANTEES).length;
+  if (more) return `; breaks ${names.join(", ")} and ${count(more, "more guarantee")}`;
+  return names.length ? `; breaks ${names.join(" and ")}` : "";
 }

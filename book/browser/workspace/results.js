@@ -1,8 +1,8 @@
 // The latest result of each test. Diagrams are too large to save, so they last only as long as the page.
-import { loadPasses, savedResults, savePasses } from "../passes.js";
+import { loadPasses, savedResults, savePasses, tally } from "../passes.js";
 import { stampOf } from "../stamps.js";
 import { RESULTS, saveRecord } from "../storage.js";
-import { lab } from "./lab.js";
+import { lab, scored } from "./lab.js";
 
 const results = savedResults(lab.lab);
 
@@ -35,6 +35,12 @@ export function stateOf(name, { passed, old }) {
   if (old.has(name)) return "old";
   const { verdict = "PASS", attempted = true } = results.get(name) ?? {};
   return verdict === "PASS" ? "untried" : !attempted ? "unattempted" : verdict === "FAIL" ? "failed" : "undecided";
+}
+
+// Count the passes of a step or of the lab.
+export function tallyOf(names, progress) {
+  const tests = scored(names);
+  return tally(lab, progress, (name) => tests.includes(name), tests.length);
 }
 
 export const inState = (names, progress, ...states) => names.filter((name) => states.includes(stateOf(name, progress)));

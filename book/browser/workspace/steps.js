@@ -1,15 +1,15 @@
-// The left pane: the checklist, and the current step's text, hints and rules.
+// The Step tab: the checklist, and the current step's text, hints and rules.
 import { element, link } from "../dom.js";
-import { describeProgress, progressOf } from "../passes.js";
+import { abbreviateCount, describeCount, describeProgress, progressOf } from "../passes.js";
 import { runButton } from "../python.js";
 import { onChange } from "../storage.js";
 import { terminalNote } from "../terminal.js";
-import { byId, count, handout, lab, required, scored } from "./lab.js";
+import { setUpDemo } from "./demos.js";
+import { byId, handout, lab, scored, stepsAndEnding } from "./lab.js";
 import { showPane } from "./layout.js";
-import { inState } from "./results.js";
+import { inState, tallyOf } from "./results.js";
 
 const pane = byId("step"), rows = new Map();
-let scores = []; // the tests of each check of the current step, with the element that counts them
 
 export const ruleLabel = (id) => handout.getElementById(id).dataset.label;
 
@@ -17,23 +17,21 @@ export const ruleLabel = (id) => handout.getElementById(id).dataset.label;
 const parse = (html) => Object.assign(element("div"), { innerHTML: html });
 
 function showScore(label, names, progress) {
-  const tests = scored(names), [passed, old, failed] = ["passed", "old", "failed"].map((state) => inState(tests, progress, state).length);
-  const isComplete = passed === tests.length;
-  label.className = `score ${isComplete ? "passed" : failed ? "failed" : "untried"}`;
-  label.textContent = `${passed + old}/${tests.length}${isComplete ? " ✓" : old ? " old" : ""}`;
-  label.title = describeProgress(passed, old, tests.length);
+  const passes = tallyOf(names, progress), hasFailed = inState(scored(names), progress, "failed").length > 0;
+  label.className = `score ${passes.isComplete ? "passed" : hasFailed ? "failed" : "untried"}`;
+  label.textContent = abbreviateCount(passes);
+  label.title = describeCount(passes);
 }
 
 function showScores() {
-  const progress = progressOf(lab), names = required(Object.keys(lab.tests));
-  for (const [step, row] of rows) showScore(row.lastChild, step.tests, progress);
-  for (const [tests, label] of scores) showScore(label, tests, progress);
-  byId("progress").textContent = describeProgress(inState(names, progress, "passed").length, inState(names, progress, "old").length, names.length);
+  const progress = progressOf(lab);
+  for (const step of lab.steps) showScore(rows.get(step).lastChild, step.tests, progress);
+  byId("progress").textContent = describeProgress(tallyOf(Object.keys(lab.tests), progress));
 }
 
 export function setUpChecklist() {
   const list = byId("checklist").appendChild(element("ol"));
-  lab.steps.forEach((step, index) => {
+  stepsAndEnding.forEach((step, index) => {
     if (step.group && step.group !== lab.steps[index - 1]?.group) list.append(element("li", "group", step.group));
     const row = link(element("span", "", step.title), `#${step.id}`);
     row.append(element("span"));
@@ -47,18 +45,15 @@ export function setUpChecklist() {
 const scrollToCurrent = () => byId("checklist").querySelector("[aria-current=step]")?.scrollIntoView({ block: "nearest" });
 
 function fillCheck(box, { part, runnable, terminal }, run) {
-  if (runnable.length) {
-    const score = element("span");
-    scores.push([[...runnable, ...terminal], score]);
-    box.append(runButton(`Run ${count(runnable.length, "test")}${part ? `: ${part}` : ""}`, () => run(runnable)), score);
-  }
+  const label = part ? `Check ${part}` : runnable.length === 1 ? `Run ${runnable[0]}` : "Run these tests";
+  if (runnable.length) box.append(runButton(label, () => run(runnable)));
   if (terminal.length) box.append(terminalNote(terminal));
 }
 
 const citedBy = (step) => new Set(step.tests.flatMap((name) => lab.tests[name].rules));
 
 // Return the step whose hints cover a rule: this step, or else an earlier one whose tests enforce the rule.
-export const stepForRule = (id, step) => [step, ...lab.steps.slice(0, lab.steps.indexOf(step))].find((each) => each.hints && citedBy(each).has(id)) ?? step;
+export const stepForRule = (id, step) => [step, ...lab.steps.slice(0, stepsAndEnding.indexOf(step))].find((each) => each.hints && citedBy(each).has(id)) ?? step;
 
 function foldedRule(rule) {
   const folded = element("details", "rule", element("summary", "", rule.dataset.label), parse(rule.innerHTML));
@@ -77,9 +72,9 @@ function rulesOf(step) {
 // Show a step. `run` runs the tests with the given names.
 export function showStep(step, run) {
   for (const [each, row] of rows) row.setAttribute("aria-current", each === step ? "step" : "false");
-  const text = parse(step.text), hints = [...parse(step.hints).children], rules = rulesOf(step);
-  scores = [];
+  const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : rulesOf(step);
   text.querySelectorAll(".check").forEach((box, index) => fillCheck(box, step.checks[index], run));
+  text.querySelectorAll(".demo").forEach(setUpDemo);
   const chapter = Object.assign(link(step.chapter, `${step.page}#${step.id}`), { target: "_blank" });
   const titled = (title, parts) => (parts.length ? [element("h3", "", title), ...parts] : []);
   pane.replaceChildren(

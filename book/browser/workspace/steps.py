@@ -1,4 +1,4 @@
-"""Cuts a built page into steps. A step is a section that directly contains `check` cells."""
+"""Cuts a built page into steps, which are the sections with `check` cells, and a lab's ending."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import msgspec
 from bs4 import BeautifulSoup, Tag
 
 _HEADINGS = ("h1", "h2", "h3", "h4")
+_ENDING = "finish-the-lab"  # the anchor of a lab's last section
 _HINT = "Hint: "  # the start of a dropdown's title
 _PART = re.compile(r"Lab \d[A-Z]\b")  # the start of the title of a page with one part of a lab
 
@@ -79,6 +80,20 @@ def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
         )
 
 
+def ending_of(name: str, page: BeautifulSoup) -> Step | None:
+    """Return the lab's ending, with its subsections, as a step without checks, if this page has it."""
+    [article] = page.select("article.bd-article")
+    if (found := article.select_one(f"section#{_ENDING}")) is None:
+        return None
+    section = copy.copy(found)
+    for subsection in section.select("section"):
+        subsection.name = "div"
+    for anchor in section.select(".headerlink"):
+        anchor.extract()
+    text = _text(name, [], [section]).decode_contents()
+    return Step(_ENDING, _title(section), "", name, _title(article), text, "", [], [], [])
+
+
 def _own(section: Tag, selector: str) -> list[Tag]:
     """Return the matching elements of a section, except those of its subsections."""
     return [each for each in section.select(selector) if each.find_parent("section") is section]
@@ -100,6 +115,10 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
                 text.append(copy.copy(part))
     for cell in text.select(".lab-check + *"):
         cell.replace_with(soup.new_tag("div", attrs={"class": "check"}))
+    for cell in text.select(".cell.tag_demo"):  # its output in the book is the reference's
+        demo = soup.new_tag("div", attrs={"class": "demo"})
+        demo.extend(cell.select(".cell_input .highlight"))
+        cell.replace_with(demo)
     for cell in text.select(".cell:has(.cell_output)"):
         link = soup.new_tag(
             "a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter."
@@ -107,7 +126,7 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
         cell.replace_with(link)
         link.wrap(soup.new_tag("p"))
     for unused in text.select(
-        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell"
+        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell, .step-file, .step-rule"
     ):
         unused.extract()
     for dropdown in text.select("details.sd-dropdown"):

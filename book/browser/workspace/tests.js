@@ -1,17 +1,18 @@
-// The tests' pane: runs tests, and lists those of the current step.
+// The Tests tab: runs tests, and lists the problems and tests of the current step.
 import { button, element, note } from "../dom.js";
 import { allFiles, textOf } from "../editors.js";
-import { progressOf } from "../passes.js";
+import { describeCount, progressOf } from "../passes.js";
 import { callPython, setStatus } from "../python.js";
 import { stampChecker } from "../stamps.js";
 import { onChange } from "../storage.js";
+import { addAdvice, clearAdvice, showAdvice } from "./advice.js";
 import { testsToConfirm, updateBanner } from "./banner.js";
 import { showDetails } from "./details.js";
-import { addedFiles } from "./files.js";
-import { byId, count, isOptional, lab, required, runnable, scored } from "./lab.js";
+import { addedFiles, markFunctions, revealFunction } from "./files.js";
+import { byId, count, isOptional, lab, required, runnable } from "./lab.js";
 import { showPane } from "./layout.js";
-import { groupFailures, showOverview } from "./problems.js";
-import { inState, resultOf, saveResult, stampTests, stateOf, unsolved } from "./results.js";
+import { describeBroken, groupFailures, markProblem, showProblems } from "./problems.js";
+import { inState, resultOf, saveResult, stampTests, stateOf, tallyOf, unsolved } from "./results.js";
 import { keepVersion } from "./versions.js";
 
 const MARKS = { passed: "✓", old: "↻", failed: "✗", undecided: "?", untried: "○", unattempted: "–", terminal: "–", waiting: "○", running: "…" };
@@ -31,6 +32,18 @@ function select(name) {
   rows.get(name)?.scrollIntoView({ block: "nearest" });
 }
 
+// Select a test, and scroll the editor to the lines that it marks.
+function study(name) {
+  select(name);
+  revealFunction();
+}
+
+function unfoldTests(isOpen) {
+  if (!isOpen && byId("test-list").contains(document.activeElement)) byId("show-tests").focus();
+  byId("test-list").hidden = !isOpen;
+  byId("show-tests").setAttribute("aria-expanded", isOpen);
+}
+
 function update() {
   const progress = progressOf(lab), isCurrent = stampChecker(lab);
   const isOld = (name) => {
@@ -46,39 +59,42 @@ function update() {
     row.setAttribute("aria-current", name === selected);
   }
   byId("details").classList.toggle("is-old", isOld(selected));
-  const tests = scored(step.tests), number = inState(tests, progress, "passed", "old").length, old = tests.filter(isOld).length;
-  const untried = inState(tests, progress, "untried", "terminal").length;
-  const age = old ? note(`${old + untried < tests.length ? "partly " : ""}before your last edit`) : "";
-  const summary = byId("summary");
-  if (waiting.size) summary.replaceChildren(`Running: ${count(waiting.size, "test")} to go`);
-  else if (untried === tests.length) summary.replaceChildren(`${count(step.tests.length, "test")} in this step`);
-  else summary.replaceChildren(`${number} of ${tests.length} ${tests.length < step.tests.length ? "required tests " : ""}passed `, age);
+  markFunctions(shownResult && isCurrent(shownResult.code) ? shownResult.problem?.functions : []);
+  markProblem(selected);
+  const results = step.tests.map((name) => resultOf(name, progress)).filter(Boolean);
+  const current = results.filter(({ code }) => isCurrent(code));
+  showAdvice(shownResult, current);
+  const score = `${step === lab.ending ? "All steps" : "This step"}: ${describeCount(tallyOf(step.tests, progress))}`;
+  if (waiting.size) byId("summary").replaceChildren(`Running: ${count(waiting.size, "test")} to go`);
+  else byId("summary").replaceChildren(score, element("span", "failed", describeBroken([...current.filter(({ name }) => name === selected), ...current])));
   updateBanner(step, progress, waiting.size > 0, runTests);
 }
 
-// List the step's tests, beginning with the failures of each problem, and return the first one's name.
+// List the step's problems and tests, beginning with the clearest failure. Return the tests in that order.
 function sortRows() {
   const progress = progressOf(lab), list = byId("test-list"), focused = document.activeElement;
-  const groups = groupFailures(inState(step.tests, progress, "failed"), (name) => resultOf(name, progress)?.problem);
-  const failed = groups.flatMap(({ tests }) => tests), names = [...new Set([...failed, ...failuresFirst(step.tests, progress)])];
-  const titles = new Map(groups.map(({ title, tests }) => [tests[0], title]));
-  if (groups.length) titles.set(names[failed.length], "Other tests");
-  list.replaceChildren(...names.map((name) => element("li", "", titles.has(name) ? element("div", "problem", titles.get(name)) : "", rows.get(name))));
+  const failed = inState(step.tests, progress, "failed", "undecided").filter((name) => !waiting.has(name));
+  const groups = groupFailures(failed.map((name) => resultOf(name, progress)));
+  const names = [...new Set([...groups.flat().map(({ name }) => name), ...failuresFirst(step.tests, progress)])];
+  showProblems(groups, study);
+  list.replaceChildren(...names.map((name) => element("li", "", rows.get(name))));
   list.scrollTop = 0;
   if (list.contains(focused)) focused.focus();
-  return names[0];
+  if (!isStudying) unfoldTests(!groups.length);
+  return names;
 }
 
 export function showTestsOf(newStep) {
   step = newStep;
-  showOverview();
-  rows = new Map(step.tests.map((name) => [name, button(element("span", "mark"), () => select(name))]));
+  isStudying = false;
+  clearAdvice();
+  rows = new Map(step.tests.map((name) => [name, button(element("span", "mark"), () => study(name))]));
   for (const [name, row] of rows) {
     const isMarked = lab.tests[name].optional && !isOptional(step); // otherwise the step's title says so
     const words = name.replace(/_on_own_layers$/, "").split(/(?<=_)/);
     row.append(element("code", "", ...words.flatMap((word) => [word, element("wbr")])), isMarked ? note("optional") : lab.terminal.includes(name) ? note("terminal") : "");
   }
-  select(sortRows());
+  select(sortRows()[0]);
 }
 
 // Run tests. With `seed`, run only that seed. If they were the lab's last unsolved ones, also rerun the old passes.
@@ -87,32 +103,32 @@ export async function runTests(selection, seed = null) {
   const names = runnable(selection), wasUnsolved = unsolved(required(names), progressOf(lab)).length > 0;
   if (!names.length) return setStatus("This step's tests can only run on your computer.");
   const verdicts = new Map();
+  clearAdvice();
   let ok = await runBatch(names, seed, "Running the tests…", verdicts);
   const old = ok && wasUnsolved ? testsToConfirm(progressOf(lab)) : [];
   if (old.length) ok = await runBatch(old, null, "Rerunning the tests that passed with older code…", verdicts);
-  const total = new Set([...names, ...old]).size, rest = total - verdicts.size;
-  const number = [...verdicts.values()].filter((verdict) => verdict === "PASS").length;
-  if (ok) setStatus(`Finished. ${number} of ${count(total, "test")} passed${rest ? `, and ${rest} did not run` : ""}.`);
+  const hasPassed = [...verdicts.values()].every((verdict) => verdict === "PASS"), isWhole = verdicts.size === new Set([...names, ...old]).size;
+  if (ok) setStatus(`Finished. ${!isWhole ? "Some tests did not run" : hasPassed ? "This run passed" : "This run did not pass"}.`);
 }
 
-// Run tests, beginning with those that failed last time, and add to `verdicts`. Resolve to whether Python finished.
+// Run tests, beginning with this step's and its last failures, and add to `verdicts`. Resolve to whether Python finished.
 async function runBatch(names, seed, status, verdicts) {
   const stampOf = stampTests(), messages = [];
   for (const file of [...lab.files, ...addedFiles()]) keepVersion(file, textOf(file), "tested");
-  waiting = new Set(failuresFirst(names, progressOf(lab)));
+  waiting = new Set([names.filter((name) => rows.has(name)), names].flatMap((each) => failuresFirst(each, progressOf(lab))));
   let hasFailure = false;
   isStudying = false;
-  showOverview();
-  const addResult = ({ overview, ...result }) => {
-    showOverview(overview);
-    verdicts.set(result.name, result.verdict);
+  const addResult = (result) => {
+    const isExcused = lab.tests[result.name].optional && required(names).length > 0;
+    verdicts.set(result.name, isExcused ? "PASS" : result.verdict);
     waiting.delete(result.name);
     running = undefined;
-    saveResult(result, stampOf(result.name), seed !== null);
+    saveResult({ ...result, ranAlone: names.length === 1 }, stampOf(result.name), seed !== null);
     // Show the first failure as soon as it is known, and then let the reader study it.
     const isFirstFailure = !hasFailure && result.verdict !== "PASS" && (result.attempted || isOptional(step)) && rows.has(result.name);
     hasFailure ||= isFirstFailure;
-    if (isFirstFailure || result.name === selected) select(result.name);
+    if (result.verdict !== "PASS") sortRows();
+    if (isFirstFailure || result.name === selected) study(result.name);
   };
   update();
   sortRows();
@@ -120,20 +136,22 @@ async function runBatch(names, seed, status, verdicts) {
   const ok = await callPython("run_tests", [request, allFiles()], status, (kind, text) => {
     if (kind === "started") running = text;
     else if (kind === "result") addResult(JSON.parse(text));
+    else if (kind === "advice") addAdvice(text);
     else if (kind === "text") messages.push(text);
     update();
   });
   waiting = new Set();
   running = undefined;
-  update();
-  const gravest = sortRows();
-  if (hasFailure && !isStudying && gravest !== selected && verdicts.has(gravest)) select(gravest);
-  if (messages.length) byId("details").prepend(element("pre", "observed", messages.join("\n")));
+  const clearest = sortRows().find((name) => verdicts.has(name));
+  if (clearest && !isStudying && clearest !== selected && (hasFailure || !verdicts.has(selected))) study(clearest);
+  else update();
+  if (messages.length) byId("details").prepend(element("p", "observed", messages.join("\n")));
   return ok;
 }
 
 export function setUpTests() {
   for (const type of ["pointerdown", "wheel", "keydown"]) byId("tests-pane").addEventListener(type, () => (isStudying = true), { passive: true });
+  byId("show-tests").addEventListener("click", () => unfoldTests(byId("test-list").hidden));
   onChange(() => step && update());
   addEventListener("themechange", () => shownResult?.diagram && select(selected));
 }
