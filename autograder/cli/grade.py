@@ -266,7 +266,8 @@ def _grade_to_html(
         result, advice = _grade_with_progress(
             replace(request, figures=figures), console, on_verdict
         )
-        page.write_text(grade_page(result, figures_in(figures)), encoding="utf-8")
+        html = grade_page(result, figures_in(figures), advice=advice, is_local=True)
+        page.write_text(html, encoding="utf-8")
     return result, advice
 
 

@@ -2,24 +2,28 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Container, Iterable, Mapping
 
-from autograder.cluster.runner.task_report import without_tasks
-from autograder.report.failure_text import failure_fields
+from autograder.checkers.labels import counted
+from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document, render_heading, render_prose
-from autograder.report.rule_status import cited_rule, describe_rules
+from autograder.report.rule_status import Status, cited_rule, describe_rules
+from autograder.report.short_report import advice_lines, cut_fields, shown_failure
 from autograder.report.summary import (
     confinement,
     describe_optional,
-    describe_others,
     describe_points,
     describe_total,
     describe_unavailable,
     group_failures,
     has_failure,
+    is_stub,
     list_problems,
+    problem_lines,
     problem_title,
 )
+from autograder.report.wrapping import format_fields
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
 
@@ -27,12 +31,23 @@ MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
 _FOLDED_MESSAGE = 160  # characters
 _FINDING = '<dl class="run-finding">'
+_ROWS, _COLUMNS = 29, 100  # the room for a failure's fields on a laptop's screen
+_MARKED_LINE = re.compile(r"^&gt;.*", re.MULTILINE)
+# These styles are inline, because a notebook has no style sheet of ours.
+_MARK = r'<mark style="color: inherit; background-color: rgba(255, 170, 0, 0.22)">\g<0></mark>'
+_ONE_LINE = "white-space: nowrap; overflow: hidden; text-overflow: ellipsis; contain: inline-size"
 NAME = 120  # maximum characters in the name of a test or student
 Pictures = Mapping[tuple[str, str], str]
 
 
 def grade_page(
-    grade: Grade, pictures: Pictures, student: str = "", remarks: Iterable[str] = ()
+    grade: Grade,
+    pictures: Pictures,
+    student: str = "",
+    remarks: Iterable[str] = (),
+    *,
+    advice: Mapping[str, Iterable[str]] | None = None,
+    is_local: bool = False,
 ) -> str:
     """Render a grade as a page.
 
@@ -41,6 +56,8 @@ def grade_page(
         pictures: The output of `Diagram.figure` for failed tests, by lab and test.
         student: The name for the title, which defaults to the solution directory.
         remarks: Warnings about the submission.
+        advice: Advice on lines of the student's code, by lab.
+        is_local: Whether the reader uses this machine, and can therefore open the tests' files.
     """
     title = f"Grade of {line(student or grade.root, NAME)}"
     version = line(grade.provenance.version, NAME)
@@ -49,10 +66,18 @@ def grade_page(
         f"<h1>{escaped(title)}</h1>"
         + "".join(f"<p>{escaped(line(text, MAX_SENTENCE))}</p>" for text in remarks)
         + "".join(_problem(text) for text in grade.problems)
-        + "".join(map(_summary, grade.labs))
+        + "".join(_summary(lab, (advice or {}).get(lab.lab, ())) for lab in grade.labs)
         + "".join(map(notices, grade.labs))
-        + "".join(failures(lab, pictures, names_lab=len(grade.labs) > 1) for lab in grade.labs)
-        + "".join(map(table, grade.labs))
+        + "".join(
+            failures(lab, pictures, False, len(grade.labs) > 1, is_local) for lab in grade.labs
+        )
+        + "".join(
+            fold(
+                f"All tests and rules of {escaped(lab.lab)}",
+                table(lab) + render_rules(lab.lab, lab.reported),
+            )
+            for lab in grade.labs
+        )
         + f"<p>{escaped(confinement(grade.provenance.sandbox))}</p>"
         + (f"<p>Graded by autograder {escaped(version)}.</p>" if version else ""),
     )
@@ -63,18 +88,38 @@ def _problem(message: str) -> str:
     return f'<p class="run-problem"><b>problem</b> {escaped(line(message, MAX_SENTENCE))}</p>'
 
 
-def _summary(lab: LabVerdict) -> str:
+def _summary(lab: LabVerdict, advice: Iterable[str] = ()) -> str:
     total = escaped(f"{lab.lab}: {describe_total(lab)}")
-    return f'<h2 class="run-summary">{total}</h2>{render_rules(lab.lab, lab.reported)}'
+    return f'<h2 class="run-summary">{total}</h2>{render_problems(lab.lab, lab.reported, advice)}'
+
+
+def render_problems(lab: str, tests: list[TestVerdict], advice: Iterable[str]) -> str:
+    """Render a line for each problem and piece of advice, without repeating the shown failure."""
+    shown = shown_failure(tests)
+    quoted = "".join(split_fields(shown)[0].values()) if shown else ""
+    lines = [list_problems(lab, tests)[0][0]] if shown else []
+    lines += problem_lines(lab, tests, skip=len(lines))
+    lines += advice_lines(text for text in advice if text not in quoted)
+    return "".join(
+        f'<div style="{_ONE_LINE * text.startswith("Problem")}">{render_prose(text)}</div>'
+        for text in lines
+    )
 
 
 def render_rules(lab: str, tests: list[TestVerdict]) -> str:
-    """Render the status of a lab's rules. It needs no style sheet, because notebooks have none."""
+    """Render the status of the rules that the tests reached."""
     items = "".join(
         f"<li><b>{status.value}:</b> {escaped(rules)}</li>"
         for status, rules in describe_rules(lab, tests).items()
+        if status not in (Status.NOT_REACHED, Status.BROKEN_IN_AUDITS)  # the latter are problems
     )
     return items and f'<ul style="margin-block: 0.4em">{items}</ul>'
+
+
+def fold(title: str, html: str, is_open: bool = False) -> str:
+    """Fold HTML under a title, which is HTML too. Return "" if there is nothing to fold."""
+    summary = f'<summary style="cursor: pointer">{title}</summary>'
+    return html and f"<details{' open' * is_open}>{summary}{html}</details>"
 
 
 def notices(lab: LabVerdict) -> str:
@@ -84,20 +129,21 @@ def notices(lab: LabVerdict) -> str:
 
 
 def failures(
-    lab: LabVerdict, pictures: Pictures, folded: bool = False, names_lab: bool = False
+    lab: LabVerdict,
+    pictures: Pictures,
+    folded: bool = False,
+    names_lab: bool = False,
+    is_local: bool = False,
 ) -> str:
-    """Render one failure for each of a lab's problems, and collapse the others.
-
-    If `folded`, each problem takes one line until the reader opens it.
-    """
+    """Render a lab's clearest failure, and fold the others by problem. `folded` folds all of them."""
     if folded:
         groups = group_failures(lab.reported)
         return "".join(_folded_group(lab.lab, group, pictures) for group in groups)
-    prefix = f"{lab.lab}: " if names_lab else ""
-    return "".join(
-        f"<h2>{escaped(prefix + heading)}</h2>{_failure_group(lab.lab, group, pictures)}"
-        for heading, group in list_problems(lab.lab, lab.reported)
-    )
+    parts: list[str] = []
+    for heading, group in list_problems(lab.lab, lab.reported):
+        html = _failure_group(lab.lab, group, pictures, is_local)
+        parts.append(fold(escaped(heading), html) if parts or is_stub(group[0]) else html)
+    return f"<h2>{escaped(lab.lab)}</h2>" * (names_lab and bool(parts)) + "".join(parts)
 
 
 def tests_to_illustrate(tests: list[TestVerdict], drawn: Container[str]) -> list[TestVerdict]:
@@ -111,13 +157,11 @@ def tests_to_illustrate(tests: list[TestVerdict], drawn: Container[str]) -> list
     ]
 
 
-def _failure_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> str:
-    first, *others = (_failure(lab, test, pictures) for test in group)
-    if not others:
-        return first
-    more = escaped(f"Also {describe_others(group) or 'in other tests'}")
-    summary = f'<summary style="overflow-wrap: anywhere">{more}</summary>'
-    return f'{first}<details class="run-alike">{summary}{"".join(others)}</details>'
+def _failure_group(
+    lab: str, group: list[TestVerdict], pictures: Pictures, is_local: bool = False
+) -> str:
+    first, *others = (_failure(lab, test, pictures, is_local) for test in group)
+    return first + fold(f"Also in {counted(len(others), 'more test')}", "".join(others))
 
 
 def _folded_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> str:
@@ -130,40 +174,59 @@ def _folded_group(lab: str, group: list[TestVerdict], pictures: Pictures) -> str
     )
 
 
-def _failure(lab: str, test: TestVerdict, pictures: Pictures) -> str:
+def _failure(lab: str, test: TestVerdict, pictures: Pictures, is_local: bool = False) -> str:
     """Render a failure with its diagram, or as text if it has none."""
     content = pictures.get((lab, test.name)) or (
         f'<div class="run-picture">{render_heading(test.verdict, line(test.name, NAME))}'
         f"{render_details(test)}</div>"
     )
+    content = with_details(content, test, lab) if is_local else content
     note = "" if test.counts else "<p><b>This test is optional, and costs no points.</b></p>"
     return f"<section{attributes(id=_anchor(lab, test))}>{note}{content}</section>"
 
 
-def render_details(test: TestVerdict) -> str:
-    """Render the text of a failure, to follow a heading with the test's name."""
-    rows = []
-    for label, text in failure_fields(test).items():
-        html = render_prose(text) if label in ("expected", "handout", "test") else escaped(text)
-        if label == "observed":
-            first, _, rest = html.partition("\n")
-            html = f'<span class="reason">{first}</span>' + (rest and f"<pre>{rest}</pre>")
-        elif label == "details":
-            opened = " open" * (without_tasks(test.evidence) != test.evidence)
-            html = f"<details{opened}><summary>rest of the message</summary><pre>{html}</pre></details>"
-        elif label == "code":
-            html = f"<details><summary>lines that your program ran</summary><pre>{html}</pre></details>"
-        elif tag := {"state": "pre", "repeat": "code"}.get(label):
-            html = f"<{tag}>{html}</{tag}>"
-        if (label, text) != ("test", test.name):
-            rows.append(f"<dt>{label}</dt><dd>{html}</dd>")
-    return f"{_FINDING}{''.join(rows)}</dl>"
+def render_details(test: TestVerdict, lab: str = "") -> str:
+    """Render the text of a failure, to follow a heading with the test's name. See `split_fields`."""
+    shown, folded = split_fields(test, lab)
+    if shown["test"] == test.name:
+        del shown["test"]
+    return render_fields(shown, folded)
 
 
-def with_details(diagram: str, test: TestVerdict) -> str:
+def render_fields(
+    shown: dict[str, str], folded: dict[str, str], rule: str = "", rows_above: int = 0
+) -> str:
+    """Render a failure's fields, cut to fit a screen below `rows_above` rows. The rest is folded.
+
+    `rule` is the HTML of the cited rule's text, which opens from the citation.
+    """
+    whole, cut = (cut_fields(shown, rows, _COLUMNS) for rows in (MAX_EVIDENCE, _ROWS - rows_above))
+    uncut = {label: text for label, text in whole.items() if text != cut[label]}
+    rows = {label: _render_field(label, text) for label, text in cut.items()}
+    if rule and "handout" in rows:
+        rows["handout"] = fold(rows["handout"], rule)
+    if more := format_fields(*uncut.items(), *folded.items()):
+        title = ", ".join([*(f"{label} in full" for label in uncut), *folded])
+        rows["more"] = fold(title, f"<pre>{escaped(more)}</pre>")
+    return _FINDING + "".join(f"<dt>{label}</dt><dd>{rows[label]}</dd>" for label in rows) + "</dl>"
+
+
+def _render_field(label: str, text: str) -> str:
+    match label:
+        case "observed":
+            first, _, rest = escaped(text).partition("\n")
+            return f'<span class="reason">{first}</span>' + (rest and f"<pre>{rest}</pre>")
+        case "code":
+            return f"<pre>{_MARKED_LINE.sub(_MARK, escaped(text))}</pre>"
+        case "repeat":
+            return f"<code>{escaped(text)}</code>"
+    return render_prose(text) if label in ("expected", "handout", "warning") else escaped(text)
+
+
+def with_details(diagram: str, test: TestVerdict, lab: str = "") -> str:
     """Replace the short description in a diagram's HTML with `render_details`."""
     before, _, rest = diagram.partition(_FINDING)
-    return before + render_details(test) + rest.partition("</dl>")[2]
+    return before + render_details(test, lab) + rest.partition("</dl>")[2]
 
 
 def _anchor(lab: str, test: TestVerdict) -> str:

@@ -93,7 +93,11 @@ def _printed_output(test: TestVerdict, advice: list[str]) -> str:
 
 
 def _fit_fields(fields: dict[str, str], rows: int, width: int) -> str:
-    """Format a failure's fields in about `rows` rows, by visibly cutting long lists and the code."""
+    return wrap_fields(format_fields(*cut_fields(fields, rows, width).items()), width)
+
+
+def cut_fields(fields: dict[str, str], rows: int, width: int) -> dict[str, str]:
+    """Shorten a failure's fields to about `rows` rows, by visibly cutting long lists and the code."""
     fields, columns = dict(fields), min(width, _COLUMNS)
 
     def height(*labels: str) -> int:
@@ -115,7 +119,7 @@ def _fit_fields(fields: dict[str, str], rows: int, width: int) -> str:
     if "code" in fields:
         room = max(code_rows(), _MIN_CODE_ROWS)
         fields["code"] = fit_excerpt(fields["code"], room, columns - LABEL_WIDTH)
-    return wrap_fields(format_fields(*fields.items()), width)
+    return fields
 
 
 def count_rows(text: str, width: int) -> int:

@@ -11,6 +11,7 @@ from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
 
 CELL, CHECK = "%%labfile lock.py", 'check("lock", "acquire_was")'
+LAPTOP_PANE = 647  # pixels of a notebook in a window of 1366 by 768
 # Model-written. Its last line takes a Maybe for success.
 WRONG = """%%labfile lock.py
 import asyncio, uuid
@@ -60,14 +61,20 @@ def expect():
 
 
 def read_the_failure(output, expect):
-    expect(output).to_contain_text("ChecksFailed")
+    expect(output.locator("mark", has_text="unsure")).to_be_visible()
+    expect(output.page.get_by_text("| Idle")).to_be_visible()
+    assert output.inner_text().count("observed") == 1
+    assert "test_maybe.py:" in output.inner_text()
+    assert output.bounding_box()["height"] < LAPTOP_PANE
     output.get_by_label("Show").select_option("FAIL test_acquire_was_refused")
     frame = output.locator("iframe[title$=test_acquire_was_refused]")
+    expect(frame).to_be_attached()
+    output.get_by_text("Diagram of this run").click()
     frame.scroll_into_view_if_needed()
     expect(frame.content_frame.locator(".run-live svg .evidence").first).to_be_visible()
-    expect(frame.content_frame.locator("body")).to_contain_text("although")
+    expect(output.locator(".reason")).to_contain_text("although")
     output.get_by_text("Printed output").click()
-    expect(output.locator("details[open]")).to_contain_text("<b>unsure")
+    expect(output.locator("details[open] > pre")).to_contain_text("<b>unsure")
 
 
 def press(output, label):
@@ -95,9 +102,10 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, tmp_path):
             for key in ("Control+End", "ArrowLeft", "Shift+Home", *"continue"):
                 page.keyboard.press(key)
         fixed = (lab / "lock.py").read_text()
-        expect(press(output, "Try more seeds")).to_contain_text("2 of 2 tests passed")
-        expect(press(output, "Rerun failed tests")).to_contain_text("same seeds: 2 of 2 tests")
-        expect(output).to_contain_text("The error below is older")
+        expect(press(output, "Try more seeds")).to_contain_text("seeds=9: done")
+        expect(press(output, "Rerun failed tests")).to_contain_text("same seeds: done")
+        expect(output).to_contain_text("PASS lock: 2 of 2 tests passed")
+        expect(output).not_to_contain_text(re.compile("ChecksFailed|observed"))
         expect(output.locator("iframe")).to_have_count(0)
 
         notebook.menu("Kernel", "Restart Kernel and Run All Cells…")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -300,6 +301,7 @@ def test_settings_never_overwrite_the_students(work: Path, name: str, has_own: b
     assert found == ({name: WORK, f"{name}.new": settings} if has_own else {name: settings})
 
 
+@pytest.mark.skipif(not shutil.which("git"), reason="needs git")
 def test_git_tracks_every_delivered_file_but_no_record_or_backup(work: Path) -> None:
     delivered = {path.relative_to(work).as_posix() for path in work.rglob("*") if path.is_file()}
     save_cell(work / STUB, "MINE = 1")

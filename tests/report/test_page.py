@@ -7,6 +7,7 @@ import re
 
 import msgspec
 
+from autograder.report.code_text import LEGEND, Function, Line, format_function
 from autograder.report.diagram import Scene, draw
 from autograder.report.page import MAX_EMBEDDED_EVENTS, grade_page
 from autograder.report.summary import undecided_suffix
@@ -57,8 +58,8 @@ def test_page_describes_minimized_run() -> None:
     failed = verdict(named("test_lost"))
     minimized = msgspec.structs.replace(failed, smaller="10 messages, of 457")
     page = grade_page(Grade("labs", [LabVerdict("kv", 0, 3, [minimized])]), {})
-    assert "<dt>minimized</dt><dd>10 messages, of 457</dd>" in page
-    assert "<dt>minimized" not in grade_page(Grade("labs", [LabVerdict("kv", 0, 3, [failed])]), {})
+    assert "minimized 10 messages, of 457" in page
+    assert ">minimized" not in grade_page(Grade("labs", [LabVerdict("kv", 0, 3, [failed])]), {})
 
 
 def test_exhausted_time_limit_is_not_an_internal_error() -> None:
@@ -103,6 +104,27 @@ def test_page_fits_a_phone_and_is_interactive(reader: Reader) -> None:
         with reader.opens(report(), width) as watched:
             assert watched.page.evaluate("document.documentElement.scrollWidth") == width
             assert watched.page.locator("figure[data-live]").count() == 2
+
+
+def test_only_one_failure_is_unfolded_and_the_table_opens_the_others(reader: Reader) -> None:
+    with reader.opens(report(), 1366) as watched:
+        page = watched.page
+        assert page.locator(".run-finding:visible, table:visible").count() == 1
+        page.get_by_text("All tests and rules").click()
+        page.get_by_role("link", name="like the first").click()
+        page.locator("[id='kv.test_like_the_first']").wait_for()
+
+
+def test_code_is_unfolded_marked_and_escaped() -> None:
+    lines = [Line(1, "if a<b:", True), Line(2, "    skipped()", False)]
+    code = format_function(Function("", f"c1 ran {LEGEND} f in lock/lock.py:", lines))
+    failed = msgspec.structs.replace(verdict(named("test_nested")), code=code)
+    grade = Grade("labs", [LabVerdict("lock", 0, 3, [failed])])
+    page = grade_page(grade, {}, advice={"lock": ["<wait>"]}, is_local=True)
+    unfolded = page.partition("<body")[2].partition("<details")[0]
+    assert re.findall(r"\| (.*)</mark>", unfolded) == ["if a&lt;b:"]
+    assert all(text in unfolded for text in ("skipped()", "test_locks.py:", "&lt;wait&gt;"))
+    assert "test_locks.py" not in grade_page(grade, {}, "ada")  # a path on the grader's machine
 
 
 def test_page_names_the_student() -> None:

@@ -113,7 +113,8 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             board.outputs.pop(verdict.name, None)
             words[verdict.name] = message
             board.outputs |= {verdict.name: output} if output else {}
-            board.help[verdict.name] = event.help
+            board.help[verdict.name], board.places[verdict.name] = event.help, event.place
+            board.advice += [text for text in event.advice if text not in board.advice]
             screen.update(board, verdict if is_new else None)
         case Ended(stuck):
             board.stuck = stuck

@@ -12,20 +12,39 @@ from autograder.checkers.labels import counted
 from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.events import Help
-from autograder.report.page import render_rules
+from autograder.report.failure_text import split_fields
+from autograder.report.page import fold, render_fields, render_problems, render_rules
 from autograder.report.render.html import document, render_prose
-from autograder.report.rule_status import rule_lines
-from autograder.report.summary import cause_suffix, describe_points, list_problems
+from autograder.report.short_report import advice_lines
+from autograder.report.summary import (
+    ONLY_STUBS,
+    cause_suffix,
+    describe_optional,
+    describe_points,
+    group_failures,
+    is_stub,
+    problem_lines,
+)
 from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
 from autograder.verdict import AFTER_LOOP, LabVerdict, TestVerdict, Verdict
 
-_FRAME_HEIGHT = 760  # of a diagram's frame, in pixels
+_FRAME_HEIGHT = 620  # of a diagram's frame, in pixels
 _COLORS = {  # for light and dark themes
     Verdict.PASS: "light-dark(#1a7a45, #4cc38a)",
     Verdict.FAIL: "light-dark(#b3261e, #ff8a80)",
     Verdict.UNKNOWN: "light-dark(#7a5a00, #e0b040)",
 }
 _CELL_STYLE = "text-align: left; vertical-align: top"
+_DIAGRAM_ONLY = ".run-title, .run-finding { display: none !important; }"
+_FAILURE_STYLE = """<style>
+div.lab-failure .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
+  gap: 2px 1em; margin: 4px 0 2px; line-height: 1.35; overflow-wrap: anywhere }
+div.lab-failure .run-finding > * { float: none; width: auto; margin: 0; padding: 0; white-space: pre-wrap }
+div.lab-failure .run-finding dt { font-weight: normal; opacity: 0.7 }
+div.lab-failure .run-finding pre { margin: 0; font-size: 12px; line-height: 1.3; white-space: pre-wrap }
+div.lab-failure .run-finding blockquote { margin: 0.5em 0; white-space: normal }
+div.lab-failure .reason { font-weight: bold }
+</style>"""
 
 
 @dataclass
@@ -45,6 +64,8 @@ class ResultsTable:
     is_whole: bool = False  # whether `tests` has every test that counts
     help: dict[str, Help | None] = field(default_factory=dict)
     stuck: str = ""  # see `Ended`
+    places: dict[str, str] = field(default_factory=dict)  # see `Decided`
+    advice: list[str] = field(default_factory=list)
 
     def continue_from(self, table: ResultsTable) -> None:
         """Keep an earlier run's rows in view. They count for nothing, as the code may have changed."""
@@ -57,7 +78,17 @@ class ResultsTable:
     ) -> Failure:
         """Return everything that is known about a finished test."""
         figure, output = figures.get((self.lab, name)), self.outputs.get(name, "")
-        return Failure(name, messages[name], figure, output, self.help.get(name))
+        html = messages[name] and self._html_fields(self.verdicts[name])
+        return Failure(name, messages[name], figure, output, html)
+
+    def _html_fields(self, test: TestVerdict) -> str:
+        shown, folded = split_fields(test)
+        shown["test"] = self.places.get(test.name, test.name)
+        if command := shown.get("repeat"):
+            shown["repeat"] = f'check("{self.lab}", tests=["{test.name}"], seed={test.seed})'
+            folded["command"] = command
+        rows_above = len(self.overview()) + 2 * len(self.warnings) + (test.name in self.outputs)
+        return render_fields(shown, folded, _html_help(self.help.get(test.name)), rows_above)
 
     @property
     def decided(self) -> list[TestVerdict]:
@@ -69,6 +100,13 @@ class ResultsTable:
         """The verdicts other than PASS, in test order, with the optional tests last."""
         failed = [verdict for verdict in self.decided if verdict.verdict is not Verdict.PASS]
         return sorted(failed, key=lambda verdict: not verdict.counts)
+
+    @property
+    def mistakes(self) -> list[TestVerdict]:
+        """The failures by problem, with the clearest first. Those that only reached a stub are omitted."""
+        return [
+            test for group in group_failures(self.failed) for test in group if not is_stub(test)
+        ]
 
     def summary(self) -> str:
         """Return one line with the progress and the points so far."""
@@ -98,18 +136,20 @@ class ResultsTable:
         return text if self.state == "done" else f"{text}; {self.state}"
 
     def overview(self) -> list[str]:
-        """Return the summary and, after the run, a line for each status of rules and each problem."""
+        """Return the summary and, after the run, a line for each problem and piece of advice."""
         if self.state == "running":
             return [self.summary()]
-        headings = (heading for heading, _ in list_problems(self.lab, self.failed))
-        return [self.summary(), *rule_lines(self.lab, self.decided), *headings]
+        return [self.summary(), *problem_lines(self.lab, self.decided), *advice_lines(self.advice)]
 
     def __repr__(self) -> str:
         rows = map(_format_row, self.decided)
         return "\n".join([*self.warnings, *self.overview(), *rows, *self.not_run()])
 
     def not_run(self) -> Iterator[str]:
-        """Yield a message about the tests that cannot run on this platform, if there are any."""
+        """Yield messages about the tests that were not attempted or cannot run on this platform."""
+        unattempted = [test for test in self.failed if not (test.counts or test.is_attempted)]
+        if unattempted and unattempted == self.failed:
+            yield describe_optional(LabVerdict(self.lab, 0, 0, [], optional=unattempted))
         if self.left_out:
             yield (
                 f"Skipped because they need separate processes: {', '.join(self.left_out)}. "
@@ -127,17 +167,21 @@ class ResultsTable:
             f'<th style="{_CELL_STYLE}">{name}</th>'
             for name in ("test", "points", "verdict", "guarantee")
         )
-        table = (
-            f"<table><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>" if rows else ""
-        )
-        skipped = "".join(f"<p>{escaped(message)}</p>" for message in self.not_run())
-        summary = f"<p><b>{escaped(self.summary())}</b></p>"
+        table = f'<table style="margin-left: 0"><thead><tr>{head}</tr></thead><tbody>{rows}</tbody></table>'
+        score = f"{self._html_result()} <b>{escaped(self.summary().replace(ONLY_STUBS, ''))}</b>"
+        notes = "".join(f"<div>{escaped(message)}</div>" for message in self.not_run())
         if self.state != "running":
-            summary += render_rules(self.lab, self.decided)
-        if self.state == "done" and (found := list_problems(self.lab, self.failed)):
-            summary += "".join(_html_problem(heading, group) for heading, group in found)
-            table = _fold("All tests", table)  # so that the first failure is in view
-        return f"{kernel.HIDE_DEAD_CONTROLS}{warnings}{summary}{table}{skipped}"
+            table += render_rules(self.lab, self.decided)
+            notes = render_problems(self.lab, self.decided, self.advice) + notes
+        score = fold(score, table) if rows else score
+        return f"{kernel.HIDE_DEAD_CONTROLS}<div>{warnings}{score}{notes}</div>"
+
+    def _html_result(self) -> str:
+        found = {test.verdict for test in self.decided if test.counts}
+        if Verdict.FAIL in found:
+            return _colored(Verdict.FAIL, "FAIL")
+        is_complete = self.state == "done" and len(self.decided) == len(self.tests)
+        return _colored(Verdict.PASS, "PASS") if is_complete and found == {Verdict.PASS} else ""
 
     def _html_row(self, name: str, points: int) -> str:
         decided = self.verdicts.get(name)
@@ -152,9 +196,8 @@ class ResultsTable:
             status = "not&nbsp;run" if self.state == "done" else ""
             cells += ["optional" if name in self.optional else f"/{points}", status, ""]
         else:
-            color = _COLORS[decided.verdict if decided.is_attempted else Verdict.UNKNOWN]
-            cells.append(decided.score)
-            cells.append(f'<span style="color: {color}; font-weight: bold">{decided.status}</span>')
+            look = decided.verdict if decided.is_attempted else Verdict.UNKNOWN
+            cells += [decided.score, _colored(look, decided.status)]
             text = decided.promise if decided.is_attempted else decided.evidence
             cells.append(render_prose(line(text, MAX_SENTENCE)))
         return (
@@ -162,9 +205,8 @@ class ResultsTable:
         )
 
 
-def _html_problem(heading: str, group: list[TestVerdict]) -> str:
-    names = "\n".join(line(test.name, MAX_SENTENCE) for test in group)
-    return folded(escaped(heading), names)
+def _colored(verdict: Verdict, text: str) -> str:
+    return f'<span style="color: {_COLORS[verdict]}; font-weight: bold">{text}</span>'
 
 
 def _format_row(verdict: TestVerdict) -> str:
@@ -180,46 +222,39 @@ class Failure:
     words: str
     picture: str | None  # HTML from `autograder.report.diagram_files.figures_in`
     output: str = ""
-    help: Help | None = None
+    html: str = ""  # the message, from `render_fields`
 
     def __repr__(self) -> str:
         return f"{self.name}\n{self.words or self.output}"
 
     def _repr_html_(self) -> str:
-        """Render the diagram in a sandboxed frame, with only its own scripts and no network access."""
-        printed = folded("Printed output", self.output, is_open=not self.words)
-        help = _html_help(self.help) if self.help else ""
-        if self.picture is None:
-            words = self.words and f"<pre>{escaped(self.words)}</pre>"
-            return f"<p><code>{escaped(self.name)}</code></p>{help}{words}{printed}"
-        frame = attributes(
-            srcdoc=document(self.name, self.picture), sandbox="allow-scripts",
-            title=f"Diagram of {self.name}",
-            style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
-        )  # fmt: skip
-        return f"{help}<iframe{frame}></iframe>{printed}"
+        """Render the text, and fold the diagram in a frame with only its own scripts and no network."""
+        html = self.html or f"<pre>{escaped(self.name)}\n{escaped(self.words)}</pre>"
+        if self.output:
+            printed = f'<pre style="max-height: 24em; overflow: auto">{escaped(self.output)}</pre>'
+            html += fold("<b>Printed output</b>", printed, is_open=not self.words)
+        if self.picture:
+            frame = attributes(
+                srcdoc=document(self.name, self.picture, _DIAGRAM_ONLY), sandbox="allow-scripts",
+                title=f"Diagram of {self.name}",
+                style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
+            )  # fmt: skip
+            html += fold("<b>Diagram of this run</b>", f"<iframe{frame}></iframe>")
+        return (
+            f'{_FAILURE_STYLE}<div class="lab-failure tex2jax_ignore mathjax_ignore">{html}</div>'
+        )
 
 
-def _html_help(help: Help) -> str:
+def _html_help(help: Help | None) -> str:
+    if help is None:
+        return ""
     from markdown_it import MarkdownIt  # a browser lacks it
 
     markdown = MarkdownIt("js-default")
     for token in ("link_open", "link_close"):  # a handout's relative links would not resolve
         markdown.add_render_rule(token, lambda *_: "")
-    hints = help.step and f" (see the hints in “{render_prose(help.step)}”)"
-    text = f"<blockquote>{markdown.render(help.text)}</blockquote>"
-    return _fold(f"<b>{escaped(help.label)}</b>{hints}", text)
-
-
-def folded(title: str, text: str, is_open: bool = False) -> str:
-    """Return HTML that folds a plain text under a title, or "" if the text is empty."""
-    style = "margin: 0.5em 1em; max-height: 24em; overflow: auto"
-    return text and _fold(title, f'<pre style="{style}">{escaped(text)}</pre>', is_open)
-
-
-def _fold(title: str, html: str, is_open: bool = False) -> str:
-    summary = f'<summary style="cursor: pointer">{title}</summary>'
-    return f"<details{' open' * is_open}>{summary}{html}</details>"
+    hints = help.step and f"<p>See the hints in “{render_prose(help.step)}”.</p>"
+    return f"<blockquote>{markdown.render(help.text)}{hints}</blockquote>"
 
 
 class Screen(Protocol):

@@ -63,6 +63,8 @@ class Decided(msgspec.Struct, frozen=True, tag=True):
     said: str
     output: str = ""  # the lines that the nodes printed in the reported run
     help: Help | None = None
+    place: str = ""  # the file and line of a failed test
+    advice: list[str] = []
 
 
 class Ended(msgspec.Struct, frozen=True, tag=True):

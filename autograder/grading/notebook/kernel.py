@@ -42,6 +42,17 @@ def is_validating() -> bool:
     return "NBGRADER_VALIDATING" in os.environ
 
 
+def fail_quietly(error: type[Exception]) -> None:
+    """Let an exception stop Run All without an error output, if a person is running the cell.
+
+    Programs such as nbclient and nbval allow no input, and report only that output.
+    """
+    if in_notebook():
+        shell = current_shell()
+        is_attended = shell.kernel.get_parent().get("content", {}).get("allow_stdin")
+        shell.set_custom_exc((error,) if is_attended else (), lambda *_, **options: None)
+
+
 def display(value: object, **options: Any) -> Any:
     """Display a value in the running cell. See `IPython.display.display`."""
     return importlib.import_module("IPython.display").display(value, **options)

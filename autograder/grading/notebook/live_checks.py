@@ -25,14 +25,14 @@ from autograder.grading.notebook.lab_directory import (
     require_lab,
 )
 from autograder.grading.notebook.panel import Panel
-from autograder.report.summary import group_failures
+from autograder.report.summary import group_failures, is_stub, problem_lines
 from autograder.report.wrapping import LABEL_WIDTH, wrap, wrap_fields
 from autograder.sanitize import block
 from autograder.shell import WINDOWS, relative_path
 from autograder.verdict import AFTER_LOOP, TestVerdict, Verdict
 
-_MAX_FAILURES = 2  # different failures that are shown in full
-_MAX_ERROR_LENGTH = 1_500  # characters of the first failure in the exception's message
+_MAX_FAILURES = 1  # that are shown in full
+_MAX_ERROR_LENGTH = 4_000  # characters of the first failure in the exception's message
 _ERROR_WIDTH = 80  # `nbgrader validate` truncates longer lines
 _INDENT = " " * LABEL_WIDTH  # aligns continuation lines with the text after a failure's labels
 
@@ -84,9 +84,12 @@ def _raise_if_failed(run: CheckRun) -> None:
         atexit.register(lambda: print(_once(warnings), end="", file=sys.__stderr__, flush=True))
     if failed := [test for test in table.failed if test.counts or test.name == table.stuck]:
         first = table.verdicts.get(table.stuck) or (group_failures(failed) or [failed])[0][0]
-        text = wrap_failure(first, run.messages[first.name])
+        text = f"{first.name}\n{wrap_failure(first, run.messages[first.name])}"
+        if is_stub(first):
+            text = wrap("\n".join(problem_lines(table.lab, failed)), _ERROR_WIDTH)
         summary = wrap(f"{table.summary()}.", _ERROR_WIDTH - len("ChecksFailed: "))
-        raise ChecksFailed(f"{summary}\n{_once(warnings)}{first.name}\n{text}")
+        kernel.fail_quietly(ChecksFailed)  # the failure is on the screen already
+        raise ChecksFailed(f"{summary}\n{_once(warnings)}{text}")
 
 
 def _validate_seeds(seed: object, seeds: object) -> None:
@@ -149,6 +152,6 @@ def show_failures(
     words: Mapping[str, str],
     figures: Mapping[tuple[str, str], str],
 ) -> None:
-    """Display one failure for each of the gravest problems."""
-    for group in group_failures(board.failed)[:_MAX_FAILURES]:
-        screen.show(board.details(group[0].name, words, figures))
+    """Display the clearest failure."""
+    for test in board.mistakes[:_MAX_FAILURES]:
+        screen.show(board.details(test.name, words, figures))

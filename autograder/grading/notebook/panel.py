@@ -10,9 +10,8 @@ from msgspec.structs import replace
 
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CheckRun
-from autograder.grading.notebook.display import CellScreen, ResultsTable, folded
+from autograder.grading.notebook.display import CellScreen, ResultsTable
 from autograder.grading.notebook.events import Checks
-from autograder.report.summary import group_failures
 from autograder.sanitize import escaped
 from autograder.verdict import TestVerdict
 
@@ -20,7 +19,7 @@ _MORE_SEEDS = 9  # three for each network profile
 # A reloaded page reconnects its widgets, but no longer updates other outputs. This notice is visible
 # only if the output with the class MARK has not arrived.
 _RELOADED = """<style>.jp-OutputArea:not(:has(.MARK)) .no-MARK { display: inline !important }</style>
-<strong class="no-MARK" style="display: none">The table and diagram are from before this page was
+<strong class="no-MARK" style="display: none">These results are from before this page was
 reloaded. Run the cell again.</strong>"""
 
 
@@ -32,9 +31,8 @@ class Panel(CellScreen):
         widgets = kernel.widgets()
         self._run, self._request = run, run.request
         self._failed = run.request  # the request that repeats the latest failures
-        self._has_raised = False  # whether the cell ends with an error
         self._progress = widgets.IntProgress(layout={"width": "8em"})
-        self._status, self._reloaded = widgets.HTML(), widgets.HTML()
+        self._status, self._reloaded = widgets.HTML(), widgets.HTML(layout={"margin": "0"})
         self._tests = widgets.Dropdown(description="Show", style={"description_width": "initial"})
         self._tests.observe(self._show_selected, "value")
         self._rerun = kernel.button("Rerun failed tests", self._rerun_failed)
@@ -42,10 +40,11 @@ class Panel(CellScreen):
         self._stop = kernel.button("Stop", self._stop_run)
         self._set_running(True)
         _show(self._stop, False)  # while the cell runs, the kernel's own stop button does that
-        controls = [self._rerun, self._more, self._tests, self._progress, self._stop]
+        controls = [self._rerun, self._more, self._tests, self._progress, self._stop, self._status]
         row = widgets.HBox(controls, layout={"flex_flow": "row wrap", "grid_gap": "0 0.5em"})
-        kernel.display_controls(widgets.VBox([row, self._status, self._reloaded]))
-        self._details = kernel.display({"text/plain": ""}, raw=True, display_id=True)
+        self._controls = widgets.VBox([row, self._reloaded])
+        kernel.display_controls(self._controls)
+        self._details: Any = None  # the handle of the selected test's output
 
     def update(self, board: ResultsTable, verdict: TestVerdict | None = None) -> None:
         super().update(board, verdict)
@@ -56,22 +55,20 @@ class Panel(CellScreen):
         table = self._run.table
         failed = [test.name for test in table.failed if test.is_attempted]
         is_first = self._run.request is self._request
-        if is_first:
-            self._has_raised = table.state != "done" or any(test.counts for test in table.failed)
         # Only a finished rerun clears a failure, because a pass on other seeds may be luck.
         is_rerun = self._run.request is self._failed
         if is_first or (table.state == "done" if is_rerun else failed):
             skipped = [n for n in table.tests if table.state == "done" and n not in table.verdicts]
             self._failed = replace(self._run.request, part="", tests=(*failed, *skipped))
-        printed = [name for name in table.outputs if name not in failed]
-        by_problem = (test.name for group in group_failures(table.failed) for test in group)
-        names = dict.fromkeys([*by_problem, *failed, *printed])
+        names = dict.fromkeys([*(test.name for test in table.mistakes), *table.outputs])
         options = [(f"{table.verdicts[name].status} {name}", name) for name in names]
-        prompt = [("the printed output of…", "")] if printed and not failed else []
+        prompt = [("the printed output of…", "")] if names and not table.mistakes else []
         self._tests.options = prompt + options
         self._tests.index = 0 if options else None
         self._show_selected()
         self._set_running(False)
+        # If nothing is written yet, there is nothing to rerun.
+        _show(self._controls, not (is_first and failed and not table.mistakes))
 
     def _set_running(self, is_running: bool) -> None:
         self._rerun.disabled = is_running or not self._failed.tests
@@ -81,18 +78,17 @@ class Panel(CellScreen):
         self._more.disabled = is_running
 
     def _show_selected(self, _change: object = None) -> None:
-        """Display the selected test, and the failures' text for a notebook that is reopened."""
+        """Display the selected test."""
         run, name = self._run, self._tests.value
         html = text = ""
         if name in run.table.verdicts:
             html, text = run.details(name)._repr_html_(), repr(run.details(name))
-        firsts = (repr(run.details(group[0].name)) for group in group_failures(run.table.failed))
-        html += folded("Each problem as text", "\n\n".join(firsts))
-        if self._has_raised and run.request is not self._request:
-            html += "<p>The error below is older. Run the cell again to replace it.</p>"
         mark, self._reloaded.value = f"shown-{secrets.token_hex(4)}", ""
-        html = f'<div class="{mark}">{html}</div>'
-        self._details.update({"text/html": html, "text/plain": text}, raw=True)
+        data = {"text/html": f'<div class="{mark}">{html}</div>', "text/plain": text}
+        if self._details is None:  # a console would ignore an update
+            self._details = kernel.display(data, raw=True, display_id=True)
+        else:
+            self._details.update(data, raw=True)
         self._reloaded.value = _RELOADED.replace("MARK", mark)
 
     def _rerun_failed(self) -> None:
@@ -114,15 +110,16 @@ class Panel(CellScreen):
         self._set_running(True)
         self._status.value = f"{title}: running"
         self.update(self._run.table)
+        self._show_selected()  # which clears the earlier failure
         threading.Thread(target=self._execute, args=[title], daemon=True).start()
 
     def _execute(self, title: str) -> None:
         try:
             self._run.execute(self)
-            text = f"{title}: {self._run.table.summary().partition(': ')[2]}."
+            text = f"{title}: {self._run.table.state}"
         except Exception as error:  # a thread has no cell that could show it
             text = f"The tests could not run: {error}"
-        self._status.value = f'<strong role="status">{escaped(text)}</strong>'
+        self._status.value = f'<span role="status">{escaped(text)}</span>'
         self.finish()
 
 

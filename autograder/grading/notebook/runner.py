@@ -27,6 +27,7 @@ from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
 from autograder.cluster.runner.discovery import suite_of
 from autograder.grading import instructor_tests
+from autograder.grading.advice import advice_of
 from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
 from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
@@ -40,11 +41,14 @@ from autograder.grading.tests import (
     undecided,
     weighted,
 )
-from autograder.report.failure_text import format_failure
+from autograder.report.code_text import fit_excerpt
+from autograder.report.failure_text import split_fields
 from autograder.report.rule_status import cited_rule
+from autograder.report.wrapping import format_fields
 from autograder.suites.support.marks import needs_processes
 from autograder.verdict import TestVerdict, Verdict
 
+_CODE_SIZE = 16, 70  # rows and columns in a failure's plain text, which Validate shows
 # A browser would have to compile these plugins' imports. Assertion rewriting does not affect the suites,
 # which are imported before pytest starts, and its import hook would keep the first run's objects alive.
 _BROWSER_OPTIONS = """
@@ -114,18 +118,21 @@ class Writer(Protocol):
 
 
 class _Details:
-    """A pytest plugin that collects printed output."""
+    """A pytest plugin that collects each test's printed output and advice."""
 
     def __init__(self) -> None:
         self.outputs: dict[str, str] = {}
+        self.advice: dict[str, list[str]] = {}
 
     def pytest_collection_finish(self, session: pytest.Session) -> None:
         run_logs(session.config).attaches_output = True
 
     @pytest.hookimpl(tryfirst=True)  # before the test's verdict is sent
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        name = report.nodeid.rpartition("::")[2]
+        self.advice[name] = advice_of(report)
         if output := dict(report.user_properties).get(OUTPUT_PROPERTY):
-            self.outputs[report.nodeid.rpartition("::")[2]] = str(output)
+            self.outputs[name] = str(output)
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_minimized_report(self, report: pytest.TestReport) -> None:
@@ -141,11 +148,13 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
         out.flush()
 
     def send_verdict(verdict: TestVerdict) -> None:
-        passed = verdict.verdict is Verdict.PASS
-        message = "" if passed else format_failure(verdict, None)
         name = verdict.name
+        fields = {} if verdict.verdict is Verdict.PASS else split_fields(verdict, lab.name)[0]
+        fields |= {"code": fit_excerpt(verdict.code, *_CODE_SIZE)}
+        message, place = format_fields(*fields.items()), fields.get("test", "")
         help = find_help(lab.name, module_of.get(name, ""), name, cited_rule(verdict))
-        send(Decided(weighted(lab, verdict), message, details.outputs.get(name, ""), help))
+        output, advice = details.outputs.get(name, ""), details.advice.get(name, [])
+        send(Decided(weighted(lab, verdict), message, output, help, place, advice))
 
     details = _Details()
     plugins = [*plugins, details] if checks.output else plugins

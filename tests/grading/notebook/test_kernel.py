@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import json
+import re
+import shlex
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -23,6 +26,7 @@ from tests.helpers import write_root
 from tests.warm import UNUSED, run_module
 
 KV = LABS["kv"].files
+UNGRADED = re.compile(r'^(?:demo\(|check\("lock"(?:\)|, part=))', re.MULTILINE)  # only cost time
 # A script that runs nbgrader's validation on each notebook in its arguments.
 VALIDATE = """
 import sys
@@ -57,6 +61,7 @@ def released(*checks: str) -> Any:
     notebook = nbformat.reads(text, as_version=4)
     others = [f"check-{path.stem}" for path in LABS["lock"].suite if path.stem not in checks]
     notebook.cells = [cell for cell in notebook.cells if cell.id not in others]
+    notebook.cells = [cell for cell in notebook.cells if not UNGRADED.search(cell.source)]
     return notebook
 
 
@@ -92,9 +97,10 @@ def errors(cell: Any) -> list[Any]:
     return [output for output in cell.outputs if output.output_type == "error"]
 
 
-def test_a_solution_in_the_cells_passes_its_checks(labs: Path) -> None:
+def test_a_solution_in_a_downloaded_notebook_passes_its_checks(labs: Path) -> None:
+    shutil.rmtree(labs / "lock")
     checks = ("test_holders", "test_own_store")
-    notebook = execute(solve(released(*checks)), labs / "lock")
+    notebook = execute(solve(released(*checks)), labs.parent)
     for check in checks:
         cell = cell_of(notebook, f"check-{check}")
         assert errors(cell) == []
@@ -102,33 +108,34 @@ def test_a_solution_in_the_cells_passes_its_checks(labs: Path) -> None:
         points = cell.metadata["nbgrader"]["points"]
         assert f"{points} of {points} points" in board["text/plain"]
         assert "FAIL" not in board["text/html"]
-        assert board["text/html"].count(">PASS<") == board["text/plain"].count("PASS")
+        assert board["text/html"].count(">PASS<") == board["text/plain"].count("PASS") + 1
     solution = (REPOSITORY / "solutions" / "lock" / "lock.py").read_bytes()
     assert (labs / "lock" / "lock.py").read_bytes() == solution
 
 
-def test_without_widgets_a_stub_fails_with_a_table_diagram_and_command(labs: Path) -> None:
+def test_without_widgets_a_failure_has_a_table_diagram_and_command(labs: Path) -> None:
+    (labs / "lock/lock.py").write_text("class Lock:\n    def __init__(*args, **options): 1 / 0\n")
     notebook = released("test_pace")
     notebook.cells.insert(0, new_code_cell("import sys; sys.modules['ipywidgets'] = None"))
     execute(notebook, labs / "lock")
     cell = cell_of(notebook, "check-test_pace")
     board, *failures = displays(cell)
     assert "lock: 0 of 2 tests passed, 0 of 8 points" in board["text/plain"]
-    assert board["text/html"].count(">FAIL<") == 2
+    assert board["text/html"].count(">FAIL<") == 3
     assert "<iframe" in failures[0]["text/html"]
     assert 'sandbox="allow-scripts"' in failures[0]["text/html"]
     (error,) = errors(cell)
     assert error.ename == "ChecksFailed"
     (shown,) = error.traceback
-    assert "expected" in shown
-    assert "Lock.__init__ is not implemented" in shown
+    assert "test_pace.py:" in "".join(shown.split())
+    assert "ZeroDivisionError" in shown
     assert "pytest ../lock::test_" in shown
     assert len(shown) < 2_000
-    repeat = next(line for line in shown.splitlines() if line.startswith("repeat"))
-    ran = run_module(*repeat.split()[1:], *UNUSED, cwd=labs / "lock")
-    assert "Lock.__init__ is not implemented" in ran.stdout
+    repeat = shown.partition("\nrepeat")[2].replace("\\\n", "")
+    ran = run_module(*shlex.split(repeat)[1:], *UNUSED, cwd=labs / "lock")
+    assert "ZeroDivisionError" in ran.stdout
     *_, explored = next(cell.outputs for cell in notebook.cells if "import explore" in cell.source)
-    assert "Lock.__init__ is not implemented" in explored.data["text/plain"]
+    assert "ZeroDivisionError" in explored.data["text/plain"]
     assert "<iframe" in explored.data["text/html"]
 
 
@@ -144,7 +151,8 @@ def test_a_file_edited_outside_the_notebook_is_tested(labs: Path) -> None:
 def test_an_import_gets_the_current_code_before_and_after_exploring(labs: Path) -> None:
     show = "from lock import A; import mine; from kv.server import KVServer; print(A, mine.B)"
     sources = [
-        "%load_ext autograder.notebook",
+        # As in the released notebook of MapReduce, a provided file is imported before the setup.
+        f"import sys; sys.path.append({str(GIVEN)!r}); import lock\n%load_ext autograder.notebook",
         "%%labfile mine.py\nB = 1",
         "%%writefile lock.py\nfrom lock.mine import B as A",
         show,
@@ -221,6 +229,6 @@ def test_validate_tests_the_copy_that_counts_and_changes_no_file(tmp_path: Path)
     *passed, failed = ran.stdout.split("Success! Your notebook passes all the tests.")
     assert [text.strip() for text in passed] == ["", ""]
     assert "VALIDATION FAILED ON 2 CELL(S)" in failed
-    assert "Lock.__init__ is not implemented" in failed
+    assert "Not written yet: Lock.__init__" in failed
     assert (failed.count("both edited"), ran.stderr.count("both edited")) == (1, 1)
     assert contents(tmp_path) == before

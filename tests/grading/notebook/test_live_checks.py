@@ -16,7 +16,7 @@ import pytest
 from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.grading.notebook import check_run, live_checks
 from autograder.grading.notebook.check_run import RunnerCrashed, RunnerProcess
-from autograder.grading.notebook.display import Failure, ResultsTable
+from autograder.grading.notebook.display import Failure, ResultsTable, TextScreen
 from autograder.grading.notebook.events import Checks, Decided, Event
 from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.notebook import check
@@ -83,11 +83,10 @@ def test_check_prints_text_outside_a_notebook(
         "PASS       4/4  test_pace",
         "PASS       4/4  test_waiting_costs_little",
     ]
-    assert lines[2] == "lock: 2 of 2 tests passed, 8 of 8 points"
-    assert lines[3] == "Not broken in these runs: 6 (Polling)"
+    assert lines[2:] == ["lock: 2 of 2 tests passed, 8 of 8 points"]
 
 
-def test_check_raises_and_prints_the_failure(
+def test_a_stub_fails_with_one_line(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     (tmp_path / "lock").mkdir()
@@ -96,8 +95,18 @@ def test_check_raises_and_prints_the_failure(
     with pytest.raises(live_checks.ChecksFailed, match=r"0 of 4 points; not written yet\.\n"):
         check("lock", "test_waiting_costs_little")
     output = capsys.readouterr().out
-    assert "Lock.__init__ is not implemented" in output
-    assert "repeat    pytest ./lock::test_waiting_costs_little --seed" in output
+    [problem] = output.splitlines()[2:]
+    assert problem.startswith("Not written yet: Lock.__init__ (lock/lock.py:")
+
+
+@pytest.mark.slow
+def test_a_pass_shows_advice_once_and_no_unreached_rules(tmp_path):
+    code = (SOLUTIONS / "lock/lock.py").read_text().replace("await asyncio.sleep", "time.sleep")
+    write_root(tmp_path, {"lock/lock.py": f"{code}\nimport time"})
+    run = check_run.CheckRun(Checks(str(tmp_path), "lock", "nested", "", "..", 1, output=True))
+    run.execute(TextScreen(run.table))
+    for text in (repr(run.table), run.table._repr_html_()):
+        assert [text.count(each) for each in ("time.sleep", "FAIL", "Not reached")] == [1, 0, 0]
 
 
 def test_an_unknown_lab_or_part_is_rejected(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -238,7 +247,7 @@ def test_the_table_shows_progress() -> None:
     assert repr(board).splitlines() == [
         "Careful.",
         "lock: 1 of 2 tests passed, 4 of 8 points",
-        "Undecided: test_a",
+        "Undecided: test_a: seen",
         "UNKNOWN    0/4  test_a",
         "PASS       4/4  test_b",
     ]

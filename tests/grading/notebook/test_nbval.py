@@ -25,7 +25,7 @@ def test_a_saved_notebook_passes_and_no_file_changes(tmp_path: Path) -> None:
     shutil.copy(REPOSITORY / "pyproject.toml", tmp_path)
     (lab / "lock.py").write_text("# A draft that differs from the cell.\n")
     notebook = json.loads((lab / "lock.ipynb").read_text("utf-8"))
-    notebook["cells"] = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"][:3]
+    notebook["cells"] = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"][:4]
     solution = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text("utf-8")
     notebook["cells"][1]["source"] = f"%%labfile lock.py\n{solution}"
     for cell in notebook["cells"]:
@@ -35,5 +35,5 @@ def test_a_saved_notebook_passes_and_no_file_changes(tmp_path: Path) -> None:
     before = {path: path.read_bytes() for path in lab.rglob("*.*")}
 
     done = pytest_in(tmp_path, "--nbval", "labs/lock")
-    assert "3 passed" in done.stdout, done.stdout + done.stderr
+    assert "4 passed" in done.stdout, done.stdout + done.stderr
     assert {path: path.read_bytes() for path in lab.rglob("*.*")} == before
