@@ -1468,7 +1468,7 @@ NAMES: dict[str, str] = {
         CHANGES=autograder.suites.shards.assignments:_CHANGES
         Change=autograder.suites.shards.assignments:Change
         MOST=autograder.suites.shards.assignments:_MAX_GROUPS
-        SPREADER=autograder.suites.shards.assignments:_SPREADER change_often=random_changes""",
+        SPREADER=autograder.suites.shards.assignments:SPREADER change_often=random_changes""",
     "suites.shards.town": """
         _ADMINISTRATOR _CLIENT _KEYS SOON=CHANGE_LIMIT Town=Deployment _USERS build=deploy
         visit=_update_random_key""",

@@ -19,10 +19,11 @@ from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
+    from autograder.cluster.runner.runs import Test
     from autograder.explorer.report import Exploration
     from autograder.explorer.scenario import Scenario
 
-__all__ = ["check", "explore", "load_ipython_extension", "open_lab"]
+__all__ = ["check", "demo", "explore", "load_ipython_extension", "open_lab"]
 
 
 def open_lab(lab: str) -> None:
@@ -62,10 +63,10 @@ def check(
     file is still the stub does its saved cell count instead, as it would in a submission.
     Without `open_lab`, the working directory must be the lab's directory or contain your labs.
 
-    In a notebook, a table shows each verdict as it arrives. With ipywidgets, you can then select any
-    failure, rerun the failed tests and try more seeds. Without it, up to two different failures follow
-    the table. Outside a notebook, the results are printed as text. The tests run in a separate process,
-    and interrupting the kernel stops them.
+    A notebook shows the score, a line for each problem, and the clearest failure with your code. Click
+    the score to see every test. With ipywidgets, you can also select another failure, rerun the failed
+    tests and try more seeds. Outside a notebook, the results are printed as text. The tests run in a
+    separate process, and interrupting the kernel stops them.
 
     Args:
         lab: The lab's name, such as "kv".
@@ -83,7 +84,8 @@ def check(
 
     Raises:
         ChecksFailed: If a selected test does not pass, unless it is optional. The message
-            describes the first failure and includes a command that reproduces it.
+            describes the clearest failure for Validate, nbclient and nbval. In an open notebook,
+            the exception stops *Run All Cells*, but does not display the failure again.
         CannotCheck: If the lab or the selected tests do not exist, both `part` and `tests` are
             given, a seed or the working directory is wrong, or the test process crashes.
         KeyboardInterrupt: If the run is interrupted.
@@ -96,6 +98,22 @@ def check(
 
     names = [tests] if isinstance(tests, str) else tests
     show_checks(lab, part, names, str(pictures), seed, seeds, output)
+
+
+def demo(scenario: Test, *, messages: bool = False, seed: int = 1) -> None:
+    """Run a scenario on your files, and print its clients' results, its crashes and all `print` output.
+
+    A demo earns no points, and prints a failure instead of raising it. It stops after 90 s of virtual
+    time, or at an infinite loop in your files. On Windows, interrupt the kernel to stop such a loop.
+
+    Args:
+        scenario: A coroutine function that takes a `Cluster`, like a test.
+        messages: Whether to print each message too.
+        seed: The seed of all random choices.
+    """
+    from autograder.grading.notebook.demos import show_demo
+
+    show_demo(scenario, messages, seed)
 
 
 def explore(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from sphinx.application import Sphinx
@@ -18,6 +19,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     app.add_config_value("public_repository", public_url("Repository"), "env", str)
     app.connect("config-inited", _add_repository_button)
     app.connect("source-read", _fill_in_address)
+    app.connect("build-finished", _fill_in_notebooks)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
 
 
@@ -29,3 +31,8 @@ def _add_repository_button(app: Sphinx, config: Config) -> None:
 
 def _fill_in_address(app: Sphinx, page: str, source: list[str]) -> None:
     source[0] = with_address(source[0])
+
+
+def _fill_in_notebooks(app: Sphinx, error: Exception | None) -> None:
+    for file in Path(app.outdir, "_downloads").rglob("*.ipynb"):
+        file.write_bytes(with_address(file.read_bytes().decode()).encode())

@@ -4,6 +4,7 @@ The setting `book_labs` in `_config.yml` selects the labs. A link to a page that
 the edition becomes plain text, whereas a link to a missing page is still a warning.
 If `book_outlines` is false, the site omits the most detailed hint of each step. It is the dropdown
 "Hint: an outline", and is also removed from the page's copy in `_sources` and from the labs' notebooks.
+A dropdown "Answer: an outline" and each lab's "After you pass" are omitted with it.
 
 The table of contents and the links are filtered during the build, so chapters need no conditional text.
 """
@@ -38,7 +39,7 @@ _HTML_LINK = re.compile(
     r'<a\s[^>]*?\bhref="(?P<page>[\w-]+)\.html(?:#[^"]*)?"[^>]*>(?P<text>.*?)</a>', re.DOTALL
 )
 _OUTLINE = re.compile(
-    r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *\{dropdown\} +Hint: an outline *\n"
+    r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *\{dropdown\} +(?:Hint|Answer): an outline *\n"
     r".*?^ *(?P=fence)(?P=mark)* *$",
     re.MULTILINE | re.DOTALL,
 )

@@ -74,7 +74,8 @@ LOGGER = logging.getLogger(__name__)
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension with Sphinx."""
     collect_less_often()
-    for extension in ("navigation", "course_map"):  # a released `_config.yml` does not list these
+    # A released `_config.yml` does not list these.
+    for extension in ("navigation", "course_map", "lab_directives"):
         app.setup_extension(f"book.tooling.{extension}")
     app.connect("config-inited", prepare_kernels)
     app.connect("env-get-outdated", find_stale_chapters)

@@ -8,7 +8,8 @@ The chapters are the MyST pages `book/<lab>.md` and `book/<lab>_*.md`, in the bo
 becomes the `%%labfile` cell for that file, and a code cell `check("kv", "losses")` becomes a
 graded cell worth the points of that test module. Cells and text tagged `book` are omitted, because
 they depend on features of the book. The exceptions are each step's hints (see `steps.py`) and the
-main figure (see `pictures.py`).
+main figure (see `pictures.py`). In a main lab, a chapter's text is folded below the introduction of
+its lab page, so that the steps begin early.
 """
 
 from __future__ import annotations
@@ -20,29 +21,40 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from autograder.catalog import LABS, REPOSITORY, Lab
+from autograder.course.stubs.excerpts import bold_headings, design_notes, select_rules
 from autograder.course.stubs.markers import StubsError
-from autograder.course.stubs.myst import PageCell, cells_of, load_yaml
-from autograder.course.stubs.outlines import encode_notebook
+from autograder.course.stubs.myst import PageCell, cells_of, load_yaml, without_references
+from autograder.course.stubs.outlines import DESIGN_TITLE, encode_notebook
 from autograder.course.stubs.pictures import FIGURE_TAG, render_picture
 from autograder.course.stubs.steps import (
+    RULES_DIRECTIVE,
     Step,
     check_call,
     find_steps,
+    fold,
     parse_check,
     render_help,
     render_hints_file,
+    render_rules,
 )
 from autograder.grading.fingerprints import fingerprint
 from autograder.grading.handout_rules import HINTS_FILE
-from autograder.grading.notebook.cells import check_id, expected_ids, file_id
+from autograder.grading.notebook.cells import check_id, expected_ids, file_id, files_first
 from autograder.grading.notebook.magics import MAGIC
 from autograder.grading.tests import OWN_LAYERS, tests_of
+from autograder.main_path import MAIN_LABS
 
 _NBGRADER_SCHEMA = 3
 _BOOK_ONLY_TAG = "book"
 # Syntax that Jupyter cannot render: directives, roles, and links without text.
 _MYST_SYNTAX = re.compile(r"^ *:::|^ *(?:```|~~~)\{|\{[a-z:-]+\}`|\[\]\(", re.MULTILINE)
-_INCLUDED = re.compile(r"^```\{literalinclude\} \.\./labs/(\S+)\n```$", re.MULTILINE)
+_INCLUDED = re.compile(  # a page may fold the file
+    r"^(?::::\{dropdown\}.*\n:.*\n)?```\{literalinclude\} \.\./labs/(\S+)\n```(?:\n:::)?$",
+    re.MULTILINE,
+)
+_AFTER_YOU_PASS = re.compile(r"```\{after-you-pass\} \w+\n```")
+_FILE_NAME = re.compile(r"(?<!\[)`(\w+\.(?:py|md))`")
+_SETUP_TEXT = Path(__file__).with_name("setup.md")
 Cell = dict[str, Any]
 KERNEL = {"display_name": "Python 3", "language": "python", "name": "python3"}
 
@@ -65,12 +77,14 @@ def _lab_files(
     lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes], book: Path
 ) -> dict[str, bytes]:
     """Return a lab's notebook and hints file, by their names."""
-    sources = [cell for page in pages for cell in cells_of(page)]
+    sources = list(_page_cells(lab, pages))
     handout = stubs.get(f"{lab.name}/README.md", b"").decode().replace("\r\n", "\n")
+    handout = without_references(handout, book)
     steps = find_steps(lab, sources, handout, book)
+    sources = [cell._replace(source=_expand(lab, cell.source, handout, book)) for cell in sources]
     cells = list(_build_cells(lab, sources, steps, stubs, book))
     ids = [cell["id"] for cell in cells if cell["metadata"]]
-    if ids != expected_ids(lab):
+    if files_first(ids) != expected_ids(lab):
         expected = ", ".join(expected_ids(lab))
         raise StubsError(
             f"the notebook of {lab.name} needs the cells {expected}, in this order. It is generated "
@@ -124,6 +138,37 @@ def pages_in(contents: Mapping[str, Any]) -> Iterator[str]:
 # --- cells ----------------------------------------------------------------------------------------
 
 
+def _page_cells(lab: Lab, pages: Iterable[str]) -> Iterator[PageCell]:
+    """Yield the cells of a lab's pages, in the notebook's order."""
+    chapter: list[PageCell] = []
+    for page in pages:
+        cells = list(cells_of(page))
+        if lab.name in MAIN_LABS and not any(check_call(cell.source) for cell in cells):
+            chapter += cells
+        else:
+            yield from [*cells[:1], *_background(chapter), *cells[1:]]
+            chapter = []
+    yield from chapter
+
+
+def _background(chapter: Sequence[PageCell]) -> Iterator[PageCell]:
+    """Yield a chapter's text as one folded cell, followed by its main figure."""
+    shown = (cell for cell in chapter if _BOOK_ONLY_TAG not in cell.tags)
+    if parts := [f"```python\n{c.source}\n```" if c.is_code else c.source for c in shown]:
+        text = bold_headings("\n\n".join(parts))
+        yield PageCell(False, fold("Background from the book", text), [])
+    yield from (cell for cell in chapter if FIGURE_TAG in cell.tags)
+
+
+def _expand(lab: Lab, text: str, handout: str, book: Path) -> str:
+    """Replace the directives `rules` and `after-you-pass` with the text that they include."""
+    notes = book.parent / "solutions" / lab.name / "DESIGN.md"
+    text = _AFTER_YOU_PASS.sub(lambda _: fold(DESIGN_TITLE, design_notes(notes)), text)
+    return RULES_DIRECTIVE.sub(
+        lambda match: render_rules(select_rules(handout, match["names"]), not match["folded"]), text
+    )
+
+
 def _build_cells(
     lab: Lab,
     sources: Sequence[PageCell],
@@ -140,6 +185,9 @@ def _build_cells(
             parts = [_new_cell("markdown", text) | {"id": "figure", "attachments": attachments}]
         elif _BOOK_ONLY_TAG in cell.tags:
             parts = []
+        elif cell.is_code and "open_lab(" in cell.source:
+            text = _SETUP_TEXT.read_text(encoding="utf-8").replace("@LAB@", lab.name).strip()
+            parts = [_new_cell("markdown", text), _new_cell("code", cell.source)]
         elif cell.is_code:
             parts = [_code_cell(lab, cell.source)]
         else:
@@ -165,8 +213,12 @@ def _new_cell(kind: str, source: str) -> Cell:
 
 
 def _text_cells(lab: Lab, text: str, stubs: Mapping[str, bytes]) -> Iterator[Cell]:
-    """Split Markdown text into cells, with a `%%labfile` cell for each included file."""
-    pieces = _INCLUDED.split(text)
+    """Split Markdown text into cells. Included files get `%%labfile` cells, and named files links."""
+
+    def link(name: re.Match[str]) -> str:
+        return f"[{name[1]}]({name[1]})" if f"{lab.name}/{name[1]}" in stubs else name[0]
+
+    pieces = _INCLUDED.split(_FILE_NAME.sub(link, text))
     for number, piece in enumerate(pieces):
         if number % 2:
             yield _file_cell(lab, piece, stubs)

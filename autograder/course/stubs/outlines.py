@@ -1,4 +1,4 @@
-"""Removal of each step's most detailed hint, the outline, from a lab's notebook and hints file.
+"""Removal of the outlines (each step's most detailed hint) and design notes from a lab's files.
 
 This works on the generated files, because an installed package has no book to generate them from.
 """
@@ -15,7 +15,9 @@ from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import HINTS_FILE
 
 OUTLINE_TITLE = "Hint: an outline"
-_OUTLINE = re.compile(rf"\s*<details>\s*<summary>{OUTLINE_TITLE}</summary>.*?</details>", re.DOTALL)
+DESIGN_TITLE = "After you pass"
+_TITLES = f"(?:{OUTLINE_TITLE}|{DESIGN_TITLE})"
+_OUTLINE = re.compile(rf"\s*<details>\s*<summary>{_TITLES}</summary>.*?</details>", re.DOTALL)
 
 
 def edition_has_outlines(project: Path) -> bool:
@@ -60,7 +62,7 @@ def encode_notebook(notebook: Mapping[str, Any]) -> bytes:
 def _stripped(path: Path, data: bytes) -> bytes:
     if path.name == HINTS_FILE:
         return strip_outlines(data.decode()).encode()
-    if path.suffix != ".ipynb" or OUTLINE_TITLE.encode() not in data:
+    if path.suffix != ".ipynb" or not re.search(_TITLES.encode(), data):
         return data
     notebook = json.loads(data)
     for cell in notebook["cells"]:

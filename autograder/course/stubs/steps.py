@@ -15,6 +15,7 @@ from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.cluster.runner.decorators import citations_of
+from autograder.course.stubs.excerpts import rule_body, select_rules
 from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.myst import PageCell, without_references
 from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
@@ -22,6 +23,7 @@ from autograder.grading.notebook.runner import SelectionError, select_tests
 from autograder.grading.tests import OWN_LAYERS, ListedTest
 
 _HINT = re.compile(r" *\{dropdown\} +(Hint: .*?) *")
+RULES_DIRECTIVE = re.compile(r"```\{rules\} \w+ (?P<names>.+)\n(?P<folded>:folded:\n)?```")
 _INTRODUCTION = """\
 The book and the notebook `{lab}.ipynb` describe these steps in full, and [the handout](README.md) has
 the rules. Each hint gives away more than the one before, so try the step first, and then read one hint
@@ -38,6 +40,7 @@ class Step:
         position: The index of the cell with the step's last check or hint.
         commands: The terminal's equivalent of each check.
         hints: The folded hints.
+        included: The rules that the step's text includes.
     """
 
     title: str
@@ -46,6 +49,7 @@ class Step:
     commands: list[str] = field(default_factory=list)
     hints: list[str] = field(default_factory=list)
     rules: list[Rule] = field(default_factory=list)
+    included: list[Rule] = field(default_factory=list)
 
 
 def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) -> list[Step]:
@@ -53,18 +57,20 @@ def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) ->
     sections = [Step(lab.title)]
     for position, cell in enumerate(cells):
         if cell.is_code:
-            if check := parse_check(cell.source):
+            if (check := parse_check(cell.source)) and any(check[1:]):  # the total is not a step
                 _add_check(sections[-1], lab, *check)
                 sections[-1].position = position
             continue
         for block in FENCE_OR_HEADING.finditer(cell.source):
             if block["heading"]:
                 sections.append(Step(block["heading"]))
+            elif directive := RULES_DIRECTIVE.fullmatch(block[0]):
+                sections[-1].included += select_rules(handout, directive["names"])
             elif hint := _HINT.fullmatch(block["info"]):
                 text = re.sub(r"\A(:[\w-]+:.*\n)*", "", block["body"])  # the dropdown's options
-                sections[-1].hints.append(_folded(hint[1], without_references(text.strip(), book)))
+                sections[-1].hints.append(fold(hint[1], without_references(text.strip(), book)))
                 sections[-1].position = position
-    rules = list(rules_in(without_references(handout, book)))
+    rules = list(rules_in(handout))
     steps = [section for section in sections if section.tests]
     for step in steps:
         citations = {each for test in step.tests for each in citations_of(test.function)}
@@ -114,8 +120,9 @@ def _add_check(step: Step, lab: Lab, checked_lab: str, part: str, names: list[st
 
 def render_help(step: Step) -> Iterator[tuple[str, str]]:
     """Yield the kind and the source of a step's notebook cells: one for rules, and one for hints."""
-    if rules := [_folded(rule.label, rule.text) for rule in step.rules]:
-        yield "rules", "\n\n".join(["**Rules that these tests check**", *rules])
+    if rules := [rule for rule in step.rules if rule not in step.included]:
+        title = "Other rules" if step.included else "Rules"
+        yield "rules", f"**{title} that these tests check**\n\n{render_rules(rules)}"
     if step.hints:
         yield "hints", "\n\n".join(["**Hints**", *step.hints])
 
@@ -137,7 +144,13 @@ def render_hints_file(lab: Lab, steps: Sequence[Step]) -> str:
     return "\n\n".join(paragraphs()) + "\n"
 
 
-def _folded(title: str, markdown: str) -> str:
+def render_rules(rules: Sequence[Rule], is_open: bool = False) -> str:
+    """Return each rule under its label."""
+    return "\n\n".join(fold(rule.label, rule_body(rule), is_open) for rule in rules)
+
+
+def fold(title: str, markdown: str, is_open: bool = False) -> str:
     """Fold text. Markdown inside HTML is rendered only between blank lines."""
     summary = f"<summary>{html.escape(title, quote=False)}</summary>"
-    return f"<details>\n{summary}\n<blockquote>\n\n{markdown}\n\n</blockquote>\n</details>"
+    tag = "<details open>" if is_open else "<details>"
+    return f"{tag}\n{summary}\n<blockquote>\n\n{markdown}\n\n</blockquote>\n</details>"

@@ -170,9 +170,8 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Itera
         yield f"Cells were deleted or lost their ID: {_format_ids(missing)}."
     if duplicated := [cell_id for cell_id in expected if count[cell_id] > 1]:
         yield f"Cells appear more than once: {_format_ids(duplicated)}."
-    if (order := list(dict.fromkeys(kept))) != [
-        cell_id for cell_id in expected if cell_id in count
-    ]:
+    order = list(dict.fromkeys(kept))
+    if cells.files_first(order) != [cell_id for cell_id in expected if cell_id in count]:
         yield f"Cells were moved. Their order is now {_format_ids(order)}."
     if extra:
         yield f"Graded cells that are not part of the lab are worth nothing: {_format_ids(extra)}."

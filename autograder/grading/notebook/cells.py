@@ -72,16 +72,13 @@ def check_id(module: str) -> str:
 
 
 def expected_ids(lab: Lab) -> list[str]:
-    """Return the IDs of a lab's file cells and graded cells, in notebook order.
+    """Return the IDs of a lab's file cells, followed by those of its graded cells."""
+    return [*map(file_id, lab.files), *(check_id(path.stem) for path in lab.suite)]
 
-    File cells come first, unless every file has its own test module. In that case, they alternate
-    with the graded cells.
-    """
-    files = [file_id(file) for file in lab.files]
-    checks = [check_id(path.stem) for path in lab.suite]
-    if checks == [check_id(f"test_{PurePosixPath(file).stem}") for file in lab.files]:
-        return [id for pair in zip(files, checks, strict=True) for id in pair]
-    return [*files, *checks]
+
+def files_first(ids: list[str]) -> list[str]:
+    """Move the IDs of file cells to the front. Their places among the checks vary between releases."""
+    return sorted(ids, key=lambda id: id.startswith(check_id("")))
 
 
 def resolve_file(name: str, lab: Lab) -> str | None:

@@ -24,7 +24,7 @@ from autograder.project import install_command
 
 # Cells whose output differs between runs: the state of a file, and progress with timings.
 _VARYING_OUTPUT = re.compile(
-    r"^(?:%%(?:lab|write)file |%load_ext |check\(|explore\()", re.MULTILINE
+    r"^(?:%%(?:lab|write)file |%load_ext |check\(|demo\(|explore\()", re.MULTILINE
 )
 
 

@@ -1,6 +1,12 @@
 """The public part of this lab's test harness, available as `autograder.testing.lock`."""
 
-from autograder.suites.lock.critical_sections import CLERK, Client, CriticalSections, start
+from autograder.suites.lock.critical_sections import (
+    CLERK,
+    Client,
+    CriticalSections,
+    start,
+    start_on_store,
+)
 from autograder.suites.support.fake_store import (
     FakeStore,
     HandledRequest,
@@ -19,4 +25,5 @@ __all__ = [
     "ReplyMode",
     "always_maybe",
     "start",
+    "start_on_store",
 ]

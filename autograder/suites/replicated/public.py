@@ -1,6 +1,6 @@
 """The public part of this lab's test harness, available as `autograder.testing.replicated`."""
 
-from autograder.suites.replicated.group import start_own, start_workload
+from autograder.suites.replicated.group import start_group, start_own, start_workload
 from autograder.suites.replicated.harness import SERVER, ManualGroup, start
 from autograder.suites.replicated.test_groups import split
 from autograder.suites.support.fake_raft import Server
@@ -16,6 +16,7 @@ __all__ = [
     "Workload",
     "split",
     "start",
+    "start_group",
     "start_own",
     "start_workload",
 ]

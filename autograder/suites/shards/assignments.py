@@ -11,7 +11,7 @@ from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, fewest_moves
 from autograder.testing import Cluster, Session, Violation
 
-_SPREADER = f"{Path(__file__).parent / 'apps' / 'users.py'}:Spreader"
+SPREADER = f"{Path(__file__).parent / 'apps' / 'users.py'}:Spreader"
 _MAX_GROUPS = SHARDS + 3  # the most groups at once; more than there are shards
 _CHANGES = 60
 
@@ -58,7 +58,7 @@ def _files(author: str) -> tuple[str, ...]:
 
 async def random_changes(cluster: Cluster, *, only_fixed: bool = False) -> list[Change]:
     """Call `spread` while groups join and leave. The first half of the calls ignores the seed."""
-    [spreader] = await cluster.clients(1, _SPREADER)
+    [spreader] = await cluster.clients(1, SPREADER)
     fixed = await _call_spread(spreader, Random(0))
     return fixed if only_fixed else fixed + await _call_spread(spreader, cluster.random)
 

@@ -133,6 +133,11 @@ class Deployment:
         end_after_stall(self.cluster, losses.remove, limit)
         self.on_stall.append(losses.remove)
 
+    def owners(self) -> list[str]:
+        """Return each shard's group in the stored configuration, or [] if there is none."""
+        config = self.config_store.config
+        return list(config.owners) if config else []
+
     def has_group(self, group: str) -> bool:
         """Return whether the current configuration includes a group."""
         config = self.config_store.config

@@ -1,6 +1,18 @@
 """The public part of this lab's test harness, available as `autograder.testing.shards`."""
 
+from autograder.suites.shards.assignments import SPREADER
 from autograder.suites.shards.configs import SHARDS, fewest_moves, key_in, shard_of
+from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.shards.harness import Caller, start_group
 
-__all__ = ["SHARDS", "Caller", "fewest_moves", "key_in", "shard_of", "start_group"]
+__all__ = [
+    "SHARDS",
+    "SPREADER",
+    "Caller",
+    "Deployment",
+    "deploy",
+    "fewest_moves",
+    "key_in",
+    "shard_of",
+    "start_group",
+]

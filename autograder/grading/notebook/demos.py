@@ -1,0 +1,108 @@
+"""Demos: ungraded scenarios that run a student's files and print the events in time order."""
+
+from __future__ import annotations
+
+import io
+import traceback
+from collections.abc import Iterator
+from contextlib import closing, redirect_stdout
+
+from autograder.catalog import GIVEN, REPOSITORY
+from autograder.checkers.history import error_name
+from autograder.cluster.cluster import Cluster
+from autograder.cluster.runner.cpu_affinity import CAN_FORK
+from autograder.cluster.runner.excerpt import OUTPUT_HEADING
+from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
+from autograder.grading.notebook.lab_directory import lab_directory
+from autograder.report.logs.rows import printed_rows
+from autograder.sanitize import block, line
+from autograder.verdict import Verdict
+
+TIME_LIMIT = 90.0  # virtual seconds
+EVENT_LIMIT = 30_000
+MAX_LINES = 60
+_LAB_ERRORS = {1001: "Maybe", 1002: "OldRequest", 1004: "Deposed", 1005: "WrongGroup"}
+TimedLine = tuple[int, str]  # the time is in microseconds
+
+
+class _Recorder(io.StringIO):
+    """A stream that notes the cluster's time for each line that a scenario prints."""
+
+    def __init__(self, scenario: Test) -> None:
+        super().__init__()
+        self._scenario = scenario
+        self.times: list[int] = []
+        self.traceback = ""
+
+    async def run(self, cluster: Cluster) -> None:
+        self._engine = cluster.engine
+        try:
+            await self._scenario(cluster)
+        except Exception as error:
+            self.traceback = "".join(traceback.format_exception(error, limit=-1))
+            raise
+
+    def write(self, text: str) -> int:
+        self.times += [self._engine.now] * text.count("\n")
+        return super().write(text)
+
+
+def show_demo(scenario: Test, messages: bool, seed: int) -> None:
+    """Run a scenario and print its events. See `autograder.notebook.demo`."""
+    recorder = _Recorder(scenario)
+    with closing(Runner(_settings())) as runner, redirect_stdout(recorder):
+        outcome = runner.run_once(recorder.run, seed)
+    printed = zip(recorder.times, recorder.getvalue().split("\n"), strict=False)
+    lines = sorted([*_events(outcome, messages), *printed], key=lambda each: each[0])
+    if (omitted := len(lines) - MAX_LINES) > 1:
+        half = MAX_LINES // 2
+        lines[half:-half] = [(lines[half][0], f"... {omitted:,} more lines ...")]
+    for now, text in lines:
+        print(f"{now / 1e6:6.3f} s  {line(text, 200)}")
+    if outcome.verdict is not Verdict.PASS:
+        print(block(_explain(outcome, recorder.traceback), 2_000))
+
+
+def _settings() -> Settings:
+    """Use the notebook's files. The book uses `solutions`, where a browser has the reader's files."""
+    in_book = lab_directory() == REPOSITORY / "book"
+    root = REPOSITORY / "solutions" if in_book else lab_directory().parent
+    host = "process" if CAN_FORK and not in_book else "inline"
+    return Settings(root, GIVEN, host, limit=TIME_LIMIT, events=EVENT_LIMIT, transcripts=True)
+
+
+def _events(outcome: Outcome, messages: bool) -> Iterator[TimedLine]:
+    """Yield the events, causes first. A process with one client goes by that client's name."""
+    clients = {(call.node, call.client) for call in outcome.history}
+
+    def name(node: str) -> str:
+        hosted = [client for process, client in clients if process == node]
+        return hosted[0] if len(hosted) == 1 else node
+
+    for event in outcome.trace.events if messages else ():
+        if (message := event.message) and event.kind in ("deliver", "drop"):
+            code = message.body.get("code") if message.type == "error" else None
+            text = _error_name(code) if isinstance(code, int) else message.type
+            fate = " (lost)" if event.kind == "drop" else ""
+            yield event.now, f"  {name(message.src)} -> {name(message.dest)}: {text}{fate}"
+    rows = (row for each in outcome.transcripts for row in printed_rows(each))
+    yield from ((row.now, f"{name(row.node)}: {row.text}") for row in rows if row.kind != "error")
+    for call in outcome.history:
+        if call.returned is not None:
+            result = "returned" if call.result is None else f"returned {call.result!r}"
+            result = result if call.error is None else f"raised {_error_name(call.error)}"
+            yield call.returned, f"{call.client}: {call} {result}"
+    crashes = (event for event in outcome.trace.events if event.kind == "crash")
+    yield from ((event.now, f"{name(event.node)} crashes") for event in crashes)
+
+
+def _error_name(code: int) -> str:
+    return _LAB_ERRORS.get(code) or error_name(code)
+
+
+def _explain(outcome: Outcome, cell_traceback: str) -> str:
+    if outcome.failure and outcome.failure.stub:
+        return f"{outcome.failure.stub} is not written yet. Write and save it, then run this again."
+    if outcome.verdict is Verdict.UNKNOWN and cell_traceback:
+        return f"The scenario raised an exception.\n{cell_traceback.rstrip()}"
+    return f"The demo stopped: {outcome.seen.partition(OUTPUT_HEADING)[0].rstrip()}"
