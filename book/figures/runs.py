@@ -80,6 +80,10 @@ class Run:
         """Return the run with a diagram that hides no event, for a short run without state boxes."""
         return replace(self, is_folded=False)
 
+    def with_files(self) -> Run:
+        """Return the run with a diagram that shows disk and file operations, on any host."""
+        return replace(self, shows_files=True)
+
     def without_test_calls(self) -> Run:
         """Return the run with a diagram that omits the test's calls to nodes, such as polls."""
         return replace(self, omitted=("ask",))
@@ -133,8 +137,8 @@ def run(
         seed: The seed of all random choices.
         root: The directory with the programs; by default `book/programs`.
         host: How nodes run. It is always "inline" where there are no processes, as in a browser.
-            The diagram shows disk and file operations only with "process", because they would
-            crowd out the messages of most examples.
+            The diagram shows disk and file operations only with "process" or `with_files`, because
+            they would crowd out the messages of most examples.
         show: The names of attributes, such as `"held"` or `"log.term"`. The diagram shows their values
             under each node that has them, and each change where it happens.
         **names: Labels for clients and nodes instead of their class names: `c1="customer"`.

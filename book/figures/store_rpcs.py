@@ -10,15 +10,13 @@ from typing import Literal
 from autograder.checkers import Operation
 from autograder.cluster.trace import Message
 from autograder.testing import Verdict
-from book.figures.drawing import WIDTH, Anchor, Canvas, Tone
+from book.figures.drawing import Tone
 from book.figures.page import Figure
+from book.figures.rpc_drawing import CLIENTS, Arrow, Result, Rpc, Server, draw_rpcs
 from book.figures.runs import Run
 from book.figures.store_steps import messages
 from labs.node import PreconditionFailed
 
-SERVER, CLIENTS = WIDTH / 2, (8, WIDTH - 8)  # x positions
-STATE, RESULT = (78, 38), (120, 22)  # the sizes of the boxes
-TOP, RPC_ROW, RESULT_ROW, BOTTOM = 26, 50, 30, 24
 REQUESTS = {"read", "write", "get", "put"}
 
 
@@ -64,13 +62,17 @@ def store_rpcs(
     rows.sort(key=lambda row: row.now if isinstance(row, Attempt) else row.returned or 0)
     deciding = [a for a in attempts if (a.applied if highlight == "write" else a.rejected)][-1:]
 
-    drawing = _Drawing(run, attempts, dict(zip(clients, names, strict=False)), len(puts))
+    labels = dict(zip(clients, names, strict=False))
+    drawn: list[Rpc | Result] = []
     for row in rows:
         if isinstance(row, Attempt):
-            drawing.add_attempt(row, "key" if row in deciding else "plain")
+            rpc = _rpc(run, row, "key" if row in deciding else "plain")
+            if overwritten := _overwritten_client(row, attempts):
+                rpc = rpc._replace(note=f"overwrites\n{labels[overwritten]}'s update")
+            drawn.append(rpc)
         else:
-            drawing.add_result(row)
-    return drawing.finish(passed)
+            drawn.append(_result(row, attempts))
+    return draw_rpcs(drawn, labels, Server(), passed)
 
 
 def _attempts(run: Run) -> list[Attempt]:
@@ -99,108 +101,55 @@ def _attempts(run: Run) -> list[Attempt]:
     return attempts
 
 
-def _label(message: Message) -> str:
+def message_label(message: Message) -> str:
     """Format a message as the chapter writes it, but without the key."""
     body, name = message.body, message.type.title().replace("_", "")
     fields = [json.dumps(body[field]) for field in ("number", "value", "version") if field in body]
     return f"{name}({', '.join(fields)})" if fields else name
 
 
-def _inward(client_x: float) -> Anchor:
-    return "start" if client_x < SERVER else "end"
+def _rpc(run: Run, attempt: Attempt, tone: Tone) -> Rpc:
+    client = attempt.operation.client
+    request = _arrow(run, attempt.request, message_label(attempt.request), tone)
+    if attempt.reply is None:
+        return Rpc(client, request, None, attempt.state, "quiet")
+    label = "rejected" if attempt.rejected else message_label(attempt.reply)
+    rpc = Rpc(client, request, _arrow(run, attempt.reply, label, tone), attempt.state, tone)
+    if tone == "key" and attempt.rejected:
+        note = f"the version is\nnot {attempt.request.body['version']}"
+        return rpc._replace(note=note, note_tone=tone)
+    return rpc
 
 
-class _Drawing:
-    """A server between its clients, drawn row by row along with the text alternative."""
+def _result(put: Operation, attempts: list[Attempt]) -> Result:
+    """Return the outcome that a clerk reports, with a remark if the server did the opposite."""
+    applied = any(each.applied for each in attempts if each.operation == put)
+    outcome = {None: "success", PreconditionFailed.code: "failure"}.get(put.error, "an error")
+    wrong = outcome == ("failure" if applied else "success")
+    truth = "but it was applied" if applied else "but it was never applied"
+    return Result(put.client, f"reports {outcome}", truth if wrong else "")
 
-    def __init__(self, run: Run, attempts: list[Attempt], names: dict[str, str], puts: int) -> None:
-        self.attempts, self.names = attempts, names
-        self.delivered = [message for _, message, _ in messages(run)]
-        self.dropped = [message for _, message, _ in messages(run, "drop")]
-        self.x = dict(zip(names, CLIENTS, strict=False))
-        self.y = TOP
-        self.lines: list[str] = []
-        end = TOP + RPC_ROW * len(attempts) + RESULT_ROW * puts
-        self.canvas = Canvas(end + BOTTOM)
-        self.canvas.label((SERVER, 10), "Server", bold=True)
-        for client, x in self.x.items():
-            self.canvas.label((x, 10), names[client], anchor=_inward(x), bold=True)
-        for lane in (SERVER, *self.x.values()):
-            self.canvas.line((lane, 20), (lane, end), "quiet")
 
-    def add_attempt(self, attempt: Attempt, tone: Tone) -> None:
-        """Draw a request, the state that it leaves, and its reply."""
-        client, y = attempt.operation.client, self.y + RPC_ROW / 2 + 2
-        x = self.x[client]
-        edge = SERVER + (STATE[0] if x > SERVER else -STATE[0]) / 2
-        words = [self._message(attempt.request, _label(attempt.request), x, edge, y - 10, tone)]
-        if attempt.reply:
-            label = "rejected" if attempt.rejected else _label(attempt.reply)
-            words.append(self._message(attempt.reply, label, edge, x, y + 11, tone))
-        self.canvas.box((SERVER, y), STATE, attempt.state, tone if attempt.reply else "quiet")
-        words.append(f"server: {attempt.state}".replace("\n", ", "))
-        if tone == "key" and attempt.rejected:
-            words.append(
-                self._note(x, y, f"the version is\nnot {attempt.request.body['version']}", tone)
-            )
-        if overwritten := self._overwritten_client(attempt):
-            words.append(self._note(x, y, f"overwrites\n{self.names[overwritten]}'s update"))
-        self.lines.append(f"{self.names[client]}: {'; '.join(words)}")
-        self.y += RPC_ROW
+def _arrow(run: Run, message: Message, label: str, tone: Tone) -> Arrow:
+    if any(each == message for _, each, _ in messages(run, "drop")):
+        return Arrow(label, "wrong", is_lost=True)
+    if _is_late(run, message):
+        return Arrow(f"{label.partition('(')[0]}, too late", "quiet")
+    return Arrow(label, tone)
 
-    def add_result(self, put: Operation) -> None:
-        """Draw the outcome that a clerk reports, and mark it if the server did the opposite."""
-        x, y = self.x[put.client], self.y + RESULT_ROW / 2
-        applied = any(each.applied for each in self.attempts if each.operation == put)
-        outcome = {None: "success", PreconditionFailed.code: "failure"}.get(put.error, "an error")
-        wrong = outcome == ("failure" if applied else "success")
-        center = RESULT[0] / 2 + 1 if x < SERVER else WIDTH - RESULT[0] / 2 - 1
-        words = [f"reports {outcome}"]
-        self.canvas.box((center, y), RESULT, words[0], "wrong" if wrong else "plain")
-        if wrong:
-            words.append("but it was applied" if applied else "but it was never applied")
-            beside = RESULT[0] + 7 if x < SERVER else WIDTH - RESULT[0] - 7
-            self.canvas.label((beside, y), words[1], "wrong", _inward(x), halo=True)
-        self.lines.append(f"{self.names[put.client]}: {', '.join(words)}")
-        self.y += RESULT_ROW
 
-    def finish(self, passed: bool) -> Figure:
-        """Add the checker's verdict and return the figure."""
-        verdict = "The run passes" if passed else "The run fails"
-        self.canvas.label((SERVER, self.y + 13), verdict, "plain" if passed else "wrong", bold=True)
-        return self.canvas.figure("\n".join([*self.lines, verdict]))
+def _is_late(run: Run, message: Message) -> bool:
+    """Return whether this is a reply, but not the first to arrive for its request."""
+    call = message.dest, message.in_reply_to
+    replies = [each for _, each, _ in messages(run) if (each.dest, each.in_reply_to) == call]
+    return message.in_reply_to is not None and replies[:1] != [message]
 
-    def _message(
-        self, message: Message, label: str, start: float, end: float, y: float, tone: Tone
-    ) -> str:
-        lost, middle = message in self.dropped, (start + end) / 2
-        if lost:
-            tone, stop = "wrong", start + 0.93 * (end - start)
-            self.canvas.line((start, y), (stop, y), tone)
-            self.canvas.label((stop, y), "✕", tone, bold=True, halo=True)
-        else:
-            if self._is_late(message):
-                label, tone = f"{label.partition('(')[0]}, too late", "quiet"
-            self.canvas.arrow((start, y), (end, y), tone)
-        self.canvas.label((middle, y - 10), label, tone)
-        return f"{label} is lost" if lost else label
 
-    def _is_late(self, message: Message) -> bool:
-        """Return whether this is a reply, but not the first to arrive for its request."""
-        call = message.dest, message.in_reply_to
-        replies = [each for each in self.delivered if (each.dest, each.in_reply_to) == call]
-        return message.in_reply_to is not None and replies[:1] != [message]
-
-    def _overwritten_client(self, attempt: Attempt) -> str | None:
-        """Return the client that wrote between this operation's read and its write, if any."""
-        own = [n for n, each in enumerate(self.attempts) if each.operation == attempt.operation]
-        if attempt.applied and attempt.request.type == "write":
-            for each in self.attempts[own[0] : self.attempts.index(attempt)]:
-                if each.applied and each.operation.client != attempt.operation.client:
-                    return each.operation.client
-        return None
-
-    def _note(self, client_x: float, y: float, words: str, tone: Tone = "wrong") -> str:
-        """Write a remark across the server from a client, where the row is empty."""
-        self.canvas.label((SERVER + (97 if client_x < SERVER else -97), y), words, tone)
-        return words.replace("\n", " ")
+def _overwritten_client(attempt: Attempt, attempts: list[Attempt]) -> str | None:
+    """Return the client that wrote between this operation's read and its write, if any."""
+    own = [n for n, each in enumerate(attempts) if each.operation == attempt.operation]
+    if attempt.applied and attempt.request.type == "write":
+        for each in attempts[own[0] : attempts.index(attempt)]:
+            if each.applied and each.operation.client != attempt.operation.client:
+                return each.operation.client
+    return None

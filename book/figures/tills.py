@@ -1,11 +1,15 @@
-"""The state of each replica of the ticket office's till."""
+"""The log and the state of each replica of the ticket office's till."""
 
 from collections.abc import Sequence
 
 from autograder.cluster.member import Member
 from autograder.testing import Cluster
-from book.figures.drawing import Tone
+from book.figures.drawing import WIDTH, Canvas, Tone
+from book.figures.page import Figure
 from book.figures.steps import Step
+
+TOP, ROW, BOX = 22, 46, 38
+LOG_LEFT, LOG_WIDTH, TILL_X, TILL_WIDTH = 22, 204, 283, 92
 
 
 async def tills(cluster: Cluster, offices: Sequence[Member], event: str) -> Step:
@@ -22,3 +26,32 @@ async def tills(cluster: Cluster, offices: Sequence[Member], event: str) -> Step
         if payments > 1:
             tones[office.id] = "wrong"
     return Step(event, state, tones)
+
+
+async def logs_and_tills(cluster: Cluster, offices: Sequence[Member]) -> Figure:
+    """Draw a row for each server: the committed payments in its log, and the till that they produce."""
+    _, state, tones = await tills(cluster, offices, "")
+    canvas, lines = Canvas(TOP + ROW * len(offices)), []
+    canvas.label((LOG_LEFT, 11), "Log", anchor="start", bold=True)
+    canvas.label((TILL_X, 11), "Till", bold=True)
+    for number, office in enumerate(offices):
+        y = TOP + ROW * (number + 0.5)
+        canvas.label((0, y), office.id, anchor="start", bold=True)
+        if not office.running:
+            canvas.box(
+                ((LOG_LEFT + WIDTH - 1) / 2, y), (WIDTH - 1 - LOG_LEFT, BOX), "down", "quiet"
+            )
+            lines.append(f"{office.id}: down")
+            continue
+        entries = (await cluster.ask(office, "state"))["entries"]
+        labels = [f"{index}: Ann pays\nterm {term}" for index, term in entries]
+        width = LOG_WIDTH / max(2, len(labels))
+        for slot, label in enumerate(labels):
+            center = LOG_LEFT + width * (slot + 0.5) - 2, y
+            canvas.box(center, (width - 4, BOX), label, "second" if slot else "first")
+        if labels:
+            canvas.arrow((LOG_LEFT + width * len(labels) - 4, y), (TILL_X - TILL_WIDTH / 2, y))
+        canvas.box((TILL_X, y), (TILL_WIDTH, BOX), state[office.id], tones[office.id])
+        parts = [*(f"entry {label}" for label in labels), state[office.id]]
+        lines.append(f"{office.id}: {'; '.join(parts)}".replace("\n", ", "))
+    return canvas.figure("\n".join(lines))

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from labs.node import CallTimeout, Message, Node, Request, RPCError, handler
+from raft.machine import Place
 from replicated.rsm import Rsm
 
 
@@ -70,6 +71,17 @@ class DedupTill(Till):
         self.payments, self.last = json.loads(snapshot)
 
 
+class RecordingRsm(Rsm):
+    """An `Rsm` that records the index and term of each committed payment, for a figure."""
+
+    payment_entries: tuple[tuple[int, int], ...] = ()
+
+    def apply(self, place: Place, command: Any) -> None:
+        if "pay " in str(command):
+            self.payment_entries += ((place.index, place.term),)
+        super().apply(place, command)
+
+
 class Office(Node):
     """One server of the replica group."""
 
@@ -77,11 +89,11 @@ class Office(Node):
 
     def __init__(self, raft: Any) -> None:
         self.till = self.machine()
-        self.rsm = Rsm(self, self.till, raft)
+        self.rsm = RecordingRsm(self, self.till, raft)
 
     async def state(self) -> dict[str, Any]:
         """Return this replica's state, for a figure."""
-        return vars(self.till)
+        return {**vars(self.till), "entries": self.rsm.payment_entries}
 
     @handler
     async def pay(self, request: Pay) -> Paid:
