@@ -19,6 +19,7 @@ FENCE = (
 FENCE_OR_HEADING = re.compile(FENCE % "`~:" + r"|^#+ (?P<heading>.+)", re.MULTILINE)
 _NUMBER = re.compile(r"^\d+\. ")
 _ITEM = re.compile(r"^(\d+)\. (.*)((?:\n+ .*|\n(?!\d+\. ).+)*)", re.MULTILINE)
+_BUDGET = re.compile(r"^\| (\d+) (\|.*)", re.MULTILINE)
 _NAME = re.compile(r"\*\*(.+?)\*\*", re.DOTALL)
 
 
@@ -47,8 +48,22 @@ def rule_label(section: str, number: int | None = None, name: str = "") -> str:
     return f"{label}: {name.rstrip('.')}" if name else label
 
 
+def with_budgets(handout: str) -> str:
+    """Copy each rule's rows of the table of budgets into the rule, so that it can be quoted alone."""
+    before, heading, body = handout.partition(f"\n## {RULES}\n")
+    rules, _, rest = body.partition("\n## Budgets\n")
+    budgets = _BUDGET.findall(rest.partition("\n#")[0])
+
+    def extend(rule: re.Match[str]) -> str:
+        rows = "".join(f"    {row}\n" for number, row in budgets if number == rule[1])
+        return f"{rule[0]}\n\n    | budget | limit |\n    |---|---|\n{rows}" if rows else rule[0]
+
+    return before + heading + _ITEM.sub(extend, rules) + body.removeprefix(rules)
+
+
 def rules_in(handout: str) -> Iterator[Rule]:
-    """Yield each section of a handout, followed by its numbered rules."""
+    """Yield each section of a handout, followed by its numbered rules with their budgets."""
+    handout = with_budgets(handout)
     headings = [match for match in FENCE_OR_HEADING.finditer(handout) if match["heading"]]
     for heading, end in itertools.zip_longest(headings, (each.start() for each in headings[1:])):
         section, body = section_title(heading["heading"]), handout[heading.end() : end].strip("\n")

@@ -184,3 +184,8 @@ def test_every_cited_rule_is_quoted(name: str) -> None:
     for each in LABS[name].rules:
         if each.section == INVARIANTS != each.title:
             assert describe_rule(Citation(each.title, ()), handout)[1], each.title
+
+
+def test_quoted_rule_has_its_budget() -> None:
+    handout = (GIVEN / "replicated" / "README.md").read_text("utf-8")
+    assert describe_rule(Citation("Rules", (9,)), handout)[1].endswith("at least 100 per second.")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 import re
 
 import pytest
@@ -9,6 +10,7 @@ import pytest
 from autograder.catalog import GIVEN, LABS
 from autograder.cluster.runner.decorators import RULES, citations_of
 from autograder.grading import tests
+from autograder.grading.handout_rules import rules_in, with_budgets
 
 ROW = re.compile(r"^\| `(test_\w+)\.py`: .+ \| (\d+) \|$", re.MULTILINE)
 LABS_WITH_TABLE = [lab for lab in LABS if lab != "mapreduce"]  # its handout has no table of points
@@ -57,3 +59,24 @@ def test_every_test_cites_rules_that_exist(lab: str) -> None:
             assert citation.section in sections, f"{name} cites {citation}"
             assert set(citation.rules) <= sections[citation.section], f"{name} cites {citation}"
             assert citation.rules or citation.section != RULES, f"{name} must name a rule"
+
+
+@pytest.mark.parametrize("lab", ["mapreduce", "kv", "lock", "raft", "replicated", "shards"])
+def test_a_quoted_rule_has_exactly_its_own_budgets(lab: str) -> None:
+    parts = list(rules_in(handout(lab)))
+    [table] = (part.text for part in parts if part.section == "Budgets")
+    quoted = []
+    for rule in (part for part in parts if part.section == RULES and part.number):
+        words, _, rows = rule.text.partition("| budget | limit |")
+        assert ("budget" in words) == bool(rows), rule.label
+        quoted += [f"| {rule.number} {row.strip()}" for row in rows.splitlines()[2:]]
+    assert quoted == [row for row in table.splitlines() if row.startswith("|")][2:] != []
+
+
+def test_budgets_only_add_lines_to_a_random_handout() -> None:
+    pieces = ["## Rules", "## Budgets", "1. a", "2. b", "   - c", "| 1 | d | e |", "| 2 |", "|", ""]
+    chance = random.Random(1)
+    for _ in range(1000):
+        lines = chance.choices(pieces, k=chance.randrange(20))
+        extended = iter(with_budgets("\n".join(lines)).split("\n"))
+        assert all(line in extended for line in lines)

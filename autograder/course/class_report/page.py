@@ -113,7 +113,7 @@ def _rule(rule: BrokenRule, total: int, handout: str) -> str:
 
 
 def describe_rule(citation: Citation, handout: str) -> tuple[str, str]:
-    """Return a rule's title and its first paragraph in the handout, both as HTML."""
+    """Return a rule's title, and its first paragraph and budgets in the handout, as HTML."""
     if not citation.rules:
         item = rf"^- \*\*{re.escape(citation.section)}(?:\.\*\* |(\*\*))(.*(?:\n +\S.*)*)"
         found = re.search(item, handout, re.MULTILINE)
@@ -129,6 +129,8 @@ def describe_rule(citation: Citation, handout: str) -> tuple[str, str]:
     text = " ".join(rule[2].split())
     if rule[1] and not rule[0].partition(rule[1])[2].startswith("."):
         text = f"{rule[1]} {text}"  # the bold words begin the first sentence
+    for budget, limit in re.findall(rf"(?m)^\| {number} \| ([^|\n]+) \| ([^|\n]+) \|$", handout):
+        text += f" {budget}: {limit}."
     return _inline(f"{title}: {rule[1]}" if rule[1] else title), _inline(text)
 
 
