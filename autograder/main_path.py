@@ -94,6 +94,7 @@ MAIN_PATH = (
             Chapter("linearizability", "Linearizability"),
             Chapter("kv", "Key/value store", "lab"),
             Chapter("lock", "Distributed lock", "lab"),
+            Chapter("lease", "Leases and fencing"),
         ),
         number=2,
         labs=("kv", "lock"),
@@ -132,7 +133,6 @@ MAIN_PATH = (
     Stage(
         "Your own database",
         (
-            Chapter("lease", "Leases and fencing"),
             Chapter("production_raft", "Raft in production"),
             Chapter("real_store", "Run it for real"),
             Chapter("project", "Final project"),

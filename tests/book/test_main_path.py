@@ -31,6 +31,7 @@ def test_path_has_the_five_labs_and_only_the_chapters_that_it_needs():
     assert reading_paths(contents())[0] == ["intro", *PAGES]
     labs = [page for page in PAGES if page.endswith("_lab")]
     assert [*dict.fromkeys(page.split("_")[0] for page in labs)] == [*MIT]
+    assert PAGES[PAGES.index("lock_lab") + 1] == "lease"
     assert PAGES[-2:] == ["real_store", "project"]
     assert with_prerequisites(labs + PAGES[-2:]) == set(PAGES)
     assert main_path_first(contents()) == contents()
@@ -90,6 +91,12 @@ def test_workspaces_lead_on_along_the_path(site):
     assert PAGES[0] == "gossip_begin"  # so the main button skips nothing
 
 
+def test_warm_up_has_only_its_part_of_the_handout(site):
+    sections = site.page("workspace-first").select("section[data-label]")
+    ids = [each["id"].removeprefix("handout-") for each in sections]
+    assert ids == ["echo", "unique-ids", "general-rules"]
+
+
 def test_main_labs_name_their_counterparts(site):
     for lab, number in MIT.items():
         notes = site.pages[f"{lab}_lab"].select(".admonition-title")
@@ -108,7 +115,7 @@ def test_sidebar_fits_one_screen_and_shows_the_progress_and_the_current_page(tab
     tab.open("project.html")
     counts = page.locator(".page-progress > *").all_inner_texts()
     assert [count.split("/")[0] for count in counts] == ["1", "1"]
-    assert counts[0] == "1/5 ↻"  # because the code that passed is unknown
+    assert counts[0] == "1/5 old"  # because the code that passed is unknown
     assert page.locator(".other-pages").last.bounding_box()["y"] < 780
     tab.open("syllabus.html")
     assert 0 < page.locator(".bd-docs-nav a.active").bounding_box()["y"] < 780
