@@ -75,6 +75,7 @@ sphinx:
     html_math_renderer: mathml
     html_static_path: [static]
     html_css_files: [site.css] # only the front page links front.css
+    html_js_files: [[print.js, { defer: defer }]]
     html_show_copyright: false
     html_show_sourcelink: false
     html_last_updated_fmt: null

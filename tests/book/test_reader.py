@@ -111,6 +111,19 @@ def test_dark_theme_persists_across_pages(tab: Session) -> None:
     assert html.get_attribute("data-theme") == "dark"
 
 
+def test_dark_page_prints_in_the_light_theme(tab: Session) -> None:
+    tab.page.emulate_media(color_scheme="dark")
+    tab.open("lock.html")
+    tab.page.evaluate(
+        """addEventListener("beforeprint", () => {
+          window.printed = getComputedStyle(document.querySelector(".book-figure")).colorScheme;
+        })"""
+    )
+    tab.page.pdf(page_ranges="1")
+    assert tab.page.evaluate("printed") == "light"
+    assert tab.page.locator("html").get_attribute("data-theme") == "dark"
+
+
 @pytest.mark.parametrize("name", ["intro", "linearizability", "order", "spanner"])
 def test_figures_download_as_standalone_svg(laptop: Session, name: str) -> None:
     laptop.open(f"{name}.html")
