@@ -162,7 +162,9 @@ def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str
     files = {
         "book/_toc.yml": "format: jb-book\nroot: intro\n"
         "parts: [{caption: One, chapters: [{file: plain}]}]\n",
-        "book/plain.md": f"# Not a notebook\n{HINTS}\n{{download}}`../lock.ipynb`\n",
+        "book/plain.md": f"# Not a notebook\n{HINTS}\n{{download}}`../lock.ipynb`\n"
+        "```{after-you-pass} lock\n```\n:::{dropdown} Answer: an outline\nA quokka.\n:::\n",
+        "solutions/lock/DESIGN.md": "# Design\n\n## Why\n\nA numbat.\n",
         "lock.ipynb": (GIVEN / "lock" / "lock.ipynb").read_text("utf-8"),
     }
     settings = {
@@ -178,6 +180,8 @@ def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str
     everywhere = {"intro.html", "plain.html", "searchindex.js", *sources}
     assert _files_with("wombat", html) == _files_with("narwhal", html) == everywhere
     assert _files_with("quokka", html) == (everywhere if outlines == "true" else set())
+    with_notes = {"plain.html", "searchindex.js"} if outlines == "true" else set()
+    assert _files_with("numbat", html) == with_notes
     [download] = (path.read_text("utf-8") for path in html.glob("_downloads/*/lock.ipynb"))
     assert "Hint: the idea" in download
     assert ("Hint: an outline" in download) == (outlines == "true")

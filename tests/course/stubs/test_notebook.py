@@ -20,7 +20,10 @@ from autograder.grading.tests import list_tests
 LAB = LABS["lock"]
 TEXT = (REPOSITORY / "book" / "lock_lab.md").read_text(encoding="utf-8")
 TEXT = TEXT.replace("[](lock.md)", "the chapter")  # whose title differs in the small books here
+TEXT = TEXT.replace("```{after-you-pass} lock\n```", "")  # those books have no design notes
 STUBS = {file: (GIVEN / file).read_bytes() for lab in LABS.values() for file in lab.files}
+STUBS |= {f"{lab}/README.md": (GIVEN / lab / "README.md").read_bytes() for lab in LABS}
+[FILE_BLOCK] = re.findall(r"(?s):::\{dropdown\} Your file.*?\n:::", TEXT)
 
 
 def parsed(lab: Lab) -> dict[str, Any]:
@@ -55,7 +58,7 @@ def test_each_file_has_a_cell_with_exactly_its_stub(lab: Lab) -> None:
 @pytest.mark.parametrize("lab", LABS.values(), ids=LABS)
 def test_each_module_has_a_locked_cell_worth_its_points(lab: Lab) -> None:
     found = graded(parsed(lab))
-    assert list(found) == cells.expected_ids(lab)
+    assert cells.files_first(list(found)) == cells.expected_ids(lab)
     checks = {id: each for id, each in found.items() if each["grade"]}
     assert list(checks) == [f"check-{path.stem}" for path in lab.suite]
     assert sum(each["points"] for each in checks.values()) == 100
@@ -68,9 +71,8 @@ def test_each_module_has_a_locked_cell_worth_its_points(lab: Lab) -> None:
 
 @pytest.mark.slow
 def test_generation_is_deterministic() -> None:
-    stubs = STUBS | {"lock/README.md": (GIVEN / "lock" / "README.md").read_bytes()}
-    built = build_notebooks(REPOSITORY / "book", stubs)["lock/lock.ipynb"]
-    assert built == build_notebooks(REPOSITORY / "book", stubs)["lock/lock.ipynb"]
+    built = build_notebooks(REPOSITORY / "book", STUBS)["lock/lock.ipynb"]
+    assert built == build_notebooks(REPOSITORY / "book", STUBS)["lock/lock.ipynb"]
     assert built == (GIVEN / "lock" / "lock.ipynb").read_bytes()
 
 
@@ -87,7 +89,7 @@ def test_a_notebook_records_its_stubs_fingerprints() -> None:
         ('check("lock", "pace")', 'check("lock", "maybe")', "needs the cells"),
         ('check("lock", "pace")', 'check("kv", "pace")', "checks 'kv'"),
         ("../labs/lock/lock.py", "../labs/kv/messages.py", "kv/messages.py, which students do not"),
-        ("```{literalinclude} ../labs/lock/lock.py\n```", "", "needs the cells"),
+        (FILE_BLOCK, "", "needs the cells"),
     ],
 )
 def test_a_missing_or_duplicated_cell_is_rejected(old: str, new: str, sentence: str) -> None:
@@ -142,8 +144,8 @@ def test_book_only_content_is_omitted() -> None:
 
 def test_cell_tags_are_not_copied() -> None:
     without = TEXT.replace(":tags: [skip-execution]\n\n", "")
-    tagged = re.sub("^check", ":tags: [skip-execution]\n\ncheck", without, flags=re.MULTILINE)
-    assert build_notebook(LAB, [without], STUBS) == build_notebook(LAB, [tagged], STUBS)
+    assert without != TEXT
+    assert build_notebook(LAB, [without], STUBS) == build_notebook(LAB, [TEXT], STUBS)
 
 
 @pytest.mark.parametrize(
@@ -207,6 +209,7 @@ def sources_in(notebook: bytes) -> list[str]:
 def test_check_detects_a_stale_notebook(tmp_path: Path) -> None:
     for name, content in {
         "solutions/lock/lock.py": STUBS["lock/lock.py"],
+        "solutions/lock/README.md": STUBS["lock/README.md"],
         "book/lock.md": TEXT.encode(),
     }.items():
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
@@ -224,7 +227,7 @@ def with_named_check(name: str) -> str:
 
 def test_check_of_named_tests_is_an_ungraded_cell() -> None:
     text = with_named_check("test_many_clients")
-    *others, added = nbformat.reads(build_notebook(LAB, [text], STUBS).decode(), 4).cells
+    *others, added, _rules = nbformat.reads(build_notebook(LAB, [text], STUBS).decode(), 4).cells
     assert "tests=" in added.source
     assert added.metadata == {}
     original = nbformat.reads(build_notebook(LAB, [TEXT], STUBS).decode(), 4).cells

@@ -74,18 +74,18 @@ def test_rules_have_the_same_labels_and_text_as_in_the_workspace(lab: str) -> No
         assert own[str(each["data-label"])] == letters(each)
 
 
-def test_step_has_only_the_rules_that_its_tests_cite() -> None:
-    first, second, _ = (cell.get_text() for cell in rendered("lock", "rules"))
-    assert "Rule 1: Mutual exclusion" in first
-    assert "Rule 3: Maybe" not in first
-    assert "Rule 3: Maybe" in second
+def test_step_lists_the_cited_rules_that_its_text_does_not_include() -> None:
+    first, second, third = (cell.get_text() for cell in rendered("lock", "rules"))
+    assert "Rule 1: Mutual exclusion" in second
+    assert "Rule 3: Maybe" not in first + second
+    assert "Rule 3: Maybe" in third
 
 
 @pytest.mark.parametrize(
     ("source", "plain"),
     [
         ("[](lock.md)", "*A distributed lock* (in the book)"),
-        ("{ref}`kv-rpc`", "*How to make an RPC* (in the book)"),
+        ("{ref}`making-rpcs`", "*How to make an RPC* (in the book)"),
         ("{term}`clerks <clerk>` and [`a.py`](../a.py)", "clerks and `a.py`"),
         ("`a[b](c)` and [d](https://example.org)", "`a[b](c)` and [d](https://example.org)"),
     ],
