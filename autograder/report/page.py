@@ -6,6 +6,7 @@ import re
 from collections.abc import Container, Iterable, Mapping
 
 from autograder.checkers.labels import counted
+from autograder.report.code_text import fit_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document, render_heading, render_prose
 from autograder.report.rule_status import Status, cited_rule, describe_rules
@@ -31,7 +32,7 @@ MAX_EMBEDDED_EVENTS = 3_000  # the `limit` for a diagram on a page that has many
 _MAX_DIAGRAMS = 6  # in a size-limited report; each takes up to about 200 KB
 _FOLDED_MESSAGE = 160  # characters
 _FINDING = '<dl class="run-finding">'
-_ROWS, _COLUMNS = 29, 100  # the room for a failure's fields on a laptop's screen
+_ROWS, _COLUMNS = 29, 110  # the room for a failure's fields on a laptop's screen
 _MARKED_LINE = re.compile(r"^&gt;.*", re.MULTILINE)
 # These styles are inline, because a notebook has no style sheet of ours.
 _MARK = r'<mark style="color: inherit; background-color: rgba(255, 170, 0, 0.22)">\g<0></mark>'
@@ -200,13 +201,16 @@ def render_fields(
 
     `rule` is the HTML of the cited rule's text, which opens from the citation.
     """
-    whole, cut = (cut_fields(shown, rows, _COLUMNS) for rows in (MAX_EVIDENCE, _ROWS - rows_above))
+    whole, cut = dict(shown), cut_fields(shown, _ROWS - rows_above, _COLUMNS)
+    if code := shown.get("code"):  # its small font allows longer lines than a terminal does
+        whole["code"] = fit_excerpt(code, MAX_EVIDENCE, _COLUMNS)
+        cut["code"] = fit_excerpt(code, cut["code"].count("\n") + 1, _COLUMNS)
     uncut = {label: text for label, text in whole.items() if text != cut[label]}
     rows = {label: _render_field(label, text) for label, text in cut.items()}
     if rule and "handout" in rows:
         rows["handout"] = fold(rows["handout"], rule)
     if more := format_fields(*uncut.items(), *folded.items()):
-        title = ", ".join([*(f"{label} in full" for label in uncut), *folded])
+        title = ", ".join(["full text", *folded] if uncut else folded)
         rows["more"] = fold(title, f"<pre>{escaped(more)}</pre>")
     return _FINDING + "".join(f"<dt>{label}</dt><dd>{rows[label]}</dd>" for label in rows) + "</dl>"
 

@@ -36,14 +36,15 @@ _COLORS = {  # for light and dark themes
 }
 _CELL_STYLE = "text-align: left; vertical-align: top"
 _DIAGRAM_ONLY = ".run-title, .run-finding { display: none !important; }"
-_FAILURE_STYLE = """<style>
-div.lab-failure .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
-  gap: 2px 1em; margin: 4px 0 2px; line-height: 1.35; overflow-wrap: anywhere }
-div.lab-failure .run-finding > * { float: none; width: auto; margin: 0; padding: 0; white-space: pre-wrap }
-div.lab-failure .run-finding dt { font-weight: normal; opacity: 0.7 }
-div.lab-failure .run-finding pre { margin: 0; font-size: 12px; line-height: 1.3; white-space: pre-wrap }
-div.lab-failure .run-finding blockquote { margin: 0.5em 0; white-space: normal }
-div.lab-failure .reason { font-weight: bold }
+_STYLE = """<style>
+div.check-results { line-height: 1.35 }
+div.check-results .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
+  gap: 2px 1em; margin: 4px 0 2px; overflow-wrap: anywhere }
+div.check-results .run-finding > * { float: none; width: auto; margin: 0; padding: 0; white-space: pre-wrap }
+div.check-results .run-finding dt { font-weight: normal; opacity: 0.7 }
+div.check-results .run-finding pre { margin: 0; font-size: 12px; line-height: 1.3; white-space: pre-wrap }
+div.check-results .run-finding blockquote { margin: 0.5em 0; white-space: normal }
+div.check-results .reason { font-weight: bold }
 </style>"""
 
 
@@ -174,7 +175,7 @@ class ResultsTable:
             table += render_rules(self.lab, self.decided)
             notes = render_problems(self.lab, self.decided, self.advice) + notes
         score = fold(score, table) if rows else score
-        return f"{kernel.HIDE_DEAD_CONTROLS}<div>{warnings}{score}{notes}</div>"
+        return kernel.HIDE_DEAD_CONTROLS + _styled(warnings + score + notes)
 
     def _html_result(self) -> str:
         found = {test.verdict for test in self.decided if test.counts}
@@ -240,9 +241,11 @@ class Failure:
                 style=f"width: 100%; height: {_FRAME_HEIGHT}px; border: 0; resize: vertical;",
             )  # fmt: skip
             html += fold("<b>Diagram of this run</b>", f"<iframe{frame}></iframe>")
-        return (
-            f'{_FAILURE_STYLE}<div class="lab-failure tex2jax_ignore mathjax_ignore">{html}</div>'
-        )
+        return _styled(html)
+
+
+def _styled(html: str) -> str:
+    return f'{_STYLE}<div class="check-results tex2jax_ignore mathjax_ignore">{html}</div>'
 
 
 def _html_help(help: Help | None) -> str:

@@ -48,6 +48,9 @@ def choose_directory(lab: Lab) -> None:
         print(f"Cells, checks and imports use the files in {directory}.")
         if not any(directory.glob("*.ipynb")):
             print("To follow this notebook's links to those files, move it into that directory.")
+        for stray in (start / Path(file).name for file in lab.files):
+            if stray.is_file() and not lab_at(start):
+                print(f"{stray} is not used. If it has your work, move it into that directory.")
 
 
 def find_solution_directory(folder: Path, lab: Lab) -> Path:

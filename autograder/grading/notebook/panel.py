@@ -92,7 +92,7 @@ class Panel(CellScreen):
         self._reloaded.value = _RELOADED.replace("MARK", mark)
 
     def _rerun_failed(self) -> None:
-        self._start(self._failed, "Rerun with the same seeds")
+        self._start(self._failed, "Only the failed tests, same seeds")
 
     def _try_more_seeds(self) -> None:
         seed, seeds = secrets.randbelow(10**6), max(_MORE_SEEDS, self._request.seeds or 0)

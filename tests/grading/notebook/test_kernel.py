@@ -132,7 +132,7 @@ def test_without_widgets_a_failure_has_a_table_diagram_and_command(labs: Path) -
     assert "pytest ../lock::test_" in shown
     assert len(shown) < 2_000
     repeat = shown.partition("\nrepeat")[2].replace("\\\n", "")
-    ran = run_module(*shlex.split(repeat)[1:], *UNUSED, cwd=labs / "lock")
+    ran = run_module(*shlex.split(repeat), *UNUSED, cwd=labs / "lock")
     assert "ZeroDivisionError" in ran.stdout
     *_, explored = next(cell.outputs for cell in notebook.cells if "import explore" in cell.source)
     assert "ZeroDivisionError" in explored.data["text/plain"]

@@ -48,12 +48,14 @@ def test_cells_and_checks_use_one_directory_even_after_cd(tmp_path, file, start,
 
 
 def test_a_new_directory_gets_the_labs_files_but_none_is_replaced(tmp_path, capsys):
-    write_root(tmp_path, {"labs/mapreduce/app.py": "mine"})
+    write_root(tmp_path, {"labs/mapreduce/app.py": "mine", "worker.py": "stray"})
     open_lab("mapreduce")
     for name in ("worker.py", "sequential.py", "README.md"):
         assert Path(name).read_bytes() == (GIVEN / "mapreduce" / name).read_bytes()
     assert Path("app.py").read_text() == "mine"
-    assert str(Path.cwd()) in capsys.readouterr().out
+    printed = capsys.readouterr().out
+    assert str(Path.cwd()) in printed
+    assert f"{tmp_path / 'worker.py'} is not used" in printed
 
 
 def test_work_in_a_handout_is_not_copied_as_a_stub(tmp_path, monkeypatch):
