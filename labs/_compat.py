@@ -93,7 +93,7 @@ NAMES: dict[str, str] = {
         HERE=LIBRARY_DIR PYTHON=STDLIB_DIR SENTENCE=_MAX_SUMMARY_CHARS
         TRACEBACK=_MAX_TRACEBACK_CHARS dropped=describe_dropped_task is_quiet=is_cancellation
         missing=_import_hint own_frames=_program_frames own_traceback=program_traceback
-        place_of=_error_location say=_describe sentence=summarize stuck=describe_stuck _text_of
+        place_of=error_location say=_describe sentence=summarize stuck=describe_stuck _text_of
         _trim unawaited=describe_unawaited""",
     "hosts.process": "ADVICES=MAX_WARNINGS",
     "hosts.processes": "METHOD=START_METHOD follow_parent=_exit_with_parent life=_run_node",

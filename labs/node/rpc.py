@@ -146,8 +146,8 @@ class Wiring:
             reply = await self._handle(header, envelope)
         except RPCError as error:
             reply = self._error_reply(header, envelope, error)
-        except asyncio.CancelledError:
-            _warn_of_canceled_future(self.host, header)
+        except asyncio.CancelledError as error:
+            _warn_of_canceled_future(self.host, header, error)
             raise
         except Exception as problem:
             self.host.report(problem)
@@ -233,13 +233,13 @@ def _malformed_error(src: str, name: str, error: object) -> MalformedRequest:
     return MalformedRequest(f"'{name}' from {src} does not fit its type: {error}")
 
 
-def _warn_of_canceled_future(host: Host, header: Header) -> None:
+def _warn_of_canceled_future(host: Any, header: Header, error: BaseException) -> None:
     """Warn if a handler ends with `CancelledError` although its own task was not canceled."""
     task, advise = asyncio.current_task(), getattr(host, "advise", None)
     if advise and task and not task.cancelling() and header.msg_id is not None:
         advise(
-            f"the handler for {header.type} sent no reply, because it used a future or task that had "
-            "been canceled. `wait_for` and `timeout` cancel the one that they wait for; `wait` does not"
+            f"{host.error_prefix(error)}the handler for {header.type} sent no reply, because it used "
+            "a canceled future or task. `wait_for` and `timeout` cancel theirs; `wait` does not"
         )
 
 

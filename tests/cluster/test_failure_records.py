@@ -1,6 +1,7 @@
 """A failure's record has the kind, the rule and the program that its check can know, and no more."""
 
 import asyncio
+import re
 
 import pytest
 
@@ -178,7 +179,8 @@ def test_a_handler_that_dies_of_a_canceled_future_leaves_a_warning(failure_of, c
         await asyncio.sleep(0.1)
         raise LIVE.broken("no reply")
 
-    assert ("sent no reply" in failure_of(test, SERVER).warning) == (canceled == "future")
+    located = re.match(r"\S+\.py:\d+: .* sent no reply", failure_of(test, SERVER).warning)
+    assert bool(located) == (canceled == "future")
 
 
 def test_a_capitalized_id_is_not_taken_for_the_exception(failure_of):

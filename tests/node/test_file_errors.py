@@ -75,7 +75,7 @@ ERRORS = {
     ),
     "asyncio.run at the end of the file": with_messages(
         SERVER + "asyncio.run(Server().main())  # here",
-        "{}: the event loop is already running. Use await instead of asyncio.run()",
+        "{}: the event loop is already running. Use the node's spawn(), or await in an async def",
     ),
 }
 

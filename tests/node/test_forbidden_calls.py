@@ -18,9 +18,9 @@ from tests.node.error_cases import (
     in_main,
 )
 
-THREADS = "a node cannot start threads. Use self.spawn(coroutine) instead"
+THREADS = "a node cannot start threads. Use the node's spawn() instead"
 PROCESSES = "a node cannot start processes. Do the work in the node itself"
-SOCKETS = "a node cannot open sockets. Use self.call() or self.send() instead"
+SOCKETS = "a node cannot open sockets. Use the node's call() or send() instead"
 
 ERRORS = {
     "a thread": in_handler(
@@ -68,11 +68,11 @@ ERRORS = {
     ),
     "asyncio.run": in_handler(
         "asyncio.run(asyncio.sleep(1))  # here",
-        "{}: the event loop is already running. Use await instead of asyncio.run()",
+        "{}: the event loop is already running. Use the node's spawn(), or await in an async def",
     ),
     "run_until_complete": in_handler(
         "asyncio.get_running_loop().run_until_complete(asyncio.sleep(1))  # here",
-        "{}: the event loop is already running. Use await instead",
+        "{}: the event loop is already running. Use the node's spawn(), or await in an async def",
     ),
     "a signal handler": in_handler(
         "asyncio.get_running_loop().add_signal_handler(15, print)  # here",
@@ -195,7 +195,7 @@ def test_a_stuck_program_is_reported_with_its_location(
 def test_a_blocked_loop_causes_a_warning_in_real_time(session: Runner) -> None:
     case = in_handler(
         "time.sleep(0.4)  # here",
-        "{}: this line blocks the whole node for over 0.25 s. Use await for slow operations",
+        "{}: this line blocks the whole node for over 0.25 s. Await slow operations in an async def",
     )
     write_root(session.settings.root, {FILE: case.code})
     logs = []

@@ -248,7 +248,7 @@ FAILURES = {
         gc.collect()
         await asyncio.sleep(1)
         """,
-        "{}: the task work() was garbage collected. Start it with self.spawn()",
+        "{}: the task work() was garbage collected. Start it with the node's spawn()",
     ),
     "infinite recursion": in_main(
         """

@@ -124,7 +124,8 @@ def _shorten(traceback: str) -> list[str]:
 
 def _waiting_section(answers: Answers) -> list[str]:
     """Format the waiting tasks node by node. Nodes with identical tasks share an entry."""
-    if all(answer is not None and not answer.waiting for answer in answers.values()):
+    answers = {member: tasks for member, tasks in answers.items() if not tasks or tasks.waiting}
+    if not answers:
         return []
     nodes: dict[tuple[str, ...], list[str]] = {}
     for member, answer in answers.items():
@@ -150,7 +151,7 @@ def _node_lines(answer: Tasks | None) -> list[str]:
             rest = sum(other.count for other in answer.waiting[shown:])
             return [*lines, f"    (and {_count(rest)} at other lines)"]
         lines += more
-    return lines or ["    no task is in your code"]
+    return lines
 
 
 def _stack_lines(tasks: WaitingTasks) -> list[str]:

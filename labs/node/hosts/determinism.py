@@ -16,6 +16,7 @@ import builtins
 import datetime
 import functools
 import glob
+import inspect
 import os
 import random
 import sys
@@ -30,7 +31,13 @@ from types import FrameType, FunctionType, ModuleType
 from typing import Any, Protocol, cast
 
 from labs.node.errors import UsageError
-from labs.node.hosts.virtual_loop import NO_PROCESSES, NO_SOCKETS, NO_THREADS, forbidden
+from labs.node.hosts.virtual_loop import (
+    NO_PROCESSES,
+    NO_SECOND_LOOP,
+    NO_SOCKETS,
+    NO_THREADS,
+    forbidden,
+)
 
 EPOCH = 978_307_200  # virtual time.time() at the start: 2001-01-01 00:00 UTC
 READS_PER_PAUSE = 1_000
@@ -235,9 +242,9 @@ def patch_clocks(process: NodeProcess, patch: Patch = setattr) -> None:
             caller = caller.f_back
         place = process.line_of(caller)
         if place is not None:
-            process.advise(
-                f"{place}: time.sleep() blocks the whole node. Use await asyncio.sleep() instead"
-            )
+            is_async = caller.f_code.co_flags & inspect.CO_COROUTINE
+            remedy = f"Use await asyncio.sleep() {'instead' if is_async else 'in an async def'}"
+            process.advise(f"{place}: time.sleep() blocks the whole node. {remedy}")
         process.sleep(seconds)
 
     for name in ("monotonic", "perf_counter", "process_time", "thread_time"):
@@ -359,6 +366,5 @@ def forbid_threads(patch: Patch = setattr) -> None:
 def forbid_interactive_calls(patch: Patch = setattr) -> None:
     """Make `input` and `asyncio.run` raise `UsageError`."""
     no_input = "input() needs a terminal. A node receives input only as messages"
-    no_loop = "the event loop is already running. Use await instead of asyncio.run()"
     patch(builtins, "input", forbidden(no_input))
-    patch(asyncio, "run", forbidden(no_loop))
+    patch(asyncio, "run", forbidden(NO_SECOND_LOOP))

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import ast
 import asyncio
 import errno
+import inspect
+import linecache
 import os
 import re
 import sys
@@ -16,6 +19,9 @@ from labs.node.errors import UsageError
 LIBRARY_DIR = os.path.dirname(os.path.dirname(os.path.abspath(__file__))) + os.sep
 STDLIB_DIR = os.path.dirname(os.__file__) + os.sep
 _MAX_SUMMARY_CHARS, _MAX_TRACEBACK_CHARS = 1_000, 20_000
+_AWAIT = "Put await before the call"
+_SPAWN = "Pass the call to the node's spawn(), or await it in an async def"
+_PLAIN_CALLBACK = "Its caller expects a plain def, which may call the node's spawn()"
 
 
 class Roots:
@@ -69,7 +75,7 @@ def summarize(problem: BaseException, roots: Roots) -> str:
     place = (
         None
         if isinstance(problem, UsageError) and problem.place
-        else _error_location(problem, roots)
+        else error_location(problem, roots)
     )
     return (f"{place}: {text}" if place else text)[:_MAX_SUMMARY_CHARS]
 
@@ -86,7 +92,23 @@ def _describe(problem: BaseException, roots: Roots) -> str:
         return f"{text}. {_import_hint(problem, roots)}"
     if _is_denied_log_file(problem):
         return f"{name}: {text}. To save a log, print or log to stderr and run pytest --logs DIR"
+    if coroutine := _misused_coroutine(problem):
+        return f"{name}: {text}. {describe_unawaited(coroutine, roots)}"
     return f"{name}: {text}" if text else name
+
+
+def _misused_coroutine(problem: BaseException) -> object:
+    """Return the coroutine that the program used in place of its result, if that is unambiguous."""
+    if isinstance(problem, AttributeError):
+        values = [problem.obj]
+    elif isinstance(problem, TypeError) and "coroutine" in _text_of(problem):
+        frames = [frame for frame, _ in traceback.walk_tb(problem.__traceback__)]
+        values = [value for frame in frames[-1:] for value in frame.f_locals.values()]
+    else:
+        return None
+    coroutines = filter(inspect.iscoroutine, values)
+    unstarted = {c for c in coroutines if inspect.getcoroutinestate(c) == inspect.CORO_CREATED}
+    return unstarted.pop() if len(unstarted) == 1 else None
 
 
 def _is_denied_log_file(problem: BaseException) -> bool:
@@ -132,7 +154,7 @@ def _program_frames(problem: BaseException, roots: Roots) -> list[traceback.Fram
     return [frame for frame in frames if roots.own(frame.filename)]
 
 
-def _error_location(problem: BaseException, roots: Roots) -> str | None:
+def error_location(problem: BaseException, roots: Roots) -> str | None:
     """Return the innermost location in the program at which `problem` was raised."""
     if isinstance(problem, SyntaxError) and roots.own(problem.filename or ""):
         return roots.place(str(problem.filename), problem.lineno)
@@ -141,7 +163,7 @@ def _error_location(problem: BaseException, roots: Roots) -> str | None:
 
 
 def program_traceback(problem: BaseException, roots: Roots) -> str:
-    """Format the traceback from the program's first frame on, or return "" if it has none."""
+    """Format the program's frames of a traceback, or return "" if it has none."""
     try:
         summary = traceback.TracebackException.from_exception(problem)
     except OSError:  # Python 3.15 lists `sys.path` after a failed import, which Landlock forbids
@@ -153,14 +175,12 @@ def program_traceback(problem: BaseException, roots: Roots) -> str:
         lines = list(summary.format())
     if not summary.stack and not isinstance(problem, SyntaxError | BaseExceptionGroup):
         return ""
-    return roots.shorten("".join(lines)).replace(STDLIB_DIR, "")[-_MAX_TRACEBACK_CHARS:]
+    return roots.shorten("".join(lines))[-_MAX_TRACEBACK_CHARS:]
 
 
 def _trim(summary: traceback.TracebackException, roots: Roots) -> None:
-    """Remove the node library's frames, and all frames before the program's first."""
-    frames = list(summary.stack)
-    first = next((n for n, frame in enumerate(frames) if roots.own(frame.filename)), len(frames))
-    kept = [frame for frame in frames[first:] if not frame.filename.startswith(LIBRARY_DIR)]
+    """Remove the frames of the node library, of Python and of the tests' own programs."""
+    kept = [frame for frame in summary.stack if roots.own(frame.filename)]
     summary.stack = traceback.StackSummary.from_list(kept)
     for inner in (summary.__cause__, summary.__context__, *(summary.exceptions or ())):
         if inner is not None:
@@ -181,11 +201,32 @@ def describe_stuck(problem: str, dump: str, roots: Roots) -> tuple[str, str]:
 
 
 def describe_unawaited(coroutine: Any, roots: Roots) -> str:
-    """Describe a coroutine that was never awaited."""
-    origin = next(((f, n) for f, n, _ in coroutine.cr_origin or () if roots.own(f)), None)
-    place = f"{roots.place(*origin)}: " if origin else ""
+    """Describe a coroutine that was never awaited, with a remedy that is valid where it was called."""
     name = coroutine.__qualname__.replace("Node.", "self.").rpartition(".<locals>.")[2]
-    return f"{place}{name}() was never awaited, so it never ran. Put await before the call"
+    problem, code = f"{name}() was never awaited, so it never ran", coroutine.cr_code
+    for file, line, function in coroutine.cr_origin or ():
+        if roots.own(file):
+            remedy = _AWAIT if _can_await(file, line, function) else _SPAWN
+            return f"{roots.place(file, line)}: {problem}. {remedy}"
+    if coroutine.cr_origin and roots.own(code.co_filename):  # a callback, as of `call_later`
+        return f"{roots.place(code.co_filename, code.co_firstlineno)}: {problem}. {_PLAIN_CALLBACK}"
+    return problem
+
+
+def _can_await(file: str, line: int, function: str) -> bool:
+    """Return whether a line is directly in an `async def`. Its frame may be gone, so read the source."""
+    linecache.checkcache(file)  # a notebook's process outlives edits to the file
+    try:
+        tree = ast.parse("".join(linecache.getlines(file)))
+    except SyntaxError:  # edited during the run
+        return False
+    outermost_first = [
+        isinstance(node, ast.AsyncFunctionDef)
+        for node in ast.walk(tree)
+        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
+        and node.lineno <= line <= (node.end_lineno or line)
+    ]
+    return function != "<lambda>" and any(outermost_first[-1:])
 
 
 def describe_dropped_task(coroutine: Any, roots: Roots) -> str:
@@ -193,7 +234,7 @@ def describe_dropped_task(coroutine: Any, roots: Roots) -> str:
     code = coroutine.cr_code
     place = roots.place(code.co_filename, code.co_firstlineno)
     name = coroutine.__qualname__.rpartition(".")[2]
-    return f"{place}: the task {name}() was garbage collected. Start it with self.spawn()"
+    return f"{place}: the task {name}() was garbage collected. Start it with the node's spawn()"
 
 
 def is_cancellation(problem: BaseException) -> bool:

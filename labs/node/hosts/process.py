@@ -27,6 +27,7 @@ from labs.node.hosts.error_reports import (
     Roots,
     describe_dropped_task,
     describe_unawaited,
+    error_location,
     is_cancellation,
     program_traceback,
     summarize,
@@ -145,6 +146,10 @@ class Process:
     def caller(self) -> str | None:
         """Return `file:line` of the student code that is running."""
         return self.roots.caller()
+
+    def error_prefix(self, problem: BaseException) -> str:
+        """Return `file:line: ` of the student code that raised an exception, or "" if none did."""
+        return f"{place}: " if (place := error_location(problem, self.roots)) else ""
 
     def line_of(self, frame: FrameType) -> str | None:
         """Return `file:line` of a frame if it is in student code."""

@@ -63,7 +63,7 @@ class WallProcess(Process):
         if frame is not None and (place := self.roots.line_in(frame, stop_at_library=True)):
             self.advise(
                 f"{place}: this line blocks the whole node for over {_STALL_SECONDS:g} s. "
-                "Use await for slow operations"
+                "Await slow operations in an async def"
             )
 
     def _deliver_late(self) -> None:

@@ -16,9 +16,12 @@ from labs.node.errors import UsageError
 T = TypeVar("T")
 SECOND = 1_000_000  # in microseconds, the unit of every virtual time
 TURNS_PER_STEP = 1_000
-NO_SOCKETS = "a node cannot open sockets. Use self.call() or self.send() instead"
+NO_SOCKETS = "a node cannot open sockets. Use the node's call() or send() instead"
 NO_PROCESSES = "a node cannot start processes. Do the work in the node itself"
-NO_THREADS = "a node cannot start threads. Use self.spawn(coroutine) instead"
+NO_THREADS = "a node cannot start threads. Use the node's spawn() instead"
+NO_SECOND_LOOP = (
+    "the event loop is already running. Use the node's spawn(), or await in an async def"
+)
 NEVER_WAITS = (
     "this loop never waits, so time cannot advance. Add await asyncio.sleep(0.01), "
     "or wait for an asyncio.Event"
@@ -254,7 +257,7 @@ FORBIDDEN_METHODS = {
         create_unix_server getaddrinfo getnameinfo sock_connect sock_accept sock_recv sock_sendall
         add_reader add_writer""",
     NO_PROCESSES: "subprocess_exec subprocess_shell connect_read_pipe connect_write_pipe",
-    "the event loop is already running. Use await instead": "run_until_complete run_forever",
+    NO_SECOND_LOOP: "run_until_complete run_forever",
     "a node cannot handle signals. It exits when main() returns": "add_signal_handler",
 }
 for _text, _names in FORBIDDEN_METHODS.items():

@@ -142,7 +142,7 @@ def test_the_reference_passes_in_real_time(wall: Runner, lab: str) -> None:
 def test_threads_are_allowed_only_in_real_time(virtual: Runner, wall: Runner) -> None:
     work = "import asyncio; t = threading.Thread(target=print); t.start(); t.join()"
     assert run(wall, f"{work}; assert await asyncio.to_thread(len, 'abc') == 3") == ""
-    assert "Use self.spawn(coroutine)" in run(virtual, work)
+    assert "Use the node's spawn()" in run(virtual, work)
 
 
 # ---- Choice of level -----------------------------------------------------------------------------
