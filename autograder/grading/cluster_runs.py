@@ -89,6 +89,7 @@ def run_cluster_test(item: pytest.Function) -> None:
     plan = None if ran_whole_seed(item) else session.plan
     verdict = _build_verdict(session, item, outcomes, reported, plan)
     if not verdict.is_attempted:
+        sweeps_of(item.config).discard(item)
         item.user_properties.append((PROPERTY, msgspec.to_builtins(verdict)))
         fail(item, verdict, verdict.evidence)
     attach_advice(item, outcomes)

@@ -11,17 +11,20 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
-from io import FileIO
+from io import FileIO, StringIO
 from itertools import permutations
 from pathlib import Path
+from unittest.mock import MagicMock
 
 import psutil
 import pytest
+from _pytest._io import TerminalWriter
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster.runner.pool import RunnerPool
 from autograder.cluster.runner.runs import Outcome, Settings, seeds_for
 from autograder.failure import Failure, Kind, Rule
+from autograder.grading.sweep.progress import Progress
 from autograder.grading.sweep.summary import MAX_GROUPS, SweptTest, summary_lines
 from autograder.grading.sweep.tally import Tally
 from autograder.testing import Cluster
@@ -31,7 +34,8 @@ TESTS = """
 import os
 import time
 
-from autograder.testing import kv
+from autograder.cluster.errors import NodeFault
+from autograder.testing import kv, optional
 
 
 async def test_rare(cluster):
@@ -42,6 +46,11 @@ async def test_rare(cluster):
 
 async def test_passes(cluster):
     pass
+
+
+@optional
+async def test_unwritten(cluster):
+    raise NodeFault("n1", "extra.py:1: NotImplementedError: Extra.run is not implemented")
 
 
 async def test_hangs(cluster):
@@ -63,7 +72,7 @@ WITHOUT_FORK = (
     "import os; from autograder.cluster.runner import cpu_affinity; "
     f"cpu_affinity.CAN_FORK = False; del os.fork; {PYTEST}"
 )
-RARE = ("-k", "rare or passes", "--seed", "1", "--seeds", "40", "--host", "inline")
+RARE = ("-k", "rare or passes or unwritten", "--seed", "1", "--seeds", "40", "--host", "inline")
 
 
 def failure(seed: int, seen: str, events: int = 1, infinite_loop: bool = False) -> Outcome:
@@ -95,6 +104,19 @@ def test_failure_is_kept_while_an_earlier_run_is_unfinished() -> None:
     tally = Tally(4)
     tally.add(2, failure(2, "two"))
     assert [outcome.seed for outcome in tally.failures()] == [2]
+
+
+def test_a_pipe_gets_the_first_failure_and_ever_fewer_lines(monkeypatch) -> None:
+    output, tally, item, clock = StringIO(), Tally(1_000), MagicMock(), MagicMock()
+    item.config.get_terminal_writer.return_value = TerminalWriter(output)
+    monkeypatch.setattr("autograder.grading.sweep.progress.time", clock)
+    clock.monotonic.return_value = 0
+    progress = Progress(item, tally)
+    for second in range(1, 300):
+        clock.monotonic.return_value = second
+        tally.add(second - 1, success(second) if second < 10 else failure(second, "lost"))
+        progress.update()
+    assert re.findall(r"(\d+) of 1,000", output.getvalue()) == ["10", "40", "80", "160"]
 
 
 def test_infinite_loop_stops_the_test() -> None:

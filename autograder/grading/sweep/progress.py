@@ -16,7 +16,7 @@ from autograder.grading.sweep.tally import Tally
 
 _REDRAW_INTERVAL = 0.2  # seconds, on a terminal
 _FIRST_LINE_DELAY = 2.0  # seconds, in a pipe; pytest's own output is enough for faster tests
-_LINE_INTERVAL = 5.0  # seconds, in a pipe
+_MIN_LINE_INTERVAL = 30.0  # seconds, in a pipe; the intervals double
 _ERASE_LINE = "\x1b[K"
 
 
@@ -38,17 +38,20 @@ class Progress:
             is_terminal = sys.stdout.isatty() and _can_move_cursor()
         # With -s, the nodes' output would overwrite a redrawn line.
         self._redraws = is_terminal and item.config.getoption("capture", "no") in ("fd", "sys")
-        self._is_drawn = False
+        self._is_drawn = self._has_shown_failure = False
         self._started = time.monotonic()
-        self._due = self._started + (_REDRAW_INTERVAL if self._redraws else _FIRST_LINE_DELAY)
+        self._due = self._started + (_REDRAW_INTERVAL if self._redraws else _MIN_LINE_INTERVAL)
 
     def update(self) -> None:
-        """Show the current counts, unless they were shown a moment ago."""
+        """Show the current counts, if they are due or include the first failure."""
         now = time.monotonic()
-        if now < self._due or self._tally.is_done:
+        elapsed = now - self._started
+        is_news = self._tally.failed and not self._has_shown_failure and elapsed > _FIRST_LINE_DELAY
+        if self._tally.is_done or not (is_news or now >= self._due):
             return
-        self._due = now + (_REDRAW_INTERVAL if self._redraws else _LINE_INTERVAL)
-        status = self._status(now - self._started)
+        self._has_shown_failure = bool(self._tally.failed)
+        self._due = now + (_REDRAW_INTERVAL if self._redraws else max(elapsed, _MIN_LINE_INTERVAL))
+        status = self._status(elapsed)
         if self._redraws:
             self._is_drawn = True
             self._draw(sanitize.line(status, self._writer.fullwidth - 1))

@@ -138,6 +138,10 @@ class Sweeps:
         test = self._tests.get(item)
         return "" if test is None else test.tally.describe()
 
+    def discard(self, item: pytest.Item) -> None:
+        """Omit a test from the summary."""
+        self._tests.pop(item, None)
+
     def pytest_report_header(self) -> list[str]:
         """Explain that `-n` turns sweeps off."""
         if self.enabled and self._config.getoption("numprocesses", None):

@@ -24,6 +24,7 @@ class Tally:
         planned: The number of runs if nothing stops the test early.
         max_failures: The number of failed runs that stops the test, or 0 for no limit.
         counted: The outcomes of the first runs, up to the first that has not finished.
+        failed: The number of failures that count toward `max_failures`.
         stopped: The reason that the test was stopped early, or "".
     """
 
@@ -32,7 +33,7 @@ class Tally:
         self.max_failures = max_failures
         self.counted: list[Outcome] = []
         self.stopped = ""
-        self._failed = 0
+        self.failed = 0
         self._reported = 0  # the position of the run to report, which alone keeps its trace
         self._ahead: dict[int, Outcome] = {}  # runs that finished before an earlier run
 
@@ -54,8 +55,8 @@ class Tally:
         self._drop_a_trace()
         if outcome.verdict is Verdict.PASS or outcome.is_excused or self.is_done:
             return
-        self._failed += 1
-        if self._failed == self.max_failures:
+        self.failed += 1
+        if self.failed == self.max_failures:
             self.stopped = f"stopped by {'-x' if self.max_failures == 1 else '--maxfail'}"
         elif outcome.infinite_loop:  # every such run takes seconds
             self.stopped = "stopped because a node exceeded its CPU time"
