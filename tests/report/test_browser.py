@@ -181,6 +181,15 @@ def test_failure_opens_at_its_end_and_fits_the_screen(
         assert page.evaluate("document.documentElement.scrollHeight") == height
 
 
+def test_failure_that_was_noticed_late_opens_at_its_moment(reader: Reader) -> None:
+    scene = SCENES["figure_8"]()
+    moment = next(event.now for event in scene.events if event.kind == "send")
+    diagram = draw(replace(scene, failure=Failure(Kind.SAFETY, at_fault="n1", moment=moment)))
+    with reader.opens(diagram.page()) as watched:
+        assert watched.rows("moment", "evidence", "selected") == 1
+        assert is_selection_in_view(watched)
+
+
 def test_a_long_message_leaves_the_failure_on_a_phones_first_screen(reader: Reader) -> None:
     failure = Failure(Kind.SAFETY, faults=("a long partition separates the servers, " * 4,) * 3)
     scene = replace(SCENES["figure_8"](), failure=failure, command="pytest labs/raft")

@@ -138,7 +138,7 @@ def test_first_rows_explain_the_failure(
 ) -> None:
     drawing = draw_failure(tmp_path, mutant, test)
     labels = [drawing.rows[place].text for place in drawing.open]
-    assert len(labels) <= MAX_OPEN
+    assert len(labels) <= MAX_OPEN + any(row.has("moment") for row in drawing.rows)
     assert [words for words in expected if not any(words in text for text in labels)] == [], labels
 
 

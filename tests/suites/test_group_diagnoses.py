@@ -121,7 +121,7 @@ def test_the_rule_depends_on_the_bug_and_not_on_the_test(mutant, test, rule, tmp
         (
             edited(RSM, "compact(place.index,", "compact(place.index - 1,"),
             "snapshot_is_the_whole_store",
-            "had called compact with the index",
+            "took after applying entry",
         ),
         (
             edited(

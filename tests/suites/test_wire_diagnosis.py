@@ -68,7 +68,7 @@ FACTS = {
         SERVER,
         "if entry is None and",
         "self._entries.setdefault(request.key, GetOk('', 0))\n        if entry is None and",
-        "for this key:\nc1's put('x', 'a', 1): KeyDoesNotExist",
+        "for this key, latest first:\nc1's put('x', 'a', 1): KeyDoesNotExist",
     ),
     "clients_race_on_one_key": (
         SERVER,

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from autograder.checkers import Operation
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.member import Member
@@ -38,6 +39,8 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
     if failure.kind is not Kind.UNCLASSIFIED:
         failure = _with_program(cluster, failure)
     evidence = error.evidence if isinstance(error, Violation) else ()
+    if failure.moment is None and not timed_out(error):
+        failure = replace(failure, moment=_end_of(evidence, failure.kind))
     is_stall = failure.kind is Kind.PROGRESS
     faults = recent_faults(cluster.trace, cluster.engine.now, evidence, is_stall)
     script = tuple(line(step, _MAX_STEP) for step in cluster.trace.script)
@@ -57,6 +60,13 @@ def diagnose(cluster: Cluster, error: Exception) -> Failure:
 def exception_name(summary: str) -> str:
     """Return the type of the exception in the first line of a node's fault, or "" if it has none."""
     return match[1] if (match := _EXCEPTION.search(summary)) else ""
+
+
+def _end_of(evidence: tuple[Operation, ...], kind: Kind) -> int | None:
+    """Return the time at which the evidence was complete, since a history is checked much later."""
+    if kind is not Kind.SAFETY and any(each.returned is None for each in evidence):
+        return None
+    return max((each.returned for each in evidence if each.returned is not None), default=None)
 
 
 def _first_warning(cluster: Cluster) -> str:

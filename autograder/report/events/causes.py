@@ -12,6 +12,7 @@ from autograder.report.events.model import DiagramEvent
 Events = Sequence[DiagramEvent]
 
 _STATE_CHANGES = "snapshot", "crash", "start"  # names of events
+_BOOKKEEPING = "disk", "question"
 
 
 def earlier_cases(scene: Scene, events: Events) -> set[int]:
@@ -65,6 +66,26 @@ def mistaken_step(scene: Scene, events: Events) -> list[int]:
     ]
     files = [i for i, e in enumerate(events) if e.has("file") and (e.src, e.at) == (node, moment)]
     return outputs[-1:] + inputs[-1:] + files[-2:]
+
+
+def event_at_moment(scene: Scene, events: Events, selected: Sequence[int]) -> int | None:
+    """Return the index of the event that shows a failure's moment, unless the run ended there."""
+    if not (scene.failure and events) or (moment := scene.failure.moment) is None:
+        return None
+    sent = {e.message.number: e.now for e in reversed(scene.events) if e.message}
+    starts = [sent[message.number] if (message := _message_of(e)) else e.at for e in events[:-1]]
+    if max(starts, default=0) <= moment:
+        return None
+
+    def preference(i: int) -> tuple[int, ...]:
+        event, node = events[i], events[-1].src
+        time = event.at if event.at <= moment else starts[i]
+        is_own = node in (event.src, event.dest)
+        return time, event.has("evidence"), is_own, i in selected, event.src == node, i
+
+    earlier = (i for i, start in enumerate(starts) if start <= moment)
+    visible = (i for i in earlier if i in selected or events[i].name not in _BOOKKEEPING)
+    return max(visible, key=preference, default=None)
 
 
 def trigger_of(scene: Scene, events: Events, action: int) -> int | None:

@@ -13,7 +13,7 @@ from autograder.report.events.causes import mistaken_step
 from autograder.report.events.model import DiagramEvent
 from autograder.report.events.relevance import Scorer
 
-MAX_OPEN = 10  # events that are shown first
+MAX_OPEN = 10  # events that are shown first, besides the one at a failure's moment
 _MAX_OPEN_IF_PASSED = 14  # a run without a failure is shown in full up to this many events
 _MIN_SCORE = 120
 _STRICT_MIN_SCORE = 240  # applies if several operations or a message flood explain the failure

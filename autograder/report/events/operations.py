@@ -9,7 +9,8 @@ import msgspec
 
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
-from autograder.report.diagram_input import Scene
+from autograder.cluster.trace import Message
+from autograder.report.diagram_input import Scene, decode_body
 from autograder.report.events.model import BADGES, DiagramEvent, number_evidence, operation_id
 from autograder.sanitize import line
 
@@ -139,7 +140,9 @@ def _describe_caller(call: DiagramEvent) -> str:
 def _hides_error(reply: DiagramEvent, end: DiagramEvent) -> bool:
     """Return whether a client turned an error reply into a success or into a different error."""
     error = reply.text.partition("→ ")[2]
-    return reply.name == "error" and not end.has("error") and not end.text.endswith(error)
+    code = decode_body(reply.source).get("code") if isinstance(reply.source, Message) else None
+    is_passed_on = end.has("error") and end.operation and end.operation.error == code
+    return reply.name == "error" and not is_passed_on and not end.text.endswith(error)
 
 
 def _adds_information(reply: DiagramEvent, result: str) -> bool:

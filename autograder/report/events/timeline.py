@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from autograder.failure import Failure, Kind
 from autograder.report.diagram_input import Scene, end_time, find_transmissions
 from autograder.report.events.blame import relevant_nodes
+from autograder.report.events.causes import event_at_moment
 from autograder.report.events.folding import select_events
 from autograder.report.events.messages import MessageIndex, message_events
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
@@ -44,6 +45,15 @@ class Timeline:
     def select(self) -> list[int]:
         """Return the indexes of the events that are shown first."""
         return select_events(self.scene, self.events)
+
+    def first_view(self) -> list[int]:
+        """Return `select()` with the event at the failure's moment, and mark that event."""
+        selected = self.select()
+        if (index := event_at_moment(self.scene, self.events, selected)) is None:
+            return selected
+        event = self.events[index]
+        event.look = [*dict.fromkeys([*event.look, "evidence", "moment"])]
+        return sorted({*selected, index})
 
     def spans(self, events: Sequence[DiagramEvent], lanes: LaneIndexes) -> Iterator[Span]:
         """Yield the bars along the lanes. `events` holds the events that fit in the diagram."""

@@ -75,7 +75,7 @@ class Drawing(msgspec.Struct, frozen=True, omit_defaults=True):
 def build_drawing(scene: Scene, limit: int = MAX_EVENTS) -> Drawing:
     """Build the drawing of a scene with at most `limit` rows."""
     timeline = timeline_for(scene)
-    events, selected = timeline.events, timeline.select()
+    events, selected = timeline.events, timeline.first_view()
     focus = [event.src for event in events[-1:] if event.has("found") and event.src]
     lanes = assign_lanes(timeline.scene, [*focus, *_participants(events, selected)])
     lane_indexes = {id: index for index, id in enumerate(lanes)}

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import math
 
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT
 from autograder.suites.exactly_once.harness import start, start_clerks
 from autograder.suites.support.marks import needs_virtual_time
-from autograder.suites.support.rates import longest_gap, send_times
+from autograder.suites.support.rates import first_gap, send_times
 from autograder.suites.support.stalls import end_after_stall
 from autograder.testing import Cluster, enforces, points
 
@@ -87,9 +88,12 @@ async def test_two_hundred_losses(cluster: Cluster) -> None:
     store.lose_requests(1)
     await one.must_get("k", "b", LOSS_LIMIT)
     types = "append", "put", "get"  # together, because a write may also send a get
-    pause = longest_gap(sorted(time for type in types for time in send_times(cluster, type)))
+    times = sorted(time for type in types for time in send_times(cluster, type))
+    pause, end = first_gap(times, math.nextafter(LOSS_LIMIT, 0))  # the limit itself is too long
     req.RETRY_INTERVAL.check(
-        pause < LOSS_LIMIT, f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s"
+        not pause,
+        f"a clerk waited {pause:.1f} s between two requests; the limit is 5 s",
+        moment=end,
     )
 
 

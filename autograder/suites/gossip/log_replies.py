@@ -69,6 +69,7 @@ def _check_offsets(cluster: Cluster, stored: list[tuple[int, Call]]) -> None:
                 f"{second} got offset {second.reply['offset']}; expected a greater one, because "
                 f"{first} got offset {offset}",
                 involved=[second.node, first.node],
+                moment=second.replied,
             )
         previous, before = offset, send
         if send.sent > latest.sent:
@@ -134,13 +135,14 @@ def check_listings(cluster: Cluster) -> None:
             if found >= 0 and all(commit.rejected for commit in own):
                 reason = f"{own[0]} was rejected" if own else "no client committed that offset"
                 raise (req.REJECTED_UPDATE if own else req.LATEST_COMMIT).broken(
-                    f"{observed}, although {reason}", involved=[node]
+                    f"{observed}, although {reason}", involved=[node], moment=listing.replied
                 )
             for offset, earlier in commits[key] + listed.get((node, key), []):
                 if offset > found and earlier.precedes(listing):
                     raise _unless_crashed(cluster, req.LATEST_COMMIT, earlier, listing).broken(
                         f"{observed}; expected at least {offset}, after the reply to {earlier}",
                         involved=[node, earlier.node],
+                        moment=listing.replied,
                     )
             listed[node, key] = [(found, listing)]
 

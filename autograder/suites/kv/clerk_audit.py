@@ -13,7 +13,6 @@ from autograder.checkers.history import short
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.server_audit import arguments, describe_reply, describe_request, is_plain
 from autograder.suites.support.cancellation import CANCELED
-from autograder.suites.support.rates import longest_gap
 from autograder.suites.support.requests import MISMATCH, MISSING
 from autograder.suites.support.versioned_clerk import MAX_REQUEST_RATE, MAX_RETRY_INTERVAL
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, is_pending
@@ -176,18 +175,20 @@ class Attempts:
 
     def long_pause(self) -> Mistake | None:
         """Return the mistake of a clerk that has waited too long for its next attempt."""
-        pause = longest_gap(sorted([*self._times, *(c.sent for c in self._from_own_task)])) / 1e6
-        if pause <= MAX_RETRY_INTERVAL + 0.1 or (self.has_outcome and not self._operation.returned):
+        times = sorted([*self._times, *(call.sent for call in self._from_own_task)])
+        gaps = (((end - start) / 1e6, end) for start, end in pairwise(times))
+        pause, end = next((gap for gap in gaps if gap[0] > MAX_RETRY_INTERVAL + 0.1), (0, None))
+        if not pause or (self.has_outcome and not self._operation.returned):
             return None
-        proof = f"{self}{self.timing} The clerk was silent for {pause:.1f} s."
-        return self._blame(req.RETRY_INTERVAL, proof)
+        proof = f"The clerk was silent for {pause:.1f} s. {self}{self.timing}"
+        return self._blame(req.RETRY_INTERVAL, proof, end)
 
     def high_rate(self) -> Mistake | None:
         """Return the mistake of a clerk that has sent too many attempts in a second."""
         for first, last in zip(self.calls, self.calls[MAX_REQUEST_RATE:], strict=False):
             if (span := (last.sent - first.sent) / 1e6) < 0.99:  # timers may round a period down
-                proof = f"{self} It sent {MAX_REQUEST_RATE + 1} requests in {span:.2f} s."
-                return self._blame(req.REQUEST_RATE, proof)
+                proof = f"The clerk sent {MAX_REQUEST_RATE + 1} requests in {span:.2f} s. {self}"
+                return self._blame(req.REQUEST_RATE, proof, last.sent)
         return None
 
     def _wrong_error(self) -> Requirement | None:

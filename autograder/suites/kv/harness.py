@@ -19,7 +19,7 @@ from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
 from autograder.suites.support.final_checks import heal, verify_at_end
 from autograder.suites.support.livelock import LivelockMonitor
-from autograder.suites.support.rates import longest_gap, peak_per_second, send_times
+from autograder.suites.support.rates import first_gap, longest_gap, peak_per_second, send_times
 from autograder.suites.support.versioned_clerk import (
     MAX_REQUEST_RATE,
     MAX_RETRY_INTERVAL,
@@ -134,11 +134,12 @@ class Store:
         """Check that requests of this type were retried often enough in the last `seconds`."""
         now = self.cluster.now
         attempts = (time for time in send_times(self.cluster, type) if time > now - seconds)
-        pause = longest_gap([now - seconds, *attempts, now])
+        pause, end = first_gap([now - seconds, *attempts, now], MAX_RETRY_INTERVAL + 0.5)
         req.RETRY_INTERVAL.check(
-            pause <= MAX_RETRY_INTERVAL + 0.5,
+            not pause,
             f"a clerk without a reply sent no {type} request for {pause:.1f} s; "
             f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s",
+            moment=end,
         )
 
     def _peak_rate(self, type: str, since: float) -> int:

@@ -165,13 +165,14 @@ def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -
         for other, reply in earlier
         if other is not named and other.body.key == key
     )
-    shown = "".join([text for text, _ in groupby(texts)][-_MAX_EARLIER:])
+    shown = "".join([text for text, _ in groupby(texts)][::-1][:_MAX_EARLIER])
     since = takewhile(lambda pair: pair[0].body.key != key, reversed(earlier))
     puts = sum(reply.type == "put_ok" for _, reply in since)
     if shown and puts and wrong.code == MISSING and key == call.body.key:
-        shown += f"\nThen it accepted {counted(puts, 'put')} of other keys."
+        shown = f"\n({counted(puts, 'accepted put')} of other keys){shown}"
     return (
-        shown and f"\nBefore that, for {'this' if key == call.body.key else 'another'} key:{shown}"
+        shown
+        and f"\nBefore that, for {'this' if key == call.body.key else 'another'} key, latest first:{shown}"
     )
 
 

@@ -148,7 +148,8 @@ class Causes:
         if puts[0] is not write and puts[0].maybe:
             proof += ". Its earlier put had raised Maybe, but had been applied too"
         broken = {"release": req.RELEASES_OWN, "forget": req.NO_TAKEOVER}
-        return self.blame(broken.get(culprit.name, req.CANCELS_SAFELY), proof, culprit)
+        mistake = self.blame(broken.get(culprit.name, req.CANCELS_SAFELY), proof, culprit)
+        return mistake._replace(moment=write.sent)
 
     def _unearned(self, acquire: Operation) -> Mistake | None:
         """Explain an acquire that returned although none of its puts was applied."""

@@ -116,4 +116,5 @@ def check_no_repeats(found: Iterable[Call], although: str) -> None:
             f"and again on {later.node} at {later.begin:.1f} s; expected it to run once, "
             f"because {although}",
             involved=(earlier.node, later.node),
+            moment=round(later.begin * 1e6),
         )

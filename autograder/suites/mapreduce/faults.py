@@ -84,7 +84,7 @@ class OutputWatcher:
         self._intermediates: set[Path] = set()
         self._first: dict[Path, tuple[float, bytes]] = {}
         self._status: dict[Path, tuple[int, int, int]] = {}
-        self._change = ""
+        self._change, self._changed_at = "", 0
         self._active = False
         cluster.on_file(self._on_file_access)
 
@@ -122,6 +122,7 @@ class OutputWatcher:
         if path in self._intermediates and not is_truncated:
             return  # two runs of a map may write different bytes
         if content != first and not self._change:
+            self._changed_at = self._cluster.engine.now
             self._change = (
                 f"{path.name} had {len(first)} bytes at {when:.3f} s, and different contents "
                 f"({len(content)} bytes) at {now:.3f} s; expected it to be complete as soon as it exists"
@@ -140,4 +141,4 @@ class OutputWatcher:
     def check(self) -> None:
         """Raise `AssertionError` if a file's contents changed after it first appeared."""
         self.inspect()
-        req.ATOMIC_FILES.check(not self._change, self._change)
+        req.ATOMIC_FILES.check(not self._change, self._change, moment=self._changed_at)

@@ -93,7 +93,8 @@ class Invariants:
                 if silence >= req.EARLIEST_GIVE_UP - _GIVE_UP_MARGIN:
                     continue
                 sentence += f", after at most {silence:.1f} s without a reply"
-            raise req.STAYS.broken(sentence, involved=(event.node, self._job.coordinator.id))
+            involved = event.node, self._job.coordinator.id
+            raise req.STAYS.broken(sentence, involved=involved, moment=event.now)
 
     def _last_contact(self, worker: str) -> int:
         """Return when a worker last got a prompt reply, or else when it started, in microseconds."""

@@ -78,6 +78,7 @@ async def test_reduces_wait_for_all_maps(cluster: Cluster) -> None:
         f"{first.task} started on {first.node} at {first.begin:.1f} s, before the map of {last[1]} "
         "had finished; expected all map tasks to complete first",
         involved=(job.coordinator.id, first.node),
+        moment=round(first.begin * 1e6),
     )
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import itertools
 from bisect import bisect_left
 
 from autograder.suites.quorum import requirements as req
@@ -31,6 +30,7 @@ from autograder.suites.quorum.harness import (
     start,
     start_clerks,
 )
+from autograder.suites.support.rates import first_gap
 from autograder.testing import GAPS, Cluster, cases, enforces, pairwise, points, rules, variants
 
 OUTAGE = 20.0  # seconds
@@ -150,11 +150,12 @@ def check_pace(store: Store, begin: float, first_event: int, silent: list[str]) 
                 f"one operation sent {id} {peak} requests in one second; the limit is {MAX_REQUEST_RATE}",
                 involved=[id],
             )
-        pause = max(b - a for a, b in itertools.pairwise([begin, *times, store.cluster.now]))
-        if id in silent and pause > MAX_RETRY_INTERVAL + SLACK:
+        pause, end = first_gap([begin, *times, store.cluster.now], MAX_RETRY_INTERVAL + SLACK)
+        if id in silent and pause:
             raise req.RESENDS.broken(
                 f"a waiting operation sent no request to {id} for {pause:.1f} s; "
                 f"expected a retry at least every {MAX_RETRY_INTERVAL:g} s",
+                moment=end,
                 involved=[id],
             )
 
@@ -208,6 +209,7 @@ async def check_silence(store: Store, ending: str) -> None:
                 f"the clerk sent {message.dest} a {message.type.capitalize()} {time - end:.1f} s after "
                 f"its last operation {ending}; expected no request after {STOP_LIMIT:g} s",
                 involved=[message.src, message.dest],
+                moment=round(time * 1e6),
             )
 
 

@@ -11,7 +11,7 @@ from autograder.checkers.history import short
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies
+from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies, start_of_leadership
 from autograder.suites.raft.scripted_peers import accepted, agreed
 from autograder.suites.raft.timing import APPLY_LIMIT
 from autograder.suites.raft.wire import (
@@ -81,6 +81,7 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
         lines, moment = last_replies(since), max((each.replied for each in since), default=None)
     elif unmet == req.LEADS_BY_MAJORITY and "led" in record.details:
         lines = _votes_received(record, sent, answered)
+        moment = start_of_leadership(sent, int(record.details["led"]))
     elif unmet in (*_REPLICATION, req.IDLE_RATE, req.WINS):
         lines, moment = _last_requests(cluster, record, sent)
     elif unmet in req.ABOUT_THE_LOG:

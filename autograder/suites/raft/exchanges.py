@@ -51,6 +51,12 @@ def exchanges(cluster: Cluster, src: str = "", dest: str = "") -> list[Exchange]
     return [each for each in result if src in ("", each.src) and dest in ("", each.dest)]
 
 
+def start_of_leadership(calls: Sequence[Exchange], term: int) -> int | None:
+    """Return the time of the first request from the leader of a term, if it has sent one."""
+    own = (each for each in calls if not isinstance(each.request, wire.RequestVote))
+    return next((each.sent for each in own if each.request.term == term), None)
+
+
 def last_replies(calls: Sequence[Exchange], term: int = 0) -> str:
     """Return lines on the last reply that arrived from each peer, with the latest first.
 

@@ -72,6 +72,7 @@ class Harness(ScriptedPeers):
         self.applied_at: dict[int, float] = {}
         self._leader: Leader | None = None  # the leader whose entries the server accepted last
         self._reports: list[list[Any]] = []
+        self._changed_at: list[int] = []  # the times of the last `restore` and each later `apply`
         self._numbers = count(1)
         self._snapshot_at_append = 0  # `_snapshot_end` before the server last accepted entries
         cluster.trace.diagnoses.append(partial(add_evidence, cluster, every))
@@ -79,7 +80,7 @@ class Harness(ScriptedPeers):
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "start":
-            self._reports = []
+            self._reports, self._changed_at = [], []
         elif event.kind == "crash":
             self.restarted = True
         elif event.kind == "told":
@@ -87,6 +88,9 @@ class Harness(ScriptedPeers):
             self._reports.append(report)
             if report[0] == "applied":
                 self.applied_at[report[1]] = self.cluster.now
+                self._changed_at.append(event.now)
+            elif report[0] == "restored":
+                self._changed_at = [event.now]
 
     def relabeled(self, label: str = "during the test's setup") -> AbstractContextManager[None]:
         """Replace the test's labels for a failure in a block in which they are not true."""
@@ -327,21 +331,19 @@ class Harness(ScriptedPeers):
         pairs = enumerate(zip(result, wanted, strict=False))
         same = next((n for n, (a, b) in pairs if a != b), min(len(result), len(wanted)))
         found, due = (", ".join(map(short, c[same : same + 3])) for c in (result, wanted))
-        shared = f"the correct commands {short(result[:same])} and then " if same else ""
+        shared = f" after the correct commands {short(result[:same])}" if same else ""
         unmet, unrestored = req.APPLIES if self._leader else req.COMMITS, ""
         if found:
             unmet = req.APPLIES_IN_ORDER if all(c in wanted for c in result) else req.SAME_COMMANDS
         if self.log.installed and all(report[0] != "restored" for report in self._reports):
             unmet = req.RESTORES if found else req.APPLIES
             unrestored = "\nn1 has acknowledged a snapshot, but has not called `restore`."
-        applied = [self.applied_at[index] for index, _, _ in self.applied]
-        wrong = applied[same - len(result) :] if found else []
+        wrong = self._changed_at[same - len(result) :] if found else []
         return unmet.broken(
-            f"after {APPLY_LIMIT:g} s, n1's state machine "
-            f"had received {shared}"
-            f"{found or 'nothing'}; expected {due or 'nothing'} next{unrestored}",
+            f"n1's state machine received {found or f'nothing for {APPLY_LIMIT:g} s'}{shared}; "
+            f"expected {due or 'nothing'}{unrestored}",
             details={"action": "applied"},
-            moment=round(wrong[0] * 1e6) if wrong else None,
+            moment=wrong[0] if wrong else None,
         )
 
     async def must_match(self) -> None:

@@ -430,10 +430,8 @@ class ScriptedFigure3(Figure3):
             event += ", which no leader has confirmed as committed"
         else:
             unmet = req.TRUE_PLACE if self._has_wrong_term(index, term) else req.SAME_COMMANDS
-        raise unmet.broken(
-            f"{event}; for that index, leaders have sent {sent or 'no entry'}",
-            details={"index": index, "action": "applied"},
-        )
+            event += f"; for that index, leaders have sent {sent or 'no entry'}"
+        raise unmet.broken(event, details={"index": index, "action": "applied"})
 
 
 def _describe_command(command: Any) -> str:

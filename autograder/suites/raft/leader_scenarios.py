@@ -126,7 +126,9 @@ def _must_not_commit(harness: Harness, command: object, why: str, unmet: Require
     if command in harness.machine:
         index = next((index for index, _, each in harness.applied if each == command), 0)
         raise unmet.broken(
-            f"n1 applied {short(command)}, {why}", details={"index": index, "action": "applied"}
+            f"n1 applied {short(command)}, {why}",
+            details={"index": index, "action": "applied"},
+            moment=round(harness.applied_at[index] * 1e6) if index else None,
         )
     for name, peer in harness.followers.items():
         if command in peer.commands:

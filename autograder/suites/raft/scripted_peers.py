@@ -14,7 +14,7 @@ from autograder.cluster.client import Client
 from autograder.cluster.runner.violation import Facts
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
-from autograder.suites.raft.exchanges import exchanges
+from autograder.suites.raft.exchanges import Exchange, exchanges
 from autograder.suites.raft.invariants import ScriptedFigure3
 from autograder.suites.raft.timing import (
     ARRIVAL_WINDOW,
@@ -295,6 +295,13 @@ class ScriptedPeers:
         except AssertionError:
             raise failure(f"within {timeout:g} s") from None
         await asyncio.sleep(ARRIVAL_WINDOW)
+
+    def election(self, after_term: int, since: int = 0) -> Exchange | None:
+        """Return the first `RequestVote` of a later term in `received[since:]`, if there is one."""
+        for request in self.requests(RequestVote, since):
+            if request.body.term > after_term:
+                return next(e for e in exchanges(self.cluster) if e.request == request.body)
+        return None
 
     def requests(self, type: type[Body], since: int = 0) -> list[ReceivedRequest]:
         """Return the requests of this type in `received[since:]`."""

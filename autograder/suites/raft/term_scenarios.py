@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import suppress
 
 from autograder.suites.raft import requirements as req
+from autograder.suites.raft.exchanges import Exchange
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import unexpected_status
 from autograder.suites.raft.harness import Harness
@@ -26,7 +28,7 @@ from autograder.suites.raft.wire import (
     Vote,
     describe_entry,
 )
-from autograder.testing import cases
+from autograder.testing import Requirement, Violation, cases
 from labs.node import RPCError
 
 # builds n3's request from the server's log and a term
@@ -230,15 +232,23 @@ async def starts_no_election(
     """Check that a leader's repeated request keeps the server from starting an election."""
     since = len(harness.received)
     async with harness.repeating("n3", request):
-        await asyncio.sleep(seconds)
-    elections = [
-        asked for asked in harness.requests(RequestVote, since) if asked.body.term > request.term
-    ]
-    if elections:
-        raise req.FOLLOWS.broken(
-            f"n1 started an election for term {elections[0].body.term} at {elections[0].now:.3f} s, "
-            f"although the leader of term {request.term} sent it {_name(request)} every 0.05 s"
-        )
+        with suppress(AssertionError):  # the time is up
+            await harness.cluster.until(
+                lambda: bool(harness.election(request.term, since)), seconds
+            )
+    if election := harness.election(request.term, since):
+        why = f"the leader of term {request.term} sent it {_name(request)} every 0.05 s"
+        raise needless_election(req.FOLLOWS, election, why)
+
+
+def needless_election(unmet: Requirement, election: Exchange, although: str) -> Violation:
+    """Return the failure for an election that the server should not have started."""
+    return unmet.broken(
+        f"n1 started an election for term {election.request.term} at {election.sent / 1e6:.3f} s, "
+        f"although {although}",
+        details={"action": "request_vote"},
+        moment=election.sent,
+    )
 
 
 async def no_old_timer_remains(harness: Harness, build: RequestBuilder) -> None:
@@ -257,10 +267,10 @@ async def entries_keep_it_quiet(harness: Harness) -> None:
         last = harness.log.last
         reply = await harness.append("n2", term, Entry(term, last[0]), after=last, commit=last[0])
         if reply.term != term:
-            raise req.FOLLOWS.broken(
-                f"n1 started an election at {harness.cluster.now:.1f} s, although the leader of term "
-                f"{term} sent it a new entry every {HEARTBEAT_INTERVAL:g} s"
-            )
+            why = f"the leader of term {term} sent it a new entry every {HEARTBEAT_INTERVAL:g} s"
+            if election := harness.election(term):
+                raise needless_election(req.FOLLOWS, election, why)
+            raise req.FOLLOWS.broken(f"n1 replied with term {reply.term}, although {why}")
         await asyncio.sleep(HEARTBEAT_INTERVAL)
 
 

@@ -63,15 +63,16 @@ async def test_heartbeats_keep_followers_quiet(cluster: Cluster) -> None:
     """§5.2: a server that receives a heartbeat or grants a vote every 0.05 s starts no election."""
     harness = await start(cluster)
     granted = 0
-    for term in range(100, 600, 10):
+    for asked, term in enumerate(range(100, 600, 10), 1):
         granted += (await harness.vote("n3", term)).vote_granted
         await asyncio.sleep(HEARTBEAT_INTERVAL)
-    late = [request for request in harness.requests(RequestVote) if request.body.term > 100]
-    if late:
-        raise (req.VOTER_WAITS if granted == 50 else req.GRANTS_VOTE).broken(
-            f"n1 started an election at {late[0].now:.3f} s, although an up-to-date candidate requested "
-            f"its vote in a new term every 0.05 s; n1 granted {granted} of the 50 requests"
-        )
+        if election := harness.election(after_term=100):
+            raise term_scenarios.needless_election(
+                req.VOTER_WAITS if granted == asked else req.GRANTS_VOTE,
+                election,
+                "an up-to-date candidate requested its vote in a new term every 0.05 s; "
+                f"n1 granted {granted} of {asked}",
+            )
     await term_scenarios.starts_no_election(
         harness, AppendEntries(1000, "n3"), 2 * MAX_ELECTION_TIMEOUT
     )
@@ -95,12 +96,13 @@ async def test_tries_again(cluster: Cluster) -> None:
         )
     waits = [later - earlier for earlier, later in pairwise([0.0, *times])]
     if max(waits) >= MAX_ELECTION_TIMEOUT + MARGIN:
-        n = waits.index(max(waits))
+        n = next(n for n, wait in enumerate(waits) if wait >= MAX_ELECTION_TIMEOUT + MARGIN)
         event = f"n1's election for term {terms[n - 1]} got no replies" if n else "n1 had no leader"
         raise req.STARTS_ELECTION.broken(
             f"{event}, and it sent no RequestVote with a new term in the "
             f"{'remaining' if n == len(terms) else 'next'} {waits[n]:.1f} s of the test; expected one "
-            f"within {MAX_ELECTION_TIMEOUT:g} s"
+            f"within {MAX_ELECTION_TIMEOUT:g} s",
+            moment=round(times[n] * 1e6),
         )
     for peer in harness.peers:
         last = max((each.now for each in harness.received if each.peer == peer), default=0.0)

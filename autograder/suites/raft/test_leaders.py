@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import exchanges
+from autograder.suites.raft.exchanges import exchanges, start_of_leadership
 from autograder.suites.raft.group import REQUEST_TYPES, start
 from autograder.testing import Cluster, enforces, points
 
@@ -43,6 +43,7 @@ async def test_quiet_group(cluster: Cluster) -> None:
             f"expected no change{cause}",
             involved=[leader.id],
             details={"led": term},
+            moment=vote.sent if vote else None,
         )
     requests = group.sent(began, *REQUEST_TYPES)
     if requests > 3 * _MAX_GROUP_IDLE_RATE:
@@ -78,5 +79,6 @@ async def test_leaders_come_and_go(cluster: Cluster) -> None:
                     f"leader of the new term {status.term}; expected no new leader",
                     at_fault=server.id,
                     details={"led": status.term},
+                    moment=start_of_leadership(exchanges(cluster, server.id), status.term),
                 )
     await group.leader()

@@ -303,9 +303,9 @@ def diagnose_clerk(group: FakeGroup, error: Exception) -> Violation | None:
     if not isinstance(error, RequestFailed):
         return None
     [operation] = error.evidence
-    message = f"{error}\n{describe_attempts(group.cluster, operation)}"
+    leader = f" ({group.leader} is the leader)" * (error.outcome is None)
+    message = f"{error}{leader}\n{describe_attempts(group.cluster, operation)}"
     if error.outcome is None:
-        message += f"\nThe leader is {group.leader}."
         requirement = req.WAITS_FOR_SLOW_REPLY if group.is_far else req.FINDS_LEADER
     elif error.outcome == MAYBE and error.allowed:
         requirement = req.NO_NEEDLESS_MAYBE
@@ -335,9 +335,11 @@ def diagnose_group(cluster: Cluster, error: Exception) -> Violation | None:
         wrong = req.OPERATION_ONCE if operation.name == "append" else req.LINEARIZABLE
         requirement = _SYMPTOMS.get(error.symptom, wrong)
     if requirement.rule == req.EXACTLY_ONCE and (mistake := find_wrong_id(cluster, operation)):
-        clerk, description = mistake
+        clerk, description, now = mistake
         message = mistake_then_symptom(description, error)
-        return requirement.broken(message, error.evidence, at_fault=clerk, files=req.CLERK_FILES)
+        return requirement.broken(
+            message, error.evidence, at_fault=clerk, files=req.CLERK_FILES, moment=now
+        )
     message += f"\n{describe_attempts(cluster, operation)}"
     if requirement.rule == req.CLERK:
         return requirement.broken(

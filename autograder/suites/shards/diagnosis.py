@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable
+from itertools import pairwise
 from typing import Any
 
 from autograder.checkers import MAYBE, Operation
@@ -59,14 +60,15 @@ def diagnose_server(cluster: Cluster, error: Exception) -> Violation | None:
     shard = _shard(exchange)
     earlier = [e for e in exchanges if e.arrived < exchange.arrived and _shard(e) == shard]
     requirement = _server_requirement(error, exchange, earlier)
-    message = f"{error}{_describe_changes(exchange, earlier)}"
+    preceding = _describe_changes(exchange, earlier)
+    message = f"{error}{preceding}"
     answered, events = _answered(earlier), cluster.trace.events
     recent = [each for each in _since_last_get(exchange, answered) if each.reply]
     moves = [e for e in recent if e.request.body.get("state") and not _is_old(e, answered)]
     old = [each for each in recent if _is_old(each, answered)]
     position = exchange.replied  # of the event that has most likely gone wrong
     if earlier and earlier[0].arrived < exchange.restored:
-        message += f"\n{describe_restore(cluster, exchange)}"
+        message = f"{error}\n{describe_restore(cluster, exchange)}{preceding}"
         position = exchange.restored
     elif moves and requirement.rule in (req.CONTENTS, req.NO_LOSS, req.LINEARIZABILITY):
         state = excerpt(moves[-1].request.body["state"], exchange.key, route.client)
@@ -91,10 +93,7 @@ def _describe_changes(exchange: Exchange, earlier: list[Exchange]) -> str:
     """Return a line with the last puts and steps before a request, or "" if there were none."""
     changes = [each for each in _answered(earlier) if each.request.type != "get"]
     names = ", ".join(_describe_change(each, changes) for each in changes[-_MAX_CHANGES:])
-    return (
-        names
-        and f"\nThe preceding puts and move steps for shard {_shard(exchange)}, oldest first: {names}."
-    )
+    return names and f"\nBefore that, for shard {_shard(exchange)}: {names}."
 
 
 def _describe_change(change: Exchange, others: list[Exchange]) -> str:
@@ -228,13 +227,11 @@ def _renumbered(
             attempts[repr(args)].append((event.now, name))
     for operation in operations:
         sent = attempts[repr(operation.args)]
-        names = dict.fromkeys(name for now, name in sent if now >= operation.invoked)
-        if len(names) > 1:
-            first, *_, last = names
-            message = (
-                f"{error}\n{operation.client} sent {operation} as {first}, and again as {last}."
-            )
-            return req.SAME_NUMBER.broken(message, error.evidence, at_fault=operation.client)
+        for (before, first), (now, second) in pairwise(sent):
+            if before >= operation.invoked and first != second:
+                clerk = operation.client
+                message = f"{error}\n{clerk} sent {operation} as {first}, and again as {second}."
+                return req.SAME_NUMBER.broken(message, error.evidence, at_fault=clerk, moment=now)
     return None
 
 
@@ -275,7 +272,7 @@ def _wrong_owner(cluster: Cluster, error: Violation, requirement: Requirement) -
         if e.request.type in _STEPS and isinstance(e.request.body.get("config"), int)
     ]
     must_serve = requirement is req.SERVES
-    for exchange in reversed(exchanges):
+    for exchange in exchanges:
         is_read = exchange.request.type == "get" and exchange.has_result
         is_suspect = exchange.reply.get("code") == WRONG_GROUP if must_serve else is_read
         step = _last_step(exchange, steps) if is_suspect and exchange.key is not None else None

@@ -58,7 +58,7 @@ def describe_attempts(
         span = "-".join(dict.fromkeys(f"{time / 1e6:.2f}" for time in (times[0], times[-1])))
         text = f"{len(times)} x {text}" if times[1:] else text
         lines.append(f"+{span} s {text} to {', '.join(dict.fromkeys(servers))}: {reply}")
-    if sent and operation.returned is None and (idle := duration - sent[-1][0]) > _LONG_PAUSE:
-        lines[-1] += f"\nIt has sent nothing for {idle / 1e6:.1f} s."
     verb = "last sent:" if lines[_MAX_LINES:] else "sent:" if lines else "sent no request."
+    if sent and operation.returned is None and (idle := duration - sent[-1][0]) > _LONG_PAUSE:
+        verb = f"has sent nothing for {idle / 1e6:.1f} s, after:"
     return "\n".join([f"During {operation}, {operation.client} {verb}", *lines[-_MAX_LINES:]])

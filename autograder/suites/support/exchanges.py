@@ -124,15 +124,16 @@ def find_exchange(exchanges: list[Exchange], route: Route) -> Exchange | None:
     )
 
 
-def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str] | None:
+def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str, int] | None:
     """Find a write to an operation's key whose client name and number were reused or changed.
 
-    Return its clerk and a description.
+    Return its clerk, a description and the time of the request.
     """
     history = [*cluster.history]
     writes: dict[str, Operation] = {}  # the first one with each ID
     ids: dict[int, str] = {}  # the first ID of each write, by its position in the history
-    for message in (e.message for e in cluster.trace.events if e.kind == "send" and e.message):
+    sends = ((e.now, e.message) for e in cluster.trace.events if e.kind == "send" and e.message)
+    for now, message in sends:
         position = message.operation
         if message.type not in ("put", "append") or position is None or position >= len(history):
             continue
@@ -145,7 +146,7 @@ def find_wrong_id(cluster: Cluster, failed: Operation) -> tuple[str, str] | None
             continue
         name, other_name = (operation_name(e.client, e.name, *e.args) for e in (write, other))
         if other is write:
-            return write.client, f"{name} was sent with {first_id}, and again with {id}."
+            return write.client, f"{name} was sent with {first_id}, and again with {id}.", now
         shared = "" if other.client == write.client else "Two clerks used the same name: "
-        return write.client, f"{shared}{other_name} and {name} were both sent with {id}."
+        return write.client, f"{shared}{other_name} and {name} were both sent with {id}.", now
     return None

@@ -34,11 +34,11 @@ def describe_requests(wire: Wire, operation: Operation, name: str = "") -> str:
         for text, (first, *later) in [*sent.items()][-_MAX_LINES:]
     ]
     idle = wire.cluster.engine.now - (last.received[0][0] if last.received else last.sent)
-    if is_waiting and idle > _SILENCE:
-        event = "sent nothing more" if last.received else "had no reply to its last request"
-        lines.append(f"It then {event} for {idle / 1e6:.1f} s.")
-    subject = name or f"{operation.client}'s {operation}"
     verb = "last sent" if len(sent) > _MAX_LINES else "sent"
+    if is_waiting and idle > _SILENCE:
+        event = "sent nothing" if last.received else "had no reply"
+        verb = f"has {event} for {idle / 1e6:.1f} s, after"
+    subject = name or f"{operation.client}'s {operation}"
     return "\n".join([f"{subject} began at {operation.invoked / 1e6:.3f} s, and {verb}:", *lines])
 
 

@@ -44,14 +44,10 @@ def describe_restore(cluster: Cluster, exchange: Exchange) -> str:
                     covered = f"\nEntry {last} was {excerpt(text, exchange.key)}."
             case ["compacted", index, str(data)] if index == last:
                 text = excerpt(data, exchange.key, exchange.request.body.get("client"))
-                if last < applied.get(node, 0):
-                    text += (
-                        f"\n{node} had called compact with the index {last} after `apply` received "
-                        f"entry {applied[node]}."
-                    )
-                descriptions.setdefault(node, text)
+                late = f", which {node} took after applying entry {applied.get(node)}"
+                descriptions.setdefault(node, f"{late * (last < applied.get(node, 0))}: {text}")
     texts = {*descriptions.values()}  # servers may have taken different snapshots at that index
-    contents = f": {texts.pop()}" if len(texts) == 1 else "."
+    contents = texts.pop() if len(texts) == 1 else "."
     return f"{server} had restored the snapshot of index {last}{contents}{covered}"
 
 
@@ -73,7 +69,7 @@ def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limi
             case ["leading" | "following" | "resigned" as role, *_]:
                 leads = role == "leading"
             case ["compacted", index, _] if lines and index < (own or 0):
-                lines.append((0, last, f"then {server} took a snapshot at index {index}"))
+                lines.append((0, last, f"{server} took a snapshot at index {index}"))
             case ["committed", index, term, command]:
                 text, is_later = json.dumps(command), bool(own and index > own)
                 is_related = bool(_find(body.get("value") if is_later else writer, text))
@@ -87,11 +83,9 @@ def describe_entries(cluster: Cluster, exchange: Exchange, own: int | None, limi
                     line = f"index {index}, term {term}{note}: {excerpt(text, exchange.key)}"
                     lines.append((2 if index == own else is_related, index, line))
                 last, later = index, later + is_later
-    shown = [line for *_, line in sorted(sorted(lines)[-limit:], key=lines.index)]
-    title = f"The entries for that key that {server}'s `apply` received include:"
+    shown = [line for *_, line in sorted(sorted(lines)[-limit:], key=lines.index, reverse=True)]
+    title = f"Some entries for that key that {server}'s `apply` received, latest first:"
     if later and exchange.reply:
-        shown.append(
-            f"{server} submitted index {own} as the request arrived, and replied after index {last}."
-        )
+        title = f"{server} submitted it as index {own}, and replied after index {last}.\n{title}"
     is_informative = len(lines) > bool(exchange.restored and exchange.reply)
     return "\n".join([title, *shown]) if is_informative else ""

@@ -21,6 +21,12 @@ def longest_gap(times: Iterable[float]) -> float:
     return max((after - before for before, after in pairwise(times)), default=0.0)
 
 
+def first_gap(times: Iterable[float], limit: float) -> tuple[float, int | None]:
+    """Return the first interval over `limit` seconds and its end in microseconds, or (0, None)."""
+    gaps = ((after - before, round(after * 1e6)) for before, after in pairwise(times))
+    return next((gap for gap in gaps if gap[0] > limit), (0.0, None))
+
+
 def send_times(cluster: Cluster, type: str) -> list[float]:
     """Return the times at which messages of a type were sent, in seconds."""
     sent = (event for event in cluster.trace.events if event.kind == "send")

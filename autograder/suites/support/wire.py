@@ -263,7 +263,8 @@ def explain_failures(
         evidence = evidence_of(error)
         sentence = str(error) if mistake.proof in str(error) else f"{error}\n{mistake.proof}"
         is_indirect = mistake.leads or not (evidence or cites(error, mistake.requirement))
-        if is_indirect and mistake.proof not in str(error):
+        is_context = timed_out(error) and not (mistake.at_fault or mistake.leads)
+        if is_indirect and not is_context and mistake.proof not in str(error):
             sentence = mistake_then_symptom(mistake.proof, error)
         involved = [*(operation.client for operation in evidence), server]
         return mistake.requirement.broken(

@@ -62,7 +62,7 @@ def wrong_intermediates(run: Evidence) -> Iterator[Mistake]:
         if flaws:
             emitted = f"the {counted(len(pairs), 'pair')} that map emits for {run.inputs[x]!a}"
             sentence = f"the intermediate files mr-{x}-* differ from {emitted}: {'; '.join(flaws)}"
-            yield _at(run, "map", sentence)
+            yield Mistake(req.RIGHT_VALUES, sentence, now=run.start_of("map", x))
 
 
 def wrong_reduce(run: Evidence) -> Iterator[Mistake]:
@@ -146,7 +146,8 @@ def copied_partitions(run: Evidence) -> Iterator[Mistake]:
         first, *others = (files.get((x, y)) for y in range(run.n_reduce))
         if pairs and first and set(others) == {first}:
             sentence = f"the files mr-{x}-0 to mr-{x}-{len(others)} all have identical contents"
-            yield _at(run, "map", f"{sentence} ({len(first)} bytes)", req.OWN_PARTITION)
+            sentence += f" ({len(first)} bytes)"
+            yield Mistake(req.OWN_PARTITION, sentence, now=run.start_of("map", x))
 
 
 def split_key(run: Evidence) -> Iterator[Mistake]:
@@ -155,7 +156,7 @@ def split_key(run: Evidence) -> Iterator[Mistake]:
     for place, pairs in read_pairs(run).items():
         for key in dict(pairs):
             places.setdefault(key, []).append(place)
-    workers, found = _sole_workers(run), dict[int, str]()
+    workers, found = _sole_workers(run), dict[int, Mistake]()
     for key in dict(pair for pairs in run.pairs for pair in pairs):
         for (x, y), (x2, y2) in combinations(places.get(key, ()), 2):
             if y == y2:
@@ -170,15 +171,16 @@ def split_key(run: Evidence) -> Iterator[Mistake]:
             else:
                 rank, who = 2, f"two workers, {one} and {other},"
             where = f"different partitions: mr-{x}-{y} and mr-{x2}-{y2}"
-            found.setdefault(rank, f"{who} wrote the key {_show(key)} to {where}")
+            sentence, now = f"{who} wrote the key {_show(key)} to {where}", run.start_of("map", x2)
+            found.setdefault(rank, Mistake(req.ONE_PARTITION, sentence, now=now))
     if found:
-        yield _at(run, "map", found[min(found)], req.ONE_PARTITION)
+        yield found[min(found)]
 
 
 def foreign_key(run: Evidence) -> Iterator[Mistake]:
     """Find a reduce task that wrote a key of another partition. No key may be in two partitions."""
     homes = {key: y for (_, y), pairs in read_pairs(run).items() for key, _ in pairs}
-    workers, found = _sole_workers(run), dict[bool, str]()
+    workers, found = _sole_workers(run), dict[bool, Mistake]()
     order = list(workers)
     if run.steps and not workers.keys() >= {*run.tasks("map")}:
         return  # a second run of a map task may have moved the key
@@ -189,14 +191,16 @@ def foreign_key(run: Evidence) -> Iterator[Mistake]:
                 continue
             worker = workers.get(task)
             ran_both = workers.get(home, "") == worker and order.index(home) < order.index(task)
-            found.setdefault(
-                ran_both,
+            sentence = (
                 f"the map tasks wrote the key {_show(line.key)} only to mr-*-{home.number}, "
                 f"but it is in the output of {task}"
-                + (f", which {worker} ran after {home}" if ran_both else ""),
+                + (f", which {worker} ran after {home}" if ran_both else "")
+            )
+            found.setdefault(
+                ran_both, Mistake(req.OWN_PARTITION, sentence, now=run.start_of(*task))
             )
     if found:
-        yield _at(run, "reduce", found[min(found)], req.OWN_PARTITION)
+        yield found[min(found)]
 
 
 def _at(run: Evidence, phase: str, text: str, broken: Requirement = req.RIGHT_VALUES) -> Mistake:

@@ -155,9 +155,10 @@ class Evidence:
         events = (event for event in self.events if (event.node, event.kind) == (node, kind))
         return [(event.now / 1e6, event.message) for event in events if event.message]
 
-    def start_of(self, kind: str) -> float | None:
-        """Return the time at which a worker first received a task of a phase, if that is known."""
-        return next((step.now for step in self.steps if step.delivers(f"{kind}_task")), None)
+    def start_of(self, kind: str, number: int | None = None) -> float | None:
+        """Return the time at which a worker first received a task, by default any of its kind."""
+        steps = (step for step in self.steps if step.delivers(f"{kind}_task"))
+        return next((step.now for step in steps if number in (None, step.task.number)), None)
 
     def tasks(self, kind: str) -> list[Task]:
         """Return the tasks of a phase."""

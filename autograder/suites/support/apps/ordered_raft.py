@@ -96,8 +96,7 @@ class Ordered(Part):
             }
 
     def _warn(self, problem: str) -> None:
-        effect = "A real Raft rejects it; the test's fake may hand back a different value."
-        warn_student(self.node, f"{problem}. {effect}")
+        warn_student(self.node, f"{problem}. A real Raft rejects it, and the test's may alter it")
 
     # ---- for the test ----------------------------------------------------------------------------
 
