@@ -195,7 +195,7 @@ def render_details(test: TestVerdict, lab: str = "") -> str:
 
 
 def render_fields(
-    shown: dict[str, str], folded: dict[str, str], rule: str = "", rows_above: int = 0
+    shown: dict[str, str], folded: dict[str, str], rule: str = "", rows_above: int = 3
 ) -> str:
     """Render a failure's fields, cut to fit a screen below `rows_above` rows. The rest is folded.
 

@@ -66,7 +66,8 @@ def read_the_failure(output, expect):
     assert output.inner_text().count("observed") == 1
     assert "test_maybe.py:" in output.inner_text()
     assert output.bounding_box()["height"] < LAPTOP_PANE
-    output.get_by_label("Show").select_option("FAIL test_acquire_was_refused")
+    option = output.locator("option", has_text="test_acquire_was_refused").get_attribute("value")
+    output.get_by_label("Show").select_option(option)
     frame = output.locator("iframe[title$=test_acquire_was_refused]")
     expect(frame).to_be_attached()
     output.get_by_text("Diagram of this run").click()

@@ -21,8 +21,6 @@ from autograder.report.summary import (
     cause_suffix,
     describe_optional,
     describe_points,
-    group_failures,
-    is_stub,
     problem_lines,
 )
 from autograder.sanitize import MAX_SENTENCE, attributes, escaped, line
@@ -40,7 +38,8 @@ _STYLE = """<style>
 div.check-results { line-height: 1.35 }
 div.check-results .run-finding { display: grid; grid-template-columns: max-content minmax(0, 1fr);
   gap: 2px 1em; margin: 4px 0 2px; overflow-wrap: anywhere }
-div.check-results .run-finding > * { float: none; width: auto; margin: 0; padding: 0; white-space: pre-wrap }
+div.check-results .run-finding > * { float: none; width: auto; margin: 0; padding: 0;
+  white-space: pre-wrap }
 div.check-results .run-finding dt { font-weight: normal; opacity: 0.7 }
 div.check-results .run-finding pre { margin: 0; font-size: 12px; line-height: 1.3; white-space: pre-wrap }
 div.check-results .run-finding blockquote { margin: 0.5em 0; white-space: normal }
@@ -102,13 +101,6 @@ class ResultsTable:
         failed = [verdict for verdict in self.decided if verdict.verdict is not Verdict.PASS]
         return sorted(failed, key=lambda verdict: not verdict.counts)
 
-    @property
-    def mistakes(self) -> list[TestVerdict]:
-        """The failures by problem, with the clearest first. Those that only reached a stub are omitted."""
-        return [
-            test for group in group_failures(self.failed) for test in group if not is_stub(test)
-        ]
-
     def summary(self) -> str:
         """Return one line with the progress and the points so far."""
         if not self.tests and self.state == "done":
@@ -127,7 +119,7 @@ class ResultsTable:
             elif cause and lab.broken_guarantees and self.safety_cap < NO_CAP:
                 cause += f", which caps the assignment's tests at {self.safety_cap:g}%"
             parts.append(f"{passed[True]} of {graded} tests passed, {describe_points(lab)}{cause}")
-        if self.optional:
+        if self.optional and not any(test.counts for test in self.failed):
             parts.append(
                 f"{passed[False]} of {counted(len(self.optional), 'optional test')} passed"
             )

@@ -153,5 +153,6 @@ def show_failures(
     figures: Mapping[tuple[str, str], str],
 ) -> None:
     """Display the clearest failure."""
-    for test in board.mistakes[:_MAX_FAILURES]:
-        screen.show(board.details(test.name, words, figures))
+    for test, *_ in group_failures(board.failed)[:_MAX_FAILURES]:
+        if not is_stub(test):
+            screen.show(board.details(test.name, words, figures))

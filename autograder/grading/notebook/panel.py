@@ -12,6 +12,7 @@ from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CheckRun
 from autograder.grading.notebook.display import CellScreen, ResultsTable
 from autograder.grading.notebook.events import Checks
+from autograder.report.summary import is_stub, list_problems
 from autograder.sanitize import escaped
 from autograder.verdict import TestVerdict
 
@@ -60,15 +61,21 @@ class Panel(CellScreen):
         if is_first or (table.state == "done" if is_rerun else failed):
             skipped = [n for n in table.tests if table.state == "done" and n not in table.verdicts]
             self._failed = replace(self._run.request, part="", tests=(*failed, *skipped))
-        names = dict.fromkeys([*(test.name for test in table.mistakes), *table.outputs])
-        options = [(f"{table.verdicts[name].status} {name}", name) for name in names]
-        prompt = [("the printed output of…", "")] if names and not table.mistakes else []
+        labels = {
+            test.name: heading.partition(":")[0]
+            for heading, group in list_problems(table.lab, table.failed)
+            for test in group
+            if not is_stub(test)
+        }
+        names = dict.fromkeys([*labels, *table.outputs])
+        options = [(f"{labels.get(name, 'Output')}: {name}", name) for name in names]
+        prompt = [("the printed output of…", "")] if names and not labels else []
         self._tests.options = prompt + options
         self._tests.index = 0 if options else None
         self._show_selected()
         self._set_running(False)
         # If nothing is written yet, there is nothing to rerun.
-        _show(self._controls, not (is_first and failed and not table.mistakes))
+        _show(self._controls, not (is_first and failed and not labels))
 
     def _set_running(self, is_running: bool) -> None:
         self._rerun.disabled = is_running or not self._failed.tests
