@@ -3,31 +3,27 @@
 from __future__ import annotations
 
 import functools
-import math
-import time
 from collections.abc import Callable, Iterator, Mapping
 
 from autograder.cluster.disk import File
-from autograder.cluster.errors import HarnessFault
 from autograder.cluster.member import Member
 from autograder.cluster.states import DISK, SECTIONS, Field, States, Step, Version
 from autograder.cluster.trace import Event
 from autograder.sanitize import line
 from labs.node.disk import DiskOperation
-from labs.node.hosts.code_paths import MAX_PATH_LINES, MAX_PATHS
-from labs.node.hosts.control import Change, CodePath, FieldKind, Report, SourceLine
+from labs.node.hosts.code_paths import MAX_FUNCTION_LINES, MAX_PATHS, MAX_SOURCE_CHARS
+from labs.node.hosts.control import Change, FieldKind, FunctionSource, Report, StepState
 from labs.node.hosts.state_recorder import MAX_RAN
 from labs.node.hosts.state_tree import MAX_DEPTH
 from labs.node.hosts.state_values import CUT, MAX_ITEMS
 
 MAX_CLIENTS = 10  # recorded in each process
 MAX_VERSIONS = 500_000  # of all fields together
-MAX_VISITS = 2_000_000  # lines in all paths together
-MAX_SOURCE_LINES = 20_000  # distinct ones
+MAX_VISITS = 1_000_000  # statements in all paths together; long effects count as several
+MAX_FUNCTIONS = 1_000
 MAX_TEXT = 300  # characters of a name, a description or a line
 MAX_FILES = 20  # on one disk
 MAX_FILE_LINES = 20  # the last ones
-_MAX_INDENT = 40
 _FILE_TAIL = 1 << 14  # bytes in which those lines are found
 
 
@@ -40,15 +36,11 @@ class StateLog:
     """The builder of a run's `States`.
 
     Args:
-        seconds: The real time after which the run is abandoned with a `HarnessFault`.
         before_step: A function to call with the index of each step that is about to run.
     """
 
-    def __init__(
-        self, seconds: float = math.inf, before_step: Callable[[int], None] | None = None
-    ) -> None:
+    def __init__(self, before_step: Callable[[int], None] | None = None) -> None:
         self.states = States()
-        self._deadline = time.monotonic() + seconds
         self._before_step = before_step
         self._received: dict[str, list[int]] = {}  # the messages for each node's next step
         self._current: dict[str, int] = {}  # each node's latest step
@@ -56,13 +48,7 @@ class StateLog:
         self._disk_users: set[str] = set()  # the nodes whose disk may have changed since then
         self._fields: dict[tuple[str, ...], Field] = {}  # by the path that a node reports
         self._versions = self._visits = 0
-        self._lines: dict[tuple[str, int], SourceLine] = {}
         self._clean = functools.cache(functools.partial(line, limit=MAX_TEXT))
-
-    @property
-    def is_overdue(self) -> bool:
-        """Whether the time is up."""
-        return time.monotonic() > self._deadline
 
     def watch(self, event: Event) -> None:
         """Note a delivered message, for `Trace.watchers`."""
@@ -85,8 +71,6 @@ class StateLog:
 
     def add(self, member: Member, report: Report, now: int) -> None:
         """Record a report. A step continues after a disk operation, but a sleep begins a new one."""
-        if self.is_overdue:
-            raise HarnessFault("recording the nodes' state took too long")
         if member.id not in self._current:
             self._add_step(Step(member.id, now, now))
         index = self._current[member.id]
@@ -95,7 +79,7 @@ class StateLog:
         if report.state is not None:
             ran = map(self._clean, report.state.ran[:MAX_RAN])
             step.ran = list(dict.fromkeys([*step.ran, *ran]))[:MAX_RAN]
-            self._add_paths(index, report.state.paths[-MAX_PATHS:])
+            self._add_paths(index, report.state)
             owners = {member.id, *recorded_ids(member)}
             for change in report.state.changes:
                 if 1 < len(change.path) <= MAX_DEPTH + 1 and change.path[0] in owners:
@@ -113,26 +97,19 @@ class StateLog:
         self._clear_memory(member, keep_fields=is_exit)
         self._record_disk(member)
 
-    def _add_paths(self, index: int, paths: list[CodePath]) -> None:
-        for path in paths:
-            lines, timers = path.lines[-MAX_PATH_LINES:], path.timers[-MAX_PATH_LINES:]
-            self._visits += 1 + len(lines) + len(timers)
-            if self._visits > MAX_VISITS or len(self._lines) > MAX_SOURCE_LINES:
+    def _add_paths(self, index: int, state: StepState) -> None:
+        functions = self.states.functions
+        for raw in state.sources:
+            if len(functions) < MAX_FUNCTIONS and raw.lines and raw.file == self._clean(raw.file):
+                lines = [line(each, MAX_SOURCE_CHARS) for each in raw.lines[:MAX_FUNCTION_LINES]]
+                source = FunctionSource(raw.file, raw.first, self._clean(raw.name), lines)
+                functions.setdefault((raw.file, raw.first), source)
+        for path in state.paths[-MAX_PATHS:]:
+            self._visits += sum(1 + len(each.effects) // 100 for each in path.visits)
+            if self._visits > MAX_VISITS:
                 self.states.has_all_paths = False
-                return
-            timers = [(self._source(each), start, due) for each, start, due in timers]
-            clean = CodePath(path.invocation, [*map(self._source, lines)], timers)
-            self.states.steps[index].paths.append(clean)
-
-    def _source(self, raw: SourceLine) -> SourceLine:
-        file = self._clean(raw.file)
-        if (file, raw.number) not in self._lines:
-            indent = " " * min(len(raw.text) - len(raw.text.lstrip()), _MAX_INDENT)
-            text = indent + self._clean(raw.text.strip())
-            self._lines[file, raw.number] = SourceLine(
-                file, raw.number, self._clean(raw.function), text
-            )
-        return self._lines[file, raw.number]
+            elif path.function in functions and 0 < len(path.visits) <= MAX_FUNCTION_LINES:
+                self.states.steps[index].paths.append(path)
 
     def _clear_memory(self, member: Member, keep_fields: bool = False) -> None:
         for id in {member.id, *recorded_ids(member)}:

@@ -1,6 +1,7 @@
 """The recorded states of a run: every field of every node, after each step.
 
-The descriptions come from the nodes, so they are untrusted. `StateLog` has sanitized and bounded them.
+The descriptions come from the nodes, so they are untrusted. `StateLog` has sanitized and bounded them,
+except that the effects in a path are sanitized when they are quoted.
 """
 
 from __future__ import annotations
@@ -10,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from labs.node.hosts.control import TASKS, TIMERS, CodePath, FieldKind
+from labs.node.hosts.control import TASKS, TIMERS, CodePath, FieldKind, FunctionSource
 
 DISK = "(disk)"
 SECTIONS = (TIMERS, TASKS, DISK)
@@ -93,7 +94,7 @@ class Step:
         is_start: Whether this is the node's first step after a start or a restart.
         is_down: Whether this is the end of the node's process.
         is_exit: Whether that end is an exit, after which the fields keep their last values.
-        paths: The lines that it ran.
+        paths: The calls that made progress in it.
     """
 
     node: str
@@ -118,6 +119,7 @@ class States:
         steps: The steps of all nodes, in order of time.
         notice: An explanation if the recording is incomplete, or "".
         has_all_paths: Whether the steps' paths are recorded up to the end.
+        functions: The source of the paths' functions, by file and first line.
     """
 
     owners: dict[str, Field] = field(default_factory=dict)
@@ -125,6 +127,7 @@ class States:
     steps: list[Step] = field(default_factory=list)
     notice: str = ""
     has_all_paths: bool = True
+    functions: dict[tuple[str, int], FunctionSource] = field(default_factory=dict)
 
     def step_at(self, now: int) -> int:
         """Return the last step that had begun at a time, or -1."""

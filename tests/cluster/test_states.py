@@ -3,20 +3,17 @@
 import asyncio
 import sys
 import textwrap
-from dataclasses import replace
 
 import pytest
 
-from autograder.catalog import GIVEN
 from autograder.cluster import state_log
 from autograder.cluster.member import Member, Program
-from autograder.cluster.runner.recording import DIFFERS, with_states
-from autograder.cluster.runner.runs import Runner, Settings
+from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.state_log import StateLog
 from autograder.report.states import text
 from autograder.suites.mapreduce.workers import make_app
 from autograder.testing import DIE, Verdict, run_test, variants
-from labs.node.hosts.control import Change, CodePath, Report, SourceLine, StepState
+from labs.node.hosts.control import Change, CodePath, FunctionSource, Report, StepState, Visit
 
 HOSTS = pytest.mark.parametrize("host", ["process", "inline"])
 HEADER = """\
@@ -436,7 +433,7 @@ def test_a_replay_that_differs_gives_a_notice_and_keeps_the_verdict(record):
     )
 
 
-def test_the_failing_variant_is_recorded_within_a_time_limit(record, tmp_path):
+def test_the_failing_variant_is_recorded(record):
     @variants(amount={"small": 1, "large": 9, "not reached": 2})
     async def test(cluster, amount):
         await cluster.ask(await cluster.start("app/node.py:Server"), "deposit", amount)
@@ -444,10 +441,6 @@ def test_the_failing_variant_is_recorded_within_a_time_limit(record, tmp_path):
 
     outcome = record(BANK, test)
     assert fields(outcome.states)["balance"] == "9"
-    runner = Runner(Settings(tmp_path, GIVEN, "inline"))
-    late = with_states(runner, test, replace(outcome, states=None), seconds=-1)
-    runner.close()
-    assert (late, late.states.notice) == (outcome, "Recording the state took too long.")
 
 
 def test_a_node_cannot_forge_the_state_of_another_or_flood_the_log(monkeypatch):
@@ -467,10 +460,11 @@ def test_reported_code_is_sanitized_and_bounded(monkeypatch):
     monkeypatch.setattr(state_log, "MAX_VISITS", 5)
     log, node = StateLog(), Member("n1", Program())
     log.begin_step(node, 0)
-    path = CodePath(None, [SourceLine("a\x1b[2J.py", 1, "f\ng", " " * 999 + "y" * 999)])
-    log.add(node, Report(0, None, [], [], state=StepState([], [], [path] * 9)), 0)
-    clean = SourceLine("a.py", 1, "f⏎g", " " * 40 + "y" * 299 + "…")
-    assert log.states.steps[0].paths == [CodePath(None, [clean])] * 2
+    sources = [FunctionSource(file, 1, "f\ng", ["y" * 999]) for file in ("a.py", "\x1b[2J.py")]
+    paths = [CodePath(1, None, (each.file, 1), [Visit(1, 1, 1, "")], True) for each in sources]
+    log.add(node, Report(0, None, [], [], state=StepState([], [], paths * 9, sources)), 0)
+    assert [*log.states.functions.values()] == [FunctionSource("a.py", 1, "f⏎g", ["y" * 199 + "…"])]
+    assert log.states.steps[0].paths == paths[:1] * 3
     assert not log.states.has_all_paths
 
 

@@ -5,9 +5,10 @@ import asyncio
 import pytest
 
 from autograder.failure import Kind
-from autograder.report.states.failed_run import quote_code
-from autograder.report.wrapping import wrap
-from autograder.testing import Requirement, run_test
+from autograder.report.code_text import parse_excerpt
+from autograder.report.states.failed_run import quote_code, summarize_state
+from autograder.testing import Requirement, run_test, suite_of
+from tests.mutants.mutants import SOLUTIONS
 
 WRONG = Requirement(None, Kind.SAFETY, "The balance is right.", "the balance")
 SLOW = Requirement(None, Kind.PROGRESS, "The call returns.")
@@ -28,7 +29,7 @@ class Account:
     async def poll(self):
         async with asyncio.timeout(60):
             for _ in range(3):
-                await asyncio.sleep(0.5)
+                await asyncio.sleep(PAUSE)
             await asyncio.Event().wait()
 
     async def save(self):
@@ -56,7 +57,7 @@ class Server(Account, Node):
 
     async def catch(self):
         try:
-            raise KeyError("  # kept")  # dropped
+            {}["key"]
         except OSError:
             pass
         except KeyError:
@@ -64,10 +65,30 @@ class Server(Account, Node):
 
     async def read(self):
         return self.balance
+
+    async def twice(self):
+        self.sign(0)
+        self.sign(2)
+
+    def sign(self, number):
+        if not number:
+            return None
+        half = number // 2
+        return half
+
+    async def later(self):
+        self.task = asyncio.create_task(self.add("text"))
+
+    async def annotated(self):
+        def __annotate__():
+            self.balance = 1
+        __annotate__()
+
+PAUSE = 0.5
 """
 
 
-@pytest.fixture(params=["inline", "process"])
+@pytest.fixture(params=["inline", pytest.param("process", marks=pytest.mark.slow)])
 def excerpt(request, tmp_path):
     (tmp_path / "app").mkdir()
     (tmp_path / "app/bank.py").write_text(SOURCE)
@@ -85,48 +106,65 @@ def adding(*amounts, **facts):
     return test
 
 
-def test_the_last_step_is_followed_by_the_newest_branch(excerpt):
-    assert excerpt(adding(5, -2, 1, 1)).splitlines()[:8] == [
-        "at 4.000 s, n1 ran add in app/bank.py:",
-        "   9| if amount < 0:",
-        "  12|     self.balance += amount",
-        "      -> balance = 0 (was -1)",
-        "at 2.000 s, n1 ran add in app/bank.py:",
-        "   9| if amount < 0:",
-        "  10|     self.balance = amount",
-        "      -> balance = -2 (was 5)",
+def calling(*methods):
+    async def test(cluster):
+        node = await cluster.start("app/bank.py:Server")
+        for method in methods:
+            await cluster.ask(node, method)
+        raise WRONG.broken("wrong")
+
+    return test
+
+
+def marked(code, name):
+    """Return the values of each line that ran in a quoted function."""
+    [function] = [each for each in parse_excerpt(code) if f" ran {name} in " in each.heading]
+    return {each.number: each.values for each in function.lines if each.ran}
+
+
+def test_a_function_is_quoted_whole_with_its_marks_and_values(excerpt):
+    code = excerpt(adding(5, -2, 1, 1))
+    assert code.splitlines()[:8] == [
+        "at 4.000 s, n1 ran add in app/bank.py:9 (> marks what ran)",
+        ">   8| async def add(self, amount):",
+        "       ^- amount = 1",
+        ">   9|     if amount < 0:",
+        "   10|         self.balance = amount",
+        ">  11|     else:",
+        ">  12|         self.balance += amount",
+        "               ^- balance = 0 (was -1)",
     ]
+    assert parse_excerpt(code)[1].heading.startswith("earlier, at 0.000 s, n1 ran __init__")
 
 
-def test_code_that_ran_after_the_mistake_is_omitted(excerpt):
-    text = excerpt(adding(5, -2, moment=1_500_000))
-    assert "12|" in text
-    assert "10|" not in text
+def test_code_and_state_are_those_of_the_violation(excerpt, tmp_path):
+    test = adding(5, -2, moment=1_500_000)
+    assert marked(excerpt(test), "add")[12] == "balance = 5 (was 0)"
+    state = summarize_state(run_test(test, tmp_path, host="inline", states=True))
+    assert state.startswith("n1 at the violation:\n  balance = 5\n")
 
 
-def test_a_stall_shows_the_expired_timers_and_the_waiting_line(excerpt):
+def test_two_calls_are_not_merged(excerpt, tmp_path):
+    (tmp_path / "app/bank.py").write_text(SOURCE.replace("__init__", "unused"))
+    lines = marked(excerpt(calling("twice")), "sign")
+    assert lines == {58: "number = 2", 59: "", 61: "half = 1", 62: "returned 1"}
+
+
+def test_a_stall_shows_the_pauses_and_the_waiting_line(excerpt):
     async def test(cluster):
         node = await cluster.start("app/bank.py:Server")
         await asyncio.wait([asyncio.ensure_future(cluster.ask(node, "poll"))], timeout=5)
         raise SLOW.broken("stuck")
 
-    text = excerpt(test)
-    assert "sleep(0.5)\n      -> its timer of 0.5 s expired 3 times" in text
-    assert ".wait()\n      -> a task was waiting here when the test ended" in text
-    assert "60 s" not in text
+    lines = marked(excerpt(test), "poll")
+    assert (lines[17], lines[18]) == ("last of 3: PAUSE = 0.5; took 0.5 s", "waiting here")
 
 
 def test_a_disk_operation_does_not_split_a_call(excerpt):
-    async def test(cluster):
-        await cluster.ask(await cluster.start("app/bank.py:Server"), "save")
-        raise WRONG.broken("wrong")
-
-    text = excerpt(test)
-    assert text.count("ran save") == 1
-    assert [row[:5] for row in text.splitlines()[1:4]] == ["  21|", "  22|", "  23|"]
+    assert [*marked(excerpt(calling("save")), "save")] == [20, 21, 22, 23]
 
 
-@pytest.mark.parametrize(("at_fault", "shown"), [("c1", ["c1"]), ("", ["c30", "c1"])])
+@pytest.mark.parametrize(("at_fault", "shown"), [("c1", "c1"), ("", "c30")])
 def test_the_clients_of_one_process_are_told_apart(excerpt, at_fault, shown):
     async def test(cluster):
         clients = await cluster.clients(30, "app/bank.py:Account")
@@ -134,34 +172,23 @@ def test_the_clients_of_one_process_are_told_apart(excerpt, at_fault, shown):
         await clients[-1].invoke("add", -1)
         raise WRONG.broken("wrong", at_fault=at_fault)
 
-    assert [row.split()[3] for row in excerpt(test).splitlines() if " ran " in row] == shown
+    assert f" {shown} ran add " in excerpt(test)
 
 
 def test_a_caller_continues_after_its_callee_has_caught_an_exception(excerpt):
-    async def test(cluster):
-        await cluster.ask(await cluster.start("app/bank.py:Server"), "outer")
-        raise WRONG.broken("wrong")
-
-    assert "await self.inner()\n  28| self.balance = 9" in excerpt(test)
+    lines = marked(excerpt(calling("outer")), "outer")
+    assert lines == {26: "", 27: "took 1 s", 28: "balance = 9 (was 0)"}
 
 
-def test_a_statement_of_several_lines_stays_in_order(excerpt):
-    async def test(cluster):
-        await cluster.ask(await cluster.start("app/bank.py:Server"), "wrap")
-        raise WRONG.broken("wrong")
-
-    assert excerpt(test).splitlines()[1].endswith("| self.pair = [")
+def test_a_statement_of_several_lines_runs_once(excerpt):
+    assert marked(excerpt(calling("wrap")), "wrap") == {38: "", 39: "", 40: "", 41: "pair = [0]"}
 
 
-def test_comments_skipped_clauses_and_the_tests_probes_take_no_room(excerpt):
-    async def test(cluster):
-        node = await cluster.start("app/bank.py:Server")
-        await cluster.ask(node, "catch")
-        await cluster.ask(node, "read")
-        raise WRONG.broken("wrong")
-
-    rows = [row[5:].strip() for row in excerpt(test).splitlines()[1:4]]
-    assert rows == ['raise KeyError("  # kept")', "except KeyError:", "pass"]
+def test_a_clause_that_did_not_match_is_shown_unmarked(excerpt):
+    code = excerpt(calling("catch", "read"))
+    assert marked(code, "catch") == {43: "", 44: "", 45: "raised KeyError", 48: "", 49: ""}
+    assert "except OSError" in code
+    assert "ran read" not in code  # the test's probe
 
 
 def test_code_that_ran_after_the_contradicting_operations_is_omitted(excerpt):
@@ -175,12 +202,23 @@ def test_code_that_ran_after_the_contradicting_operations_is_omitted(excerpt):
     assert excerpt(test).startswith("at 0.000 s")
 
 
-def test_a_traceback_needs_no_excerpt(excerpt):
-    assert excerpt(adding("text")) == ""
+def test_an_exception_shows_the_call_that_raised_it(excerpt):
+    async def in_background(cluster):
+        node = await cluster.start("app/bank.py:Server")
+        await cluster.ask(node, "later")
+        await cluster.ask(node, "add", 1)
+        raise WRONG.broken("wrong")
+
+    for test in (adding(1, "text"), in_background):
+        assert marked(excerpt(test), "add") == {8: "amount = 'text'", 9: "raised TypeError"}
 
 
-def test_a_wrapped_line_stays_to_the_right_of_its_number():
-    assert wrap("  12|     total = first_amount + second_amount", 40).splitlines() == [
-        "  12|     total = first_amount +",
-        "            second_amount",
-    ]
+def test_the_function_that_python_generates_for_annotations_is_omitted(excerpt):
+    assert "ran __annotate__" not in excerpt(calling("annotated"))
+
+
+def test_the_state_of_a_client_begins_at_the_students_objects():
+    states = run_test(suite_of("lock")["test_nested"], SOLUTIONS, host="inline", states=True).states
+    paths = [each.path for each in states.owners["c1"].values(len(states.steps))]
+    assert paths
+    assert all(path.startswith("Lock('") and path.count(".") == 1 for path in paths), paths

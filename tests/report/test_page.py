@@ -117,7 +117,7 @@ def test_only_one_failure_is_unfolded_and_the_table_opens_the_others(reader: Rea
 
 def test_code_is_unfolded_marked_and_escaped() -> None:
     lines = [Line(1, "if a<b:", True), Line(2, "    skipped()", False)]
-    code = format_function(Function("", f"c1 ran {LEGEND} f in lock/lock.py:", lines))
+    code = format_function(Function("", f"c1 ran f in lock/lock.py:1{LEGEND}", lines))
     failed = msgspec.structs.replace(verdict(named("test_nested")), code=code)
     grade = Grade("labs", [LabVerdict("lock", 0, 3, [failed])])
     page = grade_page(grade, {}, advice={"lock": ["<wait>"]}, is_local=True)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 import sys
 from collections.abc import Callable
 from dataclasses import replace
@@ -13,7 +12,6 @@ from autograder.cluster.runner.runs import Outcome, Runner, Test
 from autograder.cluster.state_log import StateLog
 from autograder.cluster.states import States
 
-TOO_SLOW = "Recording the state took too long."
 DIFFERS = (
     "The replay that records state ran differently. The program may depend on object addresses "
     "or garbage collection, or be close to a limit."
@@ -25,7 +23,6 @@ def with_states(
     test: Test,
     outcome: Outcome,
     plan: Plan | None = None,
-    seconds: float = math.inf,
     before_step: Callable[[int], None] | None = None,
 ) -> Outcome:
     """Return an outcome with the states of its last cluster, or with a notice of why it has none.
@@ -37,12 +34,11 @@ def with_states(
         test: Its test.
         outcome: Its outcome.
         plan: Its plan, if it was minimized.
-        seconds: The real time after which to give up.
         before_step: See `StateLog`.
     """
     if runner.settings.clock != "virtual":
         return replace(outcome, states=States(notice="State is recorded only in virtual time."))
-    log = StateLog(seconds, before_step)
+    log = StateLog(before_step)
     hook, sys.breakpointhook = sys.breakpointhook, lambda *args, **options: None
     try:
         again = runner.replay(test, outcome, plan, log)
@@ -52,8 +48,7 @@ def with_states(
         sys.breakpointhook = hook
     if _course(again) == _course(outcome):
         return replace(outcome, states=log.states)
-    notice = TOO_SLOW if log.is_overdue else DIFFERS
-    return replace(outcome, states=States(notice=notice))
+    return replace(outcome, states=States(notice=DIFFERS))
 
 
 def _course(outcome: Outcome) -> list[tuple[int, str, str, str]]:

@@ -1,201 +1,194 @@
-"""An excerpt of the student's code for a failure report.
+"""The two calls of the student's functions that a failure report quotes.
 
-It begins with the step of the mistake, or the last step if the check does not know that moment. Code that
-has worked many times is rarely the cause, so it continues with the calls that most recently reached a new
-line. A slow run is explained by repetition instead, so there the calls that waited most come second. The
-excerpt is evidence, and blames no line.
+The first ran at the moment of the violation. A function is relevant if it ran recently, if it had just
+reached a new statement (code that has worked many times is rarely the cause), and if it uses the words
+of the failure's message. The excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
 
-import functools
 import re
-from collections import defaultdict
-from collections.abc import Callable, Collection, Iterator, Sequence
-from itertools import pairwise
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from itertools import takewhile
+from statistics import median_high
 from typing import NamedTuple
 
-from autograder.checkers.history import Operation
-from autograder.checkers.labels import counted
 from autograder.cluster.states import States
 from autograder.failure import Failure, Kind
-from autograder.report.states.text import describe_change
+from autograder.report.code_text import LEGEND, Function, Line, format_function, without_comments
 from autograder.sanitize import line
-from labs.node.hosts.control import TASKS, CodePath, SourceLine
+from labs.node.hosts.control import CodePath, FunctionSource
 
-MAX_ROWS = 16  # no further call is quoted after this many, for all programs together
-MAX_LINES = 12  # the last ones of a call
-_MAX_PROGRAMS = 2  # with more suspects, each excerpt would be too short
-_MAX_LAST_CALLS = 2
-_MAX_VALUE_CHARS = 110
-_COMMENT = re.compile(r"""  # [^"']*$""")  # with a quote, it could be part of a string
-_CLAUSE = re.compile(r" *(except|case) .*:(  # .*)?")
+_MAX_VALUES = 200  # characters
+_PLACE = re.compile(r"([\w/]+\.py):([0-9]{1,9})")
+_RAISED = re.compile(r"raised (\w+)")
+_WORD = re.compile(r"[A-Z][a-z]{2,}|[a-z]{3,}|[A-Z]{3,}")
+_CONTINUATION = re.compile(r" *(else|finally|\).*):")
 
 
-class _Call(NamedTuple):
-    """The lines of one function that a task ran in one step."""
+class Call(NamedTuple):
+    """A call on a node or client, as it was after a step."""
 
     step: int
     owner: str
-    lines: list[SourceLine]
+    path: CodePath
+
+
+@dataclass(eq=False)
+class _Candidate:
+    """A function, with the two of its calls that may be quoted."""
+
+    source: FunctionSource
+    latest: Call
+    unusual: Call  # the latest call that ran `newest`
+    seen: set[tuple[int, bool]] = field(default_factory=set)  # a line, and whether it raised
+    newest: set[tuple[int, bool]] = field(default_factory=set)
+    newest_step: int = 0
+
+    def add(self, call: Call) -> None:
+        lines = {(each.first, each.effects.startswith("raised ")) for each in call.path.visits}
+        if new := lines - self.seen:
+            self.seen, self.newest, self.newest_step = self.seen | new, new, call.step
+        is_same = (call.owner, call.path.call) == (self.unusual.owner, self.unusual.path.call)
+        self.latest, self.unusual = call, call if is_same or self.newest <= lines else self.unusual
+
+    def has_new_error_path(self) -> bool:
+        texts = dict(enumerate(self.source.lines, self.source.first))
+        return any(
+            texts.get(n, "").lstrip().startswith(("except", "raise")) for n, _ in self.newest
+        )
+
+    def focus(self, path: CodePath) -> int:
+        """Return the line at which a call waits or failed, or else the middle of its new lines."""
+        if not path.is_over or _exception(path):
+            return path.visits[-1].first
+        ran = sorted(each.first for each in path.visits)
+        return median_high([number for number, _ in self.newest if number in ran] or ran)
 
 
 def code_excerpt(
-    states: States,
-    failure: Failure,
-    history: Sequence[Operation],
-    is_students: Callable[[str], bool],
+    states: States, calls: list[Call], last_step: int, message: str, failure: Failure
 ) -> str:
-    """Quote the student's files on the node at fault, or else in each program that may be at fault.
-
-    Return "" if a traceback explains the failure, or if the code is not recorded.
-    """
-    programs = [(failure.at_fault,)] if failure.at_fault else failure.suspects
-    has_traceback = failure.kind is Kind.ERROR and failure.exception
-    if has_traceback or not states.has_all_paths or len(programs) > _MAX_PROGRAMS:
-        return ""
-    end = len(states.steps) if failure.moment is None else states.step_at(failure.moment) + 1
-    rows: list[str] = []
-    for ids in programs:
-        calls = _Calls(states, functools.cache(is_students))
-        for index, owner, path in _paths(states, end, history, ids):
-            calls.add(index, owner, path)
-        rows += calls.quote(failure, MAX_ROWS // len(programs))
-    return "\n".join(rows)
-
-
-def _paths(
-    states: States, end: int, history: Sequence[Operation], ids: Collection[str]
-) -> Iterator[tuple[int, str, CodePath]]:
-    """Yield the paths of some nodes or clients, each with its step and its owner."""
-    for index, step in enumerate(states.steps[:end]):
-        for path in step.paths:
-            number, owner = path.invocation, step.node
-            if number is not None and 0 <= number < len(history) and owner not in ids:
-                owner = history[number].client
-            if owner in ids and not _is_probe(path):
-                yield index, owner, path
+    """Quote the most relevant of the calls up to a step, for a failure with this message."""
+    # A run goes on after an exception has ended a task.
+    if raising := [n for n, each in enumerate(calls) if _raised_as_cited(states, each, message)]:
+        calls, later, last_step = (
+            calls[: raising[-1]],
+            calls[raising[-1] :],
+            calls[raising[-1]].step,
+        )
+        calls += takewhile(lambda each: each.step == last_step and _exception(each.path), later)
+    functions: dict[tuple[str, int], _Candidate] = {}
+    for call in calls:
+        if (key := call.path.function) not in functions:
+            functions[key] = _Candidate(states.functions[key], call, call)
+        functions[key].add(call)
+    chosen = _choose(states, [*functions.values()], message, failure) if functions else []
+    texts: list[str] = []
+    for each in chosen:
+        now = chosen[0].latest.step
+        source, cited = each.source, _cited_line(each.source, message)
+        call = each.latest if each.unusual.step < each.latest.step == now else each.unusual
+        is_earlier = bool(texts) and call.step < now and call.path.is_over
+        when = f"{'earlier, ' * is_earlier}at {states.steps[call.step].begin / 1e6:.3f} s"
+        place = f"{source.name} in {source.file}:{cited or each.focus(call.path)}"
+        heading = f"{when}, {call.owner} ran {place}{'' if texts else LEGEND}"
+        lines = _lines(source, call.path, _position(states, call, last_step))
+        texts.append(format_function(Function(source.file, heading, [*lines])))
+    return "\n".join(texts)
 
 
-def _is_probe(path: CodePath) -> bool:
-    """Return whether a test merely read some properties through `Cluster.ask`."""
-    is_asked = path.invocation is not None and path.invocation < 0
-    return is_asked and all(each.text.lstrip().startswith("return ") for each in path.lines)
+def _choose(
+    states: States, functions: Sequence[_Candidate], message: str, failure: Failure
+) -> list[_Candidate]:
+    """Return the most relevant function of the last step, and the most relevant other one."""
+    is_late = failure.kind is Kind.PROGRESS
+    ranked = _ranked(functions, message, is_stall=is_late and failure.moment is None)
+    now = max(each.latest.step for each in ranked)
+    first = next(e for e in ranked if e.latest.step == now or _cited_line(e.source, message))
+    ranked.remove(first)
+    if is_late and failure.moment is not None and not states.steps[now].received:
+        # A timer expired, which the handler of an earlier message may have failed to reset.
+        ranked.sort(key=lambda each: not states.steps[each.latest.step].received)
+    return [first, *ranked[:1]]
 
 
-def _in_reading_order(lines: list[SourceLine]) -> list[SourceLine]:
-    """Move the first line of a long statement before its other lines, which Python may run first."""
-    ordered: list[SourceLine] = []
-    for each in lines:
-        position = len(ordered)
-        while position and each.text.endswith(("(", "[", "{")):
-            previous = ordered[position - 1]
-            if previous.number < each.number or _indent(previous) <= _indent(each):
-                break
-            position -= 1
-        ordered.insert(position, each)
-    return ordered
+def _ranked(functions: Sequence[_Candidate], message: str, is_stall: bool) -> list[_Candidate]:
+    """Sort functions by relevance. The weights were fitted to mutants of the main labs."""
+    asked = _words(message)
+    shared = [_words(" ".join(without_comments(each.source.lines))) & asked for each in functions]
+    uses = Counter(word for words in shared for word in words)
+    overlaps = [sum(1 / uses[word] for word in sorted(words)) for words in shared]
+    ran = _recency([each.latest.step for each in functions])
+    new = _recency([each.newest_step for each in functions])
+
+    def relevance(index: int) -> tuple[bool, float]:
+        each = functions[index]
+        name = _words(each.source.name)
+        score = 1.5 * ran[index] + (3.5 if each.has_new_error_path() else 2) * new[index]
+        score += 2 * overlaps[index] / max(*overlaps, 1) + len(name & asked) / max(len(name), 1)
+        score += 0 if each.latest.path.is_over else 0.5 if is_stall else -0.5
+        return bool(_cited_line(each.source, message)), score
+
+    return [functions[each] for each in sorted(range(len(functions)), key=relevance, reverse=True)]
 
 
-def _without_noise(lines: list[SourceLine]) -> list[SourceLine]:
-    """Omit `try`, and each `except` or `case` that was passed over for the next one."""
-
-    def is_noise(each: SourceLine, following: SourceLine) -> bool:
-        are_clauses = all(_CLAUSE.fullmatch(e.text) for e in (each, following))
-        return each.text.strip() == "try:" or (are_clauses and _indent(each) == _indent(following))
-
-    kept = [each for each, following in pairwise(lines) if not is_noise(each, following)]
-    return kept + lines[-1:]
+def _recency(steps: Sequence[int]) -> list[float]:
+    """Return 1 for the latest step, 1/2 for the one before it, and so on."""
+    order = sorted(set(steps), reverse=True)
+    return [1 / (1 + order.index(step)) for step in steps]
 
 
-def _indent(source: SourceLine) -> int:
-    return len(source.text) - len(source.text.lstrip())
+def _words(text: str) -> set[str]:
+    """Return the stems of the words in prose or in identifiers."""
+    return {word[:5].lower().rstrip("s") for word in _WORD.findall(text)}
 
 
-class _Calls:
-    """The calls of one program that are worth quoting."""
+def _cited_line(source: FunctionSource, message: str) -> int:
+    """Return the message's first location, such as an exception's, if it is in the function, or 0."""
+    place = _PLACE.search(message)
+    number = int(place[2]) if place and place[1] == source.file else 0
+    return number if 0 <= number - source.first < len(source.lines) else 0
 
-    def __init__(self, states: States, is_students: Callable[[str], bool]) -> None:
-        self._states, self._is_students = states, is_students
-        self._wakeups = {(step.node, step.begin) for step in states.steps}
-        self._seen: set[SourceLine] = set()
-        self._newest: list[_Call] = []  # the calls that reached a new line, oldest first
-        self._latest: dict[tuple[str, str], _Call] = {}  # in the last step, by function
-        self._delays: dict[tuple[str, SourceLine], list[int]] = defaultdict(list)  # by owner
-        self._waits: dict[tuple[str, SourceLine], _Call] = {}  # the last call that set each timer
 
-    def add(self, step: int, owner: str, path: CodePath) -> None:
-        calls: dict[tuple[str, str], _Call] = {}
-        for each in path.lines:
-            if each.text and self._is_students(each.file):
-                key = each.file, each.function
-                calls.setdefault(key, _Call(step, owner, [])).lines.append(each)
-        for call in reversed(calls.values()):  # so that a caller precedes its helpers
-            if not self._seen.issuperset(call.lines):
-                self._seen.update(call.lines)
-                self._newest.append(call)
-        if calls:
-            self._latest = {key: e for key, e in self._latest.items() if e.step == step} | calls
-        for each, start, due in path.timers:
-            has_expired = 0 <= start < due and (self._states.steps[step].node, due) in self._wakeups
-            if has_expired and (each.file, each.function) in calls:
-                self._delays[owner, each].append(due - start)
-                self._waits[owner, each] = calls[each.file, each.function]
+def _exception(path: CodePath) -> str:
+    """Return the name of the exception that a call's last statement raised, or ""."""
+    return match[1] if (match := _RAISED.match(path.visits[-1].effects)) else ""
 
-    def quote(self, failure: Failure, room: int) -> list[str]:
-        is_timing = failure.kind in (Kind.COST, Kind.PROGRESS)
-        is_slow = failure.kind is Kind.COST or (is_timing and failure.moment is None)
-        calls = [*self._last_step(), *self._slowest() * is_slow, *reversed(self._newest)]
-        rows: list[str] = []
-        shown: set[SourceLine] = set()
-        for call in calls:
-            if len(rows) < room and not shown.issuperset(call.lines):
-                shown.update(call.lines)
-                rows += self._rows(call, is_timing)
-        return rows
 
-    def _last_step(self) -> list[_Call]:
-        """Return a few calls of the last step, preferably new ones, and no getters."""
-        calls = [call for call in self._latest.values() if call.lines[1:] or call in self._newest]
-        return sorted(calls, key=lambda call: call not in self._newest)[:_MAX_LAST_CALLS]
+def _raised_as_cited(states: States, call: Call, message: str) -> bool:
+    name, last = _exception(call.path), call.path.visits[-1]
+    number = _cited_line(states.functions[call.path.function], message) if name else 0
+    return last.first <= number <= last.last and f":{number}: {name}" in message
 
-    def _slowest(self) -> list[_Call]:
-        """Return the calls with the most frequent and the longest of the timers that kept expiring."""
-        delays = {timer: each for timer, each in self._delays.items() if each[1:]}
-        most = sorted(delays, key=lambda timer: len(delays[timer]))[-1:]
-        longest = sorted(delays, key=lambda timer: max(delays[timer]))[-1:]
-        return [self._waits[timer] for timer in (*most, *longest)]
 
-    def _rows(self, call: _Call, is_timing: bool) -> Iterator[str]:
-        whole = _without_noise(_in_reading_order(call.lines))
-        lines = whole[-MAX_LINES:]
-        now, first = self._states.steps[call.step].begin / 1e6, lines[0]
-        part = "the end of " * (len(lines) < len(whole))
-        yield f"at {now:.3f} s, {call.owner} ran {part}{first.function} in {first.file}:"
-        margin = min(map(_indent, lines))
-        for each in lines:
-            yield f"{each.number:>4}| {_COMMENT.sub('', each.text[margin:])}"
-            wait = is_timing and (self._timers(call, each) or self._waiting(call, each))
-            if note := wait or self._value(call, each):
-                yield f"      -> {note}"
+def _position(states: States, call: Call, last_step: int) -> str:
+    """Return the remark for the last statement of an unfinished call."""
+    node = states.steps[call.step].node
+    for step in states.steps[call.step : last_step + 1]:
+        if step.node == node and step.is_down:
+            return f"was here when the node {'exited' if step.is_exit else 'went down'}"
+    return "waiting here"
 
-    def _timers(self, call: _Call, source: SourceLine) -> str:
-        if not (delays := self._delays.get((call.owner, source))):
-            return ""
-        bounds = dict.fromkeys(f"{each / 1e6:.4g}" for each in (min(delays), max(delays)))
-        times = counted(len(delays), "time")
-        return f"its timer of {' to '.join(bounds)} s expired {times} before the failure"
 
-    def _waiting(self, call: _Call, source: SourceLine) -> str:
-        states, place = self._states, f"{source.function}, {source.file}:{source.number}"
-        tasks = states.owners[states.steps[call.step].node].children.get(TASKS)
-        count = tasks and tasks.children.get(place)
-        is_waiting = count and count.text(len(states.steps))
-        return "a task was waiting here when the test ended" if is_waiting else ""
+def _lines(source: FunctionSource, path: CodePath, position: str) -> Iterator[Line]:
+    code = dict(enumerate(without_comments(source.lines), source.first))
+    visits = {n: each for each in path.visits for n in code if each.first <= n <= each.last}
+    for number, text in enumerate(source.lines, source.first):
+        visit, values = visits.get(number), ""
+        if visit and number == visit.last:
+            is_current = visit is path.visits[-1] and not path.is_over
+            effects = "" if _is_obvious(visit.effects, text) else visit.effects
+            values = "; ".join(filter(None, [position * is_current, effects]))
+            values = f"last of {visit.times}: {values}" if values and visit.times > 1 else values
+        if not visit and _CONTINUATION.match(text):  # Python has no event for it
+            visit = visits.get(next((n for n in code if n > number and code[n]), 0))
+        yield Line(number, text, visit is not None, line(values, _MAX_VALUES))
 
-    def _value(self, call: _Call, source: SourceLine) -> str:
-        for field in self._states.changes(call.step):
-            is_cause = field.line(call.step).startswith(f"{source.file}:{source.number} ")
-            if is_cause and field.owner == call.owner:
-                return line(describe_change(self._states, field, call.step), _MAX_VALUE_CHARS)
-        return ""
+
+def _is_obvious(effects: str, text: str) -> bool:
+    """Return whether a line such as `count = 0` or `raise Maybe(...)` already states its effects."""
+    text = text.strip().replace('"', "'").replace("return ", "returned ")
+    return effects in (text, text.partition("(")[0].replace("raise ", "raised "))

@@ -16,14 +16,16 @@ MAX_NODES, MAX_FIELDS, MAX_TIMERS = 2, 8, 3  # in a summary
 MAX_CHANGES = 30  # that are listed for one step
 
 
-def summary(states: States, involved: Sequence[str], failure: Failure | None = None) -> str:
-    """Describe the final state of each program that may be at fault, and of the first `involved` nodes.
+def summary(
+    states: States, involved: Sequence[str], failure: Failure | None = None, step: int = -1
+) -> str:
+    """Describe each program that may be at fault, and the first `involved` nodes, after a step.
 
     If there is none of either, describe the node that ran last.
     """
     if not states.steps:
         return states.notice
-    last = len(states.steps) - 1
+    last = step % len(states.steps)
     ids = suspects_first(states, failure, involved)
     required = len(failure.suspects) + bool(failure.at_fault) if failure else 0
     hosts = {process for id, process in states.processes.items() if id != process and id in ids}
@@ -44,7 +46,8 @@ def _summary_lines(states: States, id: str, last: int) -> Iterator[str]:
         return
     fields = telling_fields(owner, last, MAX_FIELDS)
     omitted = sum(1 for _ in owner.values(last)) - len(fields)
-    yield f"{id} {exited or 'at the end'}" + (
+    when = "at the violation" if states.steps[last + 1 :] else "at the end"
+    yield f"{id} {exited or when}" + (
         f" ({len(fields)} of {len(fields) + omitted} fields):" if omitted else ":"
     )
     names = [field.name for field in fields]

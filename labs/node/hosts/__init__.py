@@ -19,5 +19,5 @@ and withdraws it if the program retrieves it (`failed_tasks`).
 line that stores an attribute or item, or names a method such as `append`. A change that a library makes
 under another name has no line, or that of the next such line. A constructor's changes have no line,
 because its object cannot be reached yet; the step names the functions instead. The recorder also keeps
-the lines that each task runs (`code_paths`), which failure reports quote.
+the `statements` that each call runs (`code_paths`), which failure reports quote.
 """

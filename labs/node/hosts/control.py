@@ -146,27 +146,40 @@ class Change(msgspec.Struct, array_like=True):
     line: str = ""
 
 
-class SourceLine(msgspec.Struct, array_like=True, frozen=True):
-    """A line of the program. Its text is indented relative to its function."""
+class FunctionSource(msgspec.Struct, array_like=True):
+    """A function of the program. Its lines start at number `first`, and are dedented to the `def`."""
 
     file: str
-    number: int
-    function: str
-    text: str
+    first: int
+    name: str
+    lines: list[str]
+
+
+class Visit(msgspec.Struct, array_like=True, frozen=True):
+    """A statement's first and last line, how often a call ran it, and its effects the last time."""
+
+    first: int
+    last: int
+    times: int
+    effects: str
 
 
 class CodePath(msgspec.Struct, array_like=True):
-    """The code that one task ran in a step.
+    """The code that one call of a function has run so far.
 
     Attributes:
-        invocation: The number of the `Invocation` that the task belongs to.
-        lines: The distinct lines, in order.
-        timers: The lines that set a timer, each with the times at which it was set and is due.
+        call: A number that identifies the call until the node restarts.
+        invocation: The number of the `Invocation` that its task belongs to.
+        function: The file and first line of a `FunctionSource`.
+        visits: The statements, in the order in which they last ran.
+        is_over: Whether the call has ended. Otherwise it is at its last statement.
     """
 
+    call: int
     invocation: int | None
-    lines: list[SourceLine]
-    timers: list[tuple[SourceLine, int, int]] = []
+    function: tuple[str, int]
+    visits: list[Visit]
+    is_over: bool
 
 
 class StepState(msgspec.Struct, array_like=True):
@@ -175,6 +188,7 @@ class StepState(msgspec.Struct, array_like=True):
     ran: list[str]
     changes: list[Change]
     paths: list[CodePath] = []
+    sources: list[FunctionSource] = []
 
 
 Waits = int | None | Sleep | FileOperation | DiskOperation | Ended

@@ -19,7 +19,7 @@ from contextlib import suppress
 from types import CodeType, FrameType
 from typing import Any, cast
 
-from labs.node.hosts.code_paths import MAX_SOURCE_CHARS, CodePaths, is_function
+from labs.node.hosts.code_paths import MAX_SOURCE_CHARS, Call, CodePaths
 from labs.node.hosts.control import TASKS, TIMERS, Change, FieldKind, StepState
 from labs.node.hosts.error_reports import LIBRARY_DIR, STDLIB_DIR, Roots
 from labs.node.hosts.state_tree import StateTree
@@ -89,7 +89,8 @@ class StateRecorder:
         def collect() -> None:
             self._job = None
             self._look("", is_final=True)
-            state.changes, state.paths = self._tree.take(), self._paths.take(is_idle)
+            state.changes = self._tree.take()
+            state.paths, state.sources = self._paths.take()
             if is_idle:
                 state.changes += self._section(TIMERS, self._timers())
                 state.changes += self._section(TASKS, self._tasks())
@@ -125,18 +126,18 @@ class StateRecorder:
             is_own = self._is_own[code.co_filename]
         except KeyError:
             is_own = self._classify(code.co_filename)
-        if not is_own:
+        if not is_own or code.co_name == "__annotate__":  # which Python 3.14 generates
             return None
         writes = self._writing_lines(code)
         if not self._is_attached:  # no field is known yet, so name each function that may set one
             if writes and code.co_flags & inspect.CO_NEWLOCALS:
                 self._note_run(frame)
-            writes = {}
         else:
             self._note_entry(frame)
-        if not (writes or is_function(code)):
-            return None
-        return self._line_tracer(code, writes, frame.f_lineno)
+        if frame.f_trace is not None:  # a coroutine resumes
+            return cast(Tracer, frame.f_trace(frame, event, arg))
+        call = self._paths.begin(code)
+        return self._line_tracer(call, writes)(frame, event, arg) if call or writes else None
 
     def _classify(self, file: str) -> bool | None:
         is_journal = any(file.replace(os.sep, ".").endswith(f".{name}.py") for name in JOURNALS)
@@ -185,30 +186,31 @@ class StateRecorder:
         source = linecache.getline(file, line).strip()[:MAX_SOURCE_CHARS]
         return f"{self._roots.place(file, line)}  {source}"
 
-    def _line_tracer(self, code: CodeType, writes: dict[int, str], current: int) -> Tracer:
-        """Return the trace function for one call, which begins or resumes at the line `current`."""
-        key, task = real_id(code), self._paths.enter(code, current)
+    def _line_tracer(self, call: Call | None, writes: dict[int, str]) -> Tracer:
+        """Return the trace function for one call."""
+        current = 0
 
         def is_watched() -> bool:
-            return current in writes and self._lines_left > 0 and self._is_running
+            return current in writes and self._lines_left > 0 and self._is_attached
 
         def on_line(frame: FrameType, event: str, arg: object) -> Tracer:
-            nonlocal current, task
-            if (
-                task.is_over
-            ):  # after a callee has caught an exception, there may be no new call event
-                task = self._paths.enter(code, current)
-            if has_looked := event != "exception" and is_watched():
+            nonlocal current
+            if not self._is_running:
+                return on_line
+            if has_looked := event in ("line", "return") and is_watched():
                 self._look(writes[current])
+                if call:
+                    call.effects[:0] = self._tree.effects
             current = frame.f_lineno
-            if event == "line" and current:
-                task.lines[key, current] = code
-            if event == "line" and not has_looked and is_watched():
+            if call:
+                try:
+                    call.trace(frame, event, arg)
+                except RecursionError:  # the program is about to get its own
+                    pass
+            if event in ("line", "call") and not has_looked and is_watched():
                 self._look("")
             return on_line
 
-        if is_watched():
-            self._look("")
         return on_line
 
     # ---- Timers and tasks ------------------------------------------------------------------------
@@ -219,7 +221,6 @@ class StateRecorder:
         def schedule_and_name(when: int, callback: Any, *rest: Any) -> asyncio.TimerHandle:
             handle = schedule(when, callback, *rest)
             frame: FrameType | None = sys._getframe()
-            is_fakes = False  # whether the timer belongs to a test's fake that the program called
             while frame and frame.f_code is not _LOOP_STEP:
                 if self._roots.own(file := frame.f_code.co_filename):
                     name = function_name(callback)
@@ -227,10 +228,7 @@ class StateRecorder:
                         name = _LIBRARY_TIMERS.get(name, "timeout")
                     place = self._roots.place(file, frame.f_lineno)
                     self._timer_names[real_id(handle)] = f"{name}, set at {place}"
-                    if not is_fakes:
-                        self._paths.add_timer(frame, when)
                     return handle
-                is_fakes = is_fakes or self._is_own.get(file) is False
                 frame = frame.f_back
             self._timer_names.pop(real_id(handle), None)
             return handle

@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import marshal
 from collections.abc import Mapping
+from itertools import islice
 from operator import is_
 from typing import Any
 
@@ -36,6 +37,7 @@ MAX_FIELDS = 3_000  # in one node's tree; further values get a description but n
 MAX_DEPTH = 8
 _MAX_STAMP = 1 << 16  # bytes; a larger value is compared item by item, which is bounded
 _KEY_WIDTH = 60  # characters
+_MAX_WRAPPED = 10  # objects in one of a wrapper's dictionaries
 _GIVEN = ("id", "peers")  # the library sets these on every node
 _ROUTINE = (asyncio.TimerHandle, asyncio.Task, asyncio.Event)  # they change in almost every step
 _NOTHING = object()
@@ -46,8 +48,9 @@ Path = tuple[str, ...]
 class _Field:
     """A field as it was last seen."""
 
-    def __init__(self, path: Path) -> None:
+    def __init__(self, path: Path, label: str = "") -> None:
         self.path = path
+        self.label = label  # the path from the innermost part, such as `tasks[0].state`
         self.text: str | None = None
         self.constant: object = _NOTHING
         self.cls: type | None = None
@@ -69,6 +72,7 @@ class StateTree:
 
     Attributes:
         compared: The number of items that the latest update looked at.
+        effects: The changes that it found, such as "term = 2 (was 1)".
     """
 
     def __init__(self, owners: Mapping[str, object]) -> None:
@@ -77,6 +81,7 @@ class StateTree:
         self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
         self._line, self._skips_routine = "", False
         self._size = self._described = self.compared = 0
+        self.effects: list[str] = []
 
     def update(self, line: str, is_final: bool = True) -> int:
         """Look for changes, and attribute them to a line of the program, or to none if it is "".
@@ -86,12 +91,12 @@ class StateTree:
         Returns:
             The number of collections and records that had to be described again.
         """
-        self._line, self._described, self.compared = line, 0, 0
+        self._line, self._described, self.compared, self.effects = line, 0, 0, []
         self._skips_routine = bool(line) or not is_final
         for root, owner in self._owners:
             self._known = {real_id(owner): f"<{root.path[0]}>"}
             form = form_of(owner)
-            fields = attributes(owner, form)
+            fields = self._fields_of(owner, form)
             for name in _GIVEN if form.shape is HIDDEN else ():
                 fields.pop(name, None)
             self._update_children(root, fields, is_part=True)
@@ -101,6 +106,22 @@ class StateTree:
         """Return the changes since the last call."""
         changes, self._changes = self._changes, {}
         return list(changes.values())
+
+    def _fields_of(self, part: object, form: Form) -> dict[str, Any]:
+        """Return a part's attributes, or only the objects inside a suite's wrapper."""
+        fields = attributes(part, form)
+        if not form.is_wrapper:
+            return fields
+        inner = {name.lstrip("_"): each for name, each in fields.items()}
+        for table in (each for each in fields.values() if type(each) is dict):
+            for key, each in islice(reversed(table.items()), _MAX_WRAPPED):
+                if self._is_new_part(each):
+                    inner[f"{form_of(each).name}({describe(key, {}, _KEY_WIDTH)})"] = each
+        return {name: each for name, each in inner.items() if self._is_new_part(each)}
+
+    def _is_new_part(self, value: object) -> bool:
+        form = form_of(value)
+        return form.shape is OBJECT and not form.is_frozen and real_id(value) not in self._known
 
     def _update_children(
         self, field: _Field, values: dict[str, Any], is_part: bool = False, is_cut: bool = False
@@ -116,12 +137,14 @@ class StateTree:
                 present += 1
                 continue
             form = form_of(value)
-            if is_part and form.shape is HIDDEN:
+            is_repeated = form.is_wrapper and real_id(value) in self._known
+            if is_part and (form.shape is HIDDEN or is_repeated):
                 if child is not None:
                     changed = self._remove(children.pop(name))
                 continue
             if child is None:
-                child = children[name] = _Field((*field.path, encodable(name)))
+                prefix = "" if is_part else field.label + "." * (not name.startswith("["))
+                child = children[name] = _Field((*field.path, encodable(name)), prefix + name)
                 self._size += 1
             present += 1
             line = self._update(child, value, form, is_part)
@@ -164,7 +187,7 @@ class StateTree:
         if in_part and shape is OBJECT and not form.is_record and has_room:
             field.stamp = field.items = None
             known[key] = f"<{form.name}: see {field.path[-1]}>"
-            self._update_children(field, attributes(value, form), is_part=True)
+            self._update_children(field, self._fields_of(value, form), is_part=True)
             return self._set(field, form.name, FieldKind.PART, self._line)
         return self._update_value(field, value, form, has_room)
 
@@ -189,6 +212,7 @@ class StateTree:
         is_small = (form.is_record or form.shape is Shape.SET) and CUT not in text
         children = {} if is_small or not has_room else self._named(form, size, keys, values)
         self._known[real_id(value)] = f"<cycle to {field.path[-1]}>"
+        old, start = field.text, len(self.effects)
         line = self._update_children(field, children, is_cut=size > MAX_ITEMS)
         del self._known[real_id(value)]
         inner = field.children.values()
@@ -198,9 +222,14 @@ class StateTree:
             is_flat = all(map(is_constant, values))
         field.items = items if is_flat and all(map(is_constant, keys)) else None
         field.size, field.stamp = size, field.stamp if field.items is None else None
+        of_items = self.effects[start:]
         if line is not None:
             field.text = None  # an item has changed, even if the description has no room for it
-        return self._set(field, text, FieldKind.VALUE, self._line if line is None else line)
+        line = self._set(field, text, FieldKind.VALUE, self._line if line is None else line)
+        if line is not None:
+            is_one_item = old and len(of_items) == 1 and form.shape is not Shape.SET
+            self.effects[start:] = of_items if is_one_item else [_effect(field.label, text, old)]
+        return line
 
     def _named(self, form: Form, size: int, keys: list[Any], values: list[Any]) -> dict[str, Any]:
         """Return the children of a collection or record by name: `[3]`, `['n2']` or `term`."""
@@ -217,17 +246,25 @@ class StateTree:
     def _set(self, field: _Field, text: str, kind: FieldKind, line: str) -> str | None:
         if text == field.text:
             return None
+        if kind is FieldKind.VALUE:
+            self.effects.append(_effect(field.label, text, field.text))
         field.text = text
         self._changes[field.path] = Change(field.path, encodable(text), kind, line)
         return line
 
     def _remove(self, field: _Field, is_cut: bool = False) -> str:
+        start = len(self.effects)
         for child in field.children.values():
             self._remove(child, is_cut)
+        self.effects[start:] = [] if is_cut else [f"{field.label} removed (was {field.text})"]
         self._size -= 1
         kind = FieldKind.ROUTINE if is_cut else FieldKind.VALUE
         self._changes[field.path] = Change(field.path, None, kind, self._line)
         return self._line
+
+
+def _effect(label: str, new: str, old: str | None) -> str:
+    return f"{label} = {new}" + ("" if old in (None, new) else f" (was {old})")
 
 
 def _stamp(form: Form, size: int, keys: list[Any], values: list[Any]) -> bytes | None:

@@ -9,10 +9,12 @@ from __future__ import annotations
 import asyncio
 import dataclasses
 import enum
+import re
 import sys
 from collections import deque
 from collections.abc import Callable, Iterator, Mapping
 from itertools import islice
+from pathlib import PosixPath, WindowsPath
 from random import Random
 from types import (
     FunctionType,
@@ -32,6 +34,7 @@ WIDTH = 160  # characters in a description, apart from its notices
 MAX_ITEMS = 100  # of a collection; the last ones are kept
 CUT = "…"
 real_id = id  # the inline host replaces `id` with a function that has an effect
+_BRIEF_WIDTH = 130
 _MIN_WIDTH = 8  # characters; an item is not described in fewer
 _LAST = slice(-MAX_ITEMS, None)
 _MAX_NESTING = 6
@@ -41,6 +44,7 @@ _name_of, _bases_of, _members_of = (
 )
 _OPTIONS: Any = vars(dataclasses)["_DataclassParams"]
 _PRINTABLE = {"builtins.range", "uuid.UUID", "decimal.Decimal", "fractions.Fraction"}
+_SUITE_APP = re.compile(r"[/\\]suites[/\\]\w+[/\\]apps[/\\]\w+\.py$")
 
 # Provided modules whose only state is a copy of what the disk shows.
 JOURNALS = ("raft.journal", "gossip.journal")
@@ -76,6 +80,7 @@ class Form(NamedTuple):
         slots: The functions that read its other attributes, by name.
         is_record: Whether it is a dataclass, a struct or a named tuple.
         is_frozen: Whether its instances cannot be modified, and have no finalizer.
+        is_wrapper: Whether it is a suite's application or fake, which may hold the program's objects.
     """
 
     cls: type
@@ -86,6 +91,7 @@ class Form(NamedTuple):
     slots: dict[str, Callable[[Any], Any]]
     is_record: bool
     is_frozen: bool
+    is_wrapper: bool
 
 
 _SHAPES = {  # the first base class that matches decides
@@ -144,7 +150,9 @@ def _make_form(cls: type) -> Form:
     options: Any = members.get("__dataclass_params__")
     is_frozen = base in (tuple, frozenset) or (type(options) is _OPTIONS and options.frozen is True)
     is_frozen = is_frozen and "__del__" not in members
-    return Form(cls, name, shape, base, read_dict, slots, is_record, is_frozen)
+    init = members.get("__init__")
+    is_wrapper = type(init) is FunctionType and bool(_SUITE_APP.search(init.__code__.co_filename))
+    return Form(cls, name, shape, base, read_dict, slots, is_record, is_frozen, is_wrapper)
 
 
 def _is_native(descriptor: object) -> bool:
@@ -206,7 +214,7 @@ def describe(value: Any, known: Known, width: int = WIDTH, depth: int = _MAX_NES
     if form.base is asyncio.Queue and depth:
         items = attributes(value, form).get("_queue")
         return f"<{form.name} {describe(items, known, width - 16, depth - 1)}>"
-    if form.shape is OPAQUE or form.shape is HIDDEN:
+    if form.shape is OPAQUE or form.shape is HIDDEN or (form.is_wrapper and form.shape is OBJECT):
         return _describe_opaque(value, form, width)
     if real_id(value) in known:
         return known[real_id(value)]
@@ -233,6 +241,14 @@ def describe(value: Any, known: Known, width: int = WIDTH, depth: int = _MAX_NES
     )
     comma = "," if form.base is tuple and size == 1 else ""
     return f"{opening}{', '.join(texts)}{comma}{closing}"
+
+
+def brief(value: Any) -> str:
+    """Describe a variable's value for a line of code, or return "" if only its class is known."""
+    if type(value) is PosixPath or type(value) is WindowsPath:
+        return f"{CUT}/{value.name}"  # the directory differs in every run
+    text = describe(value, {}, _BRIEF_WIDTH, 3)
+    return "" if text == f"<{form_of(value).name}>" and text != "<coroutine>" else text
 
 
 def _set_order(value: object) -> tuple[int, str]:
