@@ -51,7 +51,7 @@ async def logs_and_tills(cluster: Cluster, offices: Sequence[Member]) -> Figure:
             canvas.box(center, (width - 4, BOX), label, "second" if slot else "first")
         if labels:
             canvas.arrow((LOG_LEFT + width * len(labels) - 4, y), (TILL_X - TILL_WIDTH / 2, y))
-        canvas.box((TILL_X, y), (TILL_WIDTH, BOX), state[office.id], tones[office.id])
-        parts = [*(f"entry {label}" for label in labels), state[office.id]]
+        canvas.box((TILL_X, y), (TILL_WIDTH, BOX), str(state[office.id]), tones[office.id])
+        parts = [*(f"entry {label}" for label in labels), str(state[office.id])]
         lines.append(f"{office.id}: {'; '.join(parts)}".replace("\n", ", "))
     return canvas.figure("\n".join(lines))

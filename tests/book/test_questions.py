@@ -34,6 +34,14 @@ def test_every_link_resolves_to_exactly_one_cell() -> None:
     assert "causal" in linked_pages
 
 
+def test_no_answer_counts_the_failing_tests() -> None:
+    """Such a count becomes stale whenever a suite changes."""
+    count = re.compile(r"(?i)\b(?:\d+|one|two|three|four|five|six) tests? (?:in `\w+` )?fail")
+    for page in chapters():
+        questions = "".join(QUESTIONS.findall((BOOK / f"{page}.md").read_text(encoding="utf-8")))
+        assert count.findall(" ".join(questions.split())) == [], page
+
+
 def test_question_opens_its_cell_and_not_the_definition_of_run(session: Session) -> None:
     session.open("causal.html")
     question = session.page.locator("#questions > ol > li").first
