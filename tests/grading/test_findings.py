@@ -133,4 +133,4 @@ def test_the_workspace_gets_a_second_result_for_the_test_that_pays(root):
     results = [*map(json.loads, done.stdout.splitlines())]
     assert [each["verdict"] for each in results] == ["PASS", "PASS", "FAIL"], done.stderr
     assert results[-1]["name"] == OTHERS[0]
-    assert results[-1]["overview"]["total"] == "3 of 5 points; breaks atomic output"
+    assert results[-1]["breaks"] == ["atomic output"]
