@@ -27,11 +27,10 @@ from autograder.course.runner.grade_one import (
 )
 from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
-from autograder.grading.grade import GradingRequest, append_to_journal
-from autograder.grading.node_states import REPLAY_SECONDS
+from autograder.grading.grade import GradingRequest
 from autograder.grading.tests import list_tests
 from autograder.report.diagram_files import figures_in
-from autograder.verdict import TestVerdict, Verdict
+from autograder.verdict import Verdict
 from tests.course.classes import (
     CONFIG,
     LOCK,
@@ -264,21 +263,6 @@ def is_busy(node: psutil.Process) -> bool:
         return bool(node.cpu_times().user > 0.5)
     except psutil.NoSuchProcess:
         return False
-
-
-@pytest.mark.parametrize(("state", "limits"), [("", [4]), ("n1 is down", [4, REPLAY_SECONDS])])
-def test_replays_do_not_use_up_the_time_limit(monkeypatch, state, limits):
-    grader = FakeGrader(monkeypatch, "import threading; threading.Event().wait()")
-    failed = TestVerdict("test_a", 0, 1, Verdict.FAIL, "", "", 1, "", 0.0, 0.0, state=state)
-    waited = []
-
-    def wait(process, limit):
-        append_to_journal(grader.folder / grader_process.JOURNAL, failed)
-        waited.append(limit)
-
-    monkeypatch.setattr(grader_process, "wait", wait)
-    grade_files(SUBMISSION, LOCK, GradingConfig(time_limit=4))
-    assert waited == limits
 
 
 def test_time_limit_is_enforced(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,7 +10,6 @@ from autograder.catalog import REPOSITORY
 from autograder.grading import node_states
 from autograder.report.states.moments import parse_moment
 from autograder.testing import suite_of
-from autograder.verdict import TestVerdict
 from tests.grading.test_plugin import run_in_new_interpreter
 from tests.helpers import runner
 from tests.warm import run_pytest as run
@@ -25,7 +24,7 @@ def debug(keys, *arguments):
 @pytest.mark.slow
 def test_a_report_has_the_state_and_more_is_printed_on_request():
     moments = ("n1@end", "#1", "#999", "n9@0", "99")
-    output = run(*RACE, *(f"--state-at={each}" for each in moments)).stdout
+    output = run(*RACE, "-v", *(f"--state-at={each}" for each in moments)).stdout
     assert re.search(r"^state +n1 at the end:\n +entries = \{'race 0': GetOk", output, re.M)
     assert re.search(r"^code +at [\d.]+ s, n1 ran \w+ in kv/server\.py:", output, re.M)
     assert "add --pictures DIR to the repeat command" in output
@@ -37,18 +36,18 @@ def test_a_report_has_the_state_and_more_is_printed_on_request():
 
 
 def test_a_stub_is_replayed_only_on_request(tmp_path):
-    stub = ("labs/kv::test_missing_key", "--seed", "7", "--host", "inline")
+    stub = ("labs/kv::test_missing_key", "--seed", "7", "--host", "inline", "-v")
     plain, requested = run(*stub).stdout, run(*stub, f"--pictures={tmp_path}").stdout
     assert "is not implemented" in plain
     assert "\nstate " not in plain
     assert "\nstate " in requested
 
 
-@pytest.mark.parametrize(("budget", "notice"), [(600, ""), (0, "Not recorded, to save time.")])
+@pytest.mark.parametrize(("budget", "notice"), [(600, ""), (0, node_states.NOT_RECORDED)])
 def test_the_budget_decides_about_a_replay_and_not_the_runs_real_time(
     pytestconfig, monkeypatch, budget, notice
 ):
-    monkeypatch.setattr(node_states, "REPLAY_SECONDS", budget)
+    monkeypatch.setattr(node_states, "REPLAY_EVENTS", budget)
     test = suite_of("kv")["test_missing_key"]
     with runner(REPOSITORY / "book/programs/first", "inline") as active:
         stalled = replace(active.run_once(test, 7), real_seconds=3_600)
@@ -127,15 +126,3 @@ def test_any_text_is_a_moment_or_a_clear_error():
             parsed += 1
             assert parse_moment(moment.text) == moment
     assert parsed > 100
-
-
-def test_time_is_reserved_for_the_failures_that_a_report_shows(pytestconfig, monkeypatch):
-    monkeypatch.setattr(node_states, "REPLAY_SECONDS", 600)
-    monkeypatch.setattr(node_states, "_RESERVED_SECONDS", 600)
-    test, plugin = suite_of("kv")["test_missing_key"], node_states.NodeStates(pytestconfig)
-    with runner(REPOSITORY / "book/programs/first", "inline") as active:
-        outcome = active.run_once(test, 7)
-        fields = "test", 0, 1, outcome.verdict, "", "", 7, "pytest", 0, 0
-        verdicts = [TestVerdict(*fields, failure=outcome.failure, events=n) for n in (20, 30, 10)]
-        recorded = [plugin.record(active, test, outcome, None, each).states for each in verdicts]
-    assert [bool(states.steps) for states in recorded] == [True, False, True]
