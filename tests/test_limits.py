@@ -67,7 +67,7 @@ ENFORCED = {
     "Messages in one run": validation.MAX_MESSAGES,
     "Size of one key or value": services.MAX_VALUE_BYTES,
     "Size of all keys and values": services.MAX_STORE_BYTES,
-    "Events in a replayed run": node_states.REPLAY_EVENTS,
+    "Length of a replayed run in events": node_states.REPLAY_EVENTS,
     "Items of a collection": state_values.MAX_ITEMS,
     "Fields and items": state_tree.MAX_FIELDS,
     "Depth of nested fields": state_tree.MAX_DEPTH,

@@ -94,9 +94,12 @@ class DeferredExplanations:
             labs.setdefault(report, []).append(failed[item])
         limit = None if explains_every_problem(session.config) else 1
         shown = [group[0] for tests in labs.values() for group in group_failures(tests)[:limit]]
-        items = sorted(
-            failed, key=lambda item: (failed[item] not in shown, preference(failed[item]))
-        )
+        items = sorted(failed, key=lambda item: _priority(failed[item], shown))
         if items and option.minimize > 1 and suite_session(session.config).shrinker.searches_left:
             return items
         return items[: len(shown)]
+
+
+def _priority(test: TestVerdict, shown: list[TestVerdict]) -> tuple[int, ...]:
+    """Rank a generated script first among the shown failures, because most of its steps are noise."""
+    return test not in shown, not (test.failure and test.failure.script), *preference(test)

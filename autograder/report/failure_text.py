@@ -69,12 +69,6 @@ def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], d
     return shown, folded
 
 
-def essential_fields(verdict: TestVerdict) -> dict[str, str]:
-    """Return the fields for a summary, in a report that has the whole failure elsewhere."""
-    fields = failure_fields(verdict)
-    return dict(list(fields.items())[: list(fields).index("test") + 1])
-
-
 def split_evidence(evidence: str) -> tuple[str, str]:
     """Split a failure message into a start that fits a report's first screen, and the details.
 
@@ -90,7 +84,8 @@ def split_evidence(evidence: str) -> tuple[str, str]:
     details = evidence.removeprefix(shown).lstrip("\n")  # a line that was cut appears again in full
     messages = evidence.partition(f"\n{OUTPUT_HEADING}")[0]
     if exception := messages.partition(f"\n{FAILED_HEADING}\n")[2].partition("\n")[0]:
-        shown += f"\nA background task failed on {exception.strip()}"
+        first, *rest = shown.split("\n")  # a short report may keep only two lines
+        shown = "\n".join([first, f"A background task failed on {exception.strip()}", *rest])
     return shown, details
 
 

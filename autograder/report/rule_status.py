@@ -80,6 +80,11 @@ def rule_lines(lab: str, tests: Sequence[TestVerdict]) -> list[str]:
     return [f"{status.value}: {rules}" for status, rules in describe_rules(lab, tests).items()]
 
 
+def finding_lines(tests: Sequence[TestVerdict]) -> list[str]:
+    """Return a line for each rule that is broken although no test has failed for it."""
+    return [f"Also broken: rule {text}" for text in describe_findings(tests).values()]
+
+
 def cited_rule(test: TestVerdict) -> Rule | None:
     """Return the rule that a test's failed check cites, if there is one."""
     return test.failure.rule if test.failure and test.verdict is Verdict.FAIL else None

@@ -71,9 +71,11 @@ def short_report(
     return f"{_printed_output(test, advice)}{head}\n{body}\n\n{tail}"
 
 
-def short_failure(test: TestVerdict, width: int, extra: Mapping[str, str]) -> str:
-    """Format one failure for a screen, on which pytest adds its headings and its list of failures."""
-    fields = split_fields(test)[0] | dict(extra)
+def short_failure(
+    test: TestVerdict, width: int = _COLUMNS, extra: Mapping[str, str] | None = None
+) -> str:
+    """Format one failure for a screen, and leave a few rows for its headings."""
+    fields = split_fields(test)[0] | dict(extra or {})
     return _printed_output(test, []) + _fit_fields(fields, ROWS - 4, width)
 
 

@@ -7,7 +7,7 @@ import re
 from autograder.checkers.labels import counted
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from autograder.failure import Kind, case_prefix
-from autograder.report.rule_status import describe_findings, rule_label
+from autograder.report.rule_status import finding_lines, rule_label
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import (
     NEEDS_PROCESSES,
@@ -135,25 +135,29 @@ def list_problems(lab: str, tests: list[TestVerdict]) -> list[tuple[str, list[Te
     for number, group in enumerate(groups, 1):
         first = group[0]
         title = problem_title(lab, first) + ("" if first.counts else " (optional)")
-        if first.failure:
-            title += f", in {counted(len(group), 'test')}"
+        title += _size_suffix(group)
         label = "Undecided" if first.verdict is Verdict.UNKNOWN else f"Problem {number}"
         titled.append((title if is_stub(first) else f"{label}: {title}", group))
     return titled
 
 
+def _size_suffix(group: list[TestVerdict]) -> str:
+    return f", in {counted(len(group), 'test')}" if group[0].failure else ""
+
+
 def problem_lines(lab: str, tests: list[TestVerdict], skip: int = 0) -> list[str]:
     """Return a line for each problem after the first `skip`. All unfinished stubs share one line."""
     lines, stubs = [], []
-    for heading, (test, *_) in list_problems(lab, tests)[skip:]:
+    for heading, group in list_problems(lab, tests)[skip:]:
+        test = group[0]
         if test.failure and test.failure.stub:
             place = _PLACE.search(line(test.evidence, MAX_SENTENCE))
             stubs.append(test.failure.stub + (f" ({place[0]})" if place else ""))
         else:
             cases = case_prefix(test.failure.cases if test.failure else ())
             message = test.evidence.partition("\n")[0].removeprefix(cases)
-            lines.append(f"{heading}: {message}")
-    lines += [f"Also broken: rule {text}" for text in describe_findings(tests).values()]
+            lines.append(f"{heading.removesuffix(_size_suffix(group))}: {message}")
+    lines += finding_lines(tests)
     lines += [f"Not written yet: {', '.join(stubs)}"] if stubs else []
     return [line(text, MAX_SENTENCE) for text in lines]
 

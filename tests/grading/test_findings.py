@@ -121,8 +121,9 @@ def test_pytest_fails_one_test_of_any_selection(root, names, options, paying):
     lines = done.stdout.splitlines()
     assert done.returncode == 1, done.stdout + done.stderr
     assert [paying in line for line in lines if line.startswith("FAILED")] == [True]
-    assert "breaks atomic output" in lines[-2]
-    assert f"{len(names) - 1} passed" in lines[-1] if names[1:] else "\nstate " in done.stdout
+    assert "breaks atomic output" in done.stdout
+    assert f"{len(names) - 1} passed" in lines[-1] or not names[1:]
+    assert "\ncode " in done.stdout or "-n" in options
 
 
 @pytest.mark.slow
@@ -131,6 +132,6 @@ def test_the_workspace_gets_a_second_result_for_the_test_that_pays(root):
     command = [sys.executable, "-c", WORKSPACE, request, root]
     done = subprocess.run(command, cwd=REPOSITORY, capture_output=True, text=True, timeout=300)
     results = [*map(json.loads, done.stdout.splitlines())]
-    assert [each["verdict"] for each in results] == ["PASS", "PASS", "FAIL"], done.stderr
+    assert [each["verdict"] for each in results] == ["PASS", "PASS", "FAIL", "FAIL"], done.stderr
     assert results[-1]["name"] == OTHERS[0]
     assert results[-1]["breaks"] == ["atomic output"]

@@ -92,8 +92,8 @@ def test_all_labs_are_graded_by_default_with_a_summary_and_a_total(
     assert [(lab["lab"], lab["max_points"]) for lab in labs] == [("lock", 100), ("lease", 100)]
     assert {test["verdict"] for test in labs[1]["tests"]} == {"FAIL"}
     assert ("acquire and release" in result.stdout) == verbose
-    assert bool(re.search(r"^ *lock +100/100 +\d+ +0 +0", result.stdout, re.M)) != verbose
-    assert "::test_acquire_and_release" in result.stdout  # the command that repeats a failure
+    assert "lock: 100 of 100 points" in result.stdout
+    assert ("::test_acquire_and_release" in result.stdout) == verbose  # the command for a stub
     assert "total: 100 of 200 points" in result.stdout
     assert len(re.findall(r"^graded \d+ of \d+ tests$", result.stderr, re.M)) == 10
 
@@ -107,7 +107,7 @@ def test_failure_has_a_diagram_and_a_command_that_reproduces_it(root: Path, tmp_
     assert code == 1
     failed = [test for test in verdict["labs"][0]["tests"] if test["verdict"] == "FAIL"]
     assert failed
-    assert failed[0]["promise"].split()[0] in text
+    assert failed[0]["command"] in text
     assert_shown(failed, (tmp_path / "report.html").read_text())
     command = failed[0]["command"].split()
     assert command[0] == "pytest"

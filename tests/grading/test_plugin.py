@@ -59,9 +59,10 @@ def test_a_stub_outside_the_project_is_reported_with_its_lab_and_method(tmp_path
     shutil.copytree(REPOSITORY / "labs", tmp_path / "labs")
     result = run("labs/mapreduce", *ONE, cwd=tmp_path)
     assert result.returncode == 1
-    assert "NotImplementedError: Coordinator.__init__ is not implemented" in result.stdout
+    assert "Not written yet: Coordinator.__init__ (mapreduce/coordinator.py:" in result.stdout
     assert "FAILED mapreduce/test_jobs.py::test_word_count" in result.stdout
-    assert "repeat    pytest labs/mapreduce::test_word_count --seed" in result.stdout
+    full = run("labs/mapreduce", *ONE, *INLINE, "-v", cwd=tmp_path).stdout
+    assert "repeat    pytest labs/mapreduce::test_word_count --seed" in full
 
 
 def test_tests_run_in_parallel() -> None:
@@ -92,7 +93,7 @@ def test_failure_shows_expected_observed_and_a_command(root: Path) -> None:
 @pytest.mark.parametrize("workers", ["0", "1"])
 def test_failure_fits_the_terminal(workers: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "70")
-    output = run("labs/mapreduce", *ONE, *NO_MINIMIZING, "-n", workers).stdout
+    output = run("labs/mapreduce", *ONE, *NO_MINIMIZING, "-v", "-n", workers).stdout
     prose, _, rest = output[output.index("\nexpected  ") :].partition("\nrepeat    ")
     assert all(len(line) <= 70 for line in prose.splitlines())
     assert re.match(r"\nexpected  .+\n {10}\w", prose)
@@ -102,7 +103,7 @@ def test_failure_fits_the_terminal(workers: str, monkeypatch: pytest.MonkeyPatch
 @pytest.mark.parametrize("workers", ["0", "1"])
 def test_summary_shows_the_observed_behavior(workers: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "300")
-    output = run("labs/mapreduce", *ONE, *INLINE, "-n", workers).stdout
+    output = run("labs/mapreduce", *ONE, *INLINE, "-v", "-n", workers).stdout
     (observed,) = re.findall(r"\nobserved  (.+)", output)
     assert f"::test_word_count - {observed}\n" in output
 

@@ -94,7 +94,7 @@ def test_minimizing_keeps_the_kind_of_a_failure(tmp_path):
 def test_a_fruitless_search_counts_and_a_script_gets_it(tmp_path):
     output = run_tests(tmp_path, ROUNDS, "--root=solutions", "--seeds=1", "--host=inline")
     runs = Counter(re.findall(r"began (\d)", output))
-    assert [n for n in runs if runs[n] > 2] == ["1"]  # the second run records the state
+    assert [n for n in runs if runs[n] > 3] == ["1"]  # recording the state takes two more
 
 
 def test_failures_are_reported_without_the_debugger_plugin(tmp_path):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import random
 from typing import Any
 
 import pytest
@@ -38,7 +39,7 @@ def verdict(name: str, failure: Failure | None = None, **fields: Any) -> TestVer
 
 def printed(lab: LabVerdict) -> str:
     output = io.StringIO()
-    terminal.show(Grade("labs", [lab]), Console(file=output, width=80))
+    terminal.show(Grade("labs", [lab]), Console(file=output, width=100))
     return output.getvalue()
 
 
@@ -63,11 +64,18 @@ def test_status_of_a_rule_with_one_passing_test(other: TestVerdict, status: Stat
     assert (statuses[ONE], statuses[THREE]) == (status, Status.NOT_REACHED)
 
 
-def test_an_exception_is_quoted_above_a_graver_problem() -> None:
-    crash = verdict("a", Failure(Kind.ERROR))
-    text = printed(sum_up("lock", [crash, verdict("b", UNSAFE)], []))
-    assert text.index("Error (problem 2): saw a") < text.index("Problem 1")
-    assert "Error (" not in printed(sum_up("lock", [crash], []))
+def test_every_other_problem_takes_one_line() -> None:
+    tests = [verdict("a", Failure(Kind.ERROR)), verdict("b", UNSAFE), verdict("c", STUB)]
+    text = printed(sum_up("lock", [*tests, verdict("unnamed", UNSAFE, events=9)], []))
+    assert "\nProblem 2: An error in the program: saw a\nNot written yet: Lock.release\n" in text
+    assert text.count("observed") == 1
+    assert "unnamed" not in text
+
+
+def test_printed_lines_precede_the_report() -> None:
+    evidence = "saw a\nthe nodes printed:\n  0.1 s  n1  hello"
+    text = printed(sum_up("lock", [verdict("a", UNSAFE, evidence=evidence)], []))
+    assert text.index("n1  hello") < text.index("lock: 0 of 1")
 
 
 def test_a_failure_without_faults_comes_first() -> None:
@@ -109,7 +117,7 @@ def test_the_gravest_problem_leads_with_its_clearest_failure() -> None:
         verdict("hidden", named, command=""),
     ]
     firsts = [group[0].name for group in group_failures(tests)]
-    assert firsts == ["short", "stall", "later", "stub"]
+    assert firsts == ["short", "later", "stall", "stub"]
 
 
 def test_every_broken_rule_keeps_its_diagram() -> None:
@@ -124,20 +132,19 @@ def test_the_total_names_two_guarantees_of_tests_that_count() -> None:
     assert describe_total(sum_up("lock", [verdict("e", STUB)], [])).endswith("; not written yet")
 
 
-@pytest.mark.parametrize("lab", LABS)
-def test_the_rules_and_the_cause_fit_one_screen(lab: str) -> None:
-    rules = LABS[lab].rules
-    failure = replace(UNSAFE, rule=rules[0], at_fault="n2", faults=("a fault " * 12,) * 3)
+@pytest.mark.parametrize("seed", range(10))
+def test_the_total_and_the_cause_fit_one_screen(seed: int) -> None:
+    size, rules = random.Random(seed).randrange, LABS["raft"].rules
+    faults, script = ("a fault " * 12,) * size(4), tuple(f"step {n}" for n in range(size(40)))
+    failure = replace(UNSAFE, rule=rules[0], at_fault="n2", faults=faults, script=script)
     tasks = f"\n{FAILED_HEADING}\n  n2: KeyError\n{WAITING_HEADING}" + "\n  a task" * 50
-    tests = [
-        verdict("a", enforces=tuple(rule.key for rule in rules[::2])),
-        verdict("b", failure, evidence="word " * 500 + tasks),
-    ]
-    report = printed(sum_up(lab, tests, []))
-    screen = "\n".join(report.splitlines()[:40])
-    assert screen.startswith(f"{lab}: 1 of 2 points; breaks mutual exclusion\n  Broken: ")
-    assert all(text in screen for text in ("KeyError", "at fault  n2", "handout"))
-    assert report.count("a task") == 50
+    evidence = "\n".join("word " * size(1, 60) for _ in range(size(1, 20))) + tasks
+    code = "n2 ran f in raft/raft.py:" + "".join(f"\n{n}| x = {n}" for n in range(1, 60))
+    tests = [verdict(r.key, Failure(Kind.COST, r)) for r in rules[1 : size(len(rules))]]
+    tests.append(verdict("b", failure, evidence=evidence, code=code))
+    report = printed(sum_up("raft", tests, []))
+    assert len(report.splitlines()) <= 38
+    assert all(text in report for text in ("KeyError", "at fault  n2", "handout", "x = 59"))
 
 
 def test_a_hidden_test_reveals_nothing_in_gradescopes_overview() -> None:
@@ -168,7 +175,7 @@ def test_a_short_failure_with_faults_is_shown_instead_of_a_huge_one_without() ->
     assert group_failures([huge, verdict("short", UNSAFE, events=30)])[0][0].name == "short"
 
 
-@pytest.mark.parametrize(("events", "shown"), [(30, "plain"), (300, "minimized")])
-def test_a_minimized_run_is_shown_unless_one_with_a_single_fault_is_shorter(events, shown) -> None:
-    minimized = verdict("minimized", replace(UNSAFE, script=("a", "b")), events=99, smaller="less")
-    assert group_failures([minimized, verdict("plain", UNSAFE, events=events)])[0][0].name == shown
+@pytest.mark.parametrize("scripted", [UNSAFE, STALLED])
+def test_a_short_scripted_failure_precedes_a_generated_one(scripted) -> None:
+    generated = verdict("generated", replace(UNSAFE, script=("a", "b")), events=9, smaller="less")
+    assert group_failures([generated, verdict("plain", scripted, events=300)])[0][0].name == "plain"

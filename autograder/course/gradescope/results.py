@@ -32,14 +32,14 @@ from autograder.course.settings.course_toml import (
 )
 from autograder.course.settings.grading_config import UNCONFINED
 from autograder.grading.tests import hidden_test_names, is_undecided, sum_up
-from autograder.report.failure_text import essential_fields, failure_fields
-from autograder.report.rule_status import rule_lines
+from autograder.report.failure_text import failure_fields
+from autograder.report.short_report import short_failure, shown_failure
 from autograder.report.summary import (
     confinement,
     describe_optional,
-    describe_others,
     describe_total,
     list_problems,
+    problem_lines,
 )
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
@@ -139,7 +139,7 @@ def build_results(
 def _build_overview(
     lab: LabVerdict, problems: Sequence[str], hidden: Collection[str], visibility: Visibility
 ) -> list[TestEntry]:
-    """Return an entry with the total, the rules and the problems, if a visible test has any.
+    """Return an entry with the total and the problems, if a visible test has any.
 
     It is an entry because the submission's own output is visible before the tests are.
     """
@@ -148,10 +148,10 @@ def _build_overview(
         lab = sum_up(lab.lab, next(parts), next(parts))
     if problems or not any(test.failure or test.findings for test in lab.tests):
         return []
-    lines = rule_lines(lab.lab, lab.reported)
-    for heading, group in list_problems(lab.lab, lab.reported):
-        fields = essential_fields(group[0]) | {"also": describe_others(group)}
-        lines += ["", heading, *(f"{label}: {text}" for label, text in fields.items() if text)]
+    lines = problem_lines(lab.lab, lab.reported)
+    if test := shown_failure(lab.reported):
+        [(heading, _), *_] = list_problems(lab.lab, lab.reported)
+        lines[:1] = [heading, short_failure(test), ""]
     entry = TestEntry(
         name=f"{'visible tests' if hidden else 'tests'}: {describe_total(lab)}",
         number="0",

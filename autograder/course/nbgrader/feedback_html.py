@@ -20,7 +20,7 @@ from autograder.report.page import (
     tests_to_illustrate,
 )
 from autograder.report.render.html import CSS, render_heading
-from autograder.report.rule_status import rule_lines
+from autograder.report.rule_status import finding_lines
 from autograder.report.summary import confinement, describe_total, list_problems
 from autograder.sanitize import MAX_SENTENCE, attributes, block, escaped, line
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
@@ -93,7 +93,7 @@ def render_manual_cell(id: str) -> str:
 def render_summary(result: GradingResult, scored: LabVerdict | None = None) -> str:
     """Render the Markdown cell that lists the graded files, the warnings and the grading environment.
 
-    It begins with the total, rules and problems in `scored`, which has the course's weights.
+    It begins with the total and problems in `scored`, which has the course's weights.
     It omits the student's name, because the formgrader supports anonymous grading.
     """
     provenance = result.grade.provenance
@@ -111,12 +111,12 @@ def render_summary(result: GradingResult, scored: LabVerdict | None = None) -> s
 
 
 def _render_overview(lab: LabVerdict) -> str:
-    """Render a lab's total, rules and problems on one line. The graded cells have the failures."""
+    """Render a lab's total and problems on one line. The graded cells have the failures."""
     problems = [
         heading + (f"; see {line(first.name, NAME)}" if first.failure else "")
         for heading, (first, *_) in list_problems(lab.lab, lab.reported)
     ]
-    items = [*rule_lines(lab.lab, lab.reported), *problems]
+    items = [*problems, *finding_lines(lab.reported)]
     return f"<div>{_render_section(f'Tests: {describe_total(lab)}', items)}</div>"
 
 

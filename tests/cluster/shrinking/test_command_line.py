@@ -48,7 +48,7 @@ def whole_seed(root: Path) -> dict[str, str]:
 
 
 def test_printed_command_reproduces_the_minimized_run(root: Path) -> None:
-    first = report_lines(run(f"{root}/exactly_once::{TEST}", "--seeds", "1"))
+    first = report_lines(run(f"{root}/exactly_once::{TEST}", "--seeds", "1", "-v"))
     assert re.search(r"this run has \d+ messages", first["minimized"])
     again = report_lines(run_in_new_interpreter(*first["repeat"].split()[1:]).stdout)
     assert again == {"observed": first["observed"], "repeat": first["repeat"]}
@@ -86,7 +86,7 @@ def test_invalid_plan_options_are_rejected(options: tuple[str, ...], why: str) -
 def test_the_failure_that_is_shown_gets_the_search(root: Path, options: list[str]) -> None:
     tests = (f"{root}/exactly_once::{name}" for name in ("test_late_answers", "test_slow_server"))
     printed = run(*tests, "--seeds=1", "--host=inline", *options)
-    assert "Add -v for 1 more" in printed
+    assert ", in 2 tests" in printed
     assert re.search("test_slow_server .*--plan", report_lines(printed)["repeat"])
 
 

@@ -56,7 +56,7 @@ def test_the_page_opens_with_the_rules_and_the_gravest_failure() -> None:
         new_notebook(cells=cells), {"nbgrader": {"student": "a"}}
     )
     _, overview, failure, submission, *_ = notebook.cells
-    assert "breaks mutual exclusion</h3><ul><li>Broken: 1" in html.unescape(overview.source)
+    assert "breaks mutual exclusion</h3><ul><li>Problem 1: Rule 1" in html.unescape(overview.source)
     assert "saw unsafe" in failure.outputs[0].data["text/html"]
     assert submission.source.startswith("<div><h2>Your submission")
 
