@@ -104,10 +104,11 @@ export function createEditor({ text, label, onEdit, onRun }) {
 export const revealRange = (view, anchor, head, y = "center") =>
   view.dispatch({ selection: { anchor, head }, effects: bundle.EditorView.scrollIntoView(anchor, { y }) });
 
-// Scroll a range of lines to the middle, without moving the cursor. Of a range that is too long, show the end.
-export function revealLines(view, first, last) {
-  const middle = Math.max(Math.ceil((first + last) / 2), last - Math.floor(linesInView(view) / 2));
-  view.dispatch({ effects: bundle.EditorView.scrollIntoView(view.state.doc.line(Math.min(middle, view.state.doc.lines)).from, { y: "center" }) });
+// Scroll a range of lines to the middle, without moving the cursor. The line `focus` is visible even if they don't fit.
+export function revealLines(view, [first, last], focus) {
+  const scrollTo = (line, y) => view.dispatch({ effects: bundle.EditorView.scrollIntoView(view.state.doc.line(Math.min(line, view.state.doc.lines)).to, { y, yMargin: 40 }) });
+  scrollTo(Math.ceil((first + last) / 2), "center");
+  requestAnimationFrame(() => scrollTo(focus, "nearest")); // once the editor has measured the wrapped lines
 }
 
 // Return the number of lines that fit an editor, even if a few of them wrap.

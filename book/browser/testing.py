@@ -27,16 +27,17 @@ from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.failure import INVARIANTS, case_prefix
 from autograder.grading.advice import advice_of
+from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.grading.tests import sum_up
-from autograder.report.code_text import LEGEND, parse_excerpt
+from autograder.report.code_text import LEGEND, Function, parse_excerpt
 from autograder.report.diagram_files import figures_in
 from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document
 from autograder.report.rule_status import cited_rule, describe_findings
-from autograder.report.summary import is_stub, preference, problem_title
-from autograder.sanitize import MAX_EVIDENCE, block
+from autograder.report.summary import preference, problem_title
+from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import NEEDS_PROCESSES, TestVerdict
 from labs.node.hosts.virtual_loop import forbidden
 
@@ -124,19 +125,18 @@ def _send_source(request: Request, send: Send) -> None:
     send("source", msgspec.json.encode(source).decode())
 
 
-def _marks(code: str) -> list[dict[str, object]]:
-    """Describe the functions of an excerpt for the editor, with only the lines that ran."""
-    return [
-        {
-            "file": file,
-            "heading": heading.replace(f"{LEGEND} ", "").removesuffix(":"),
-            "first": lines[0].number,
-            "last": lines[-1].number,
-            "lines": [{"number": each.number, "values": each.values} for each in lines if each.ran],
-        }
-        for file, heading, lines in parse_excerpt(code)
-        if any(each.ran for each in lines)
-    ]
+def _marks(function: Function) -> dict[str, object]:
+    """Describe a function of an excerpt for the editor, with only the lines that ran."""
+    file, heading, lines = function
+    numbers = [each.number for each in lines if each.number]
+    return {
+        "file": file,
+        "heading": heading.removesuffix(LEGEND).rpartition(":")[0],
+        "first": numbers[0],
+        "focus": function.focus or numbers[-1],
+        "last": numbers[-1],
+        "lines": [{"number": each.number, "values": each.values} for each in lines if each.ran],
+    }
 
 
 def _printed(output: str, observed: str) -> str:
@@ -217,11 +217,11 @@ class _Reporter:
             "guarantee": verdict.promise,
             "observed": fields.get("observed", ""),
             "rule": verdict.citation or verdict.rule,
-            "problem": self._describe_problem(verdict, fields) if verdict.failure else None,
+            "problem": self._describe_problem(verdict, fields),
             "details": fields.get("details", ""),
             "breaks": sum_up(self._lab, [verdict], []).broken_guarantees,
             "findings": describe_findings([verdict]),
-            "state": block(verdict.state, MAX_EVIDENCE),
+            "state": "" if verdict.state == NOT_RECORDED else block(verdict.state, MAX_EVIDENCE),
             "notice": DIFFERS if verdict.state == DIFFERS else "",
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
@@ -231,15 +231,19 @@ class _Reporter:
             "diagram": figure and document(verdict.name, figure, _DIAGRAM_ONLY),
         }
 
-    def _describe_problem(self, verdict: TestVerdict, fields: dict[str, str]) -> dict[str, object]:
+    def _describe_problem(
+        self, verdict: TestVerdict, fields: dict[str, str]
+    ) -> dict[str, object] | None:
         from autograder.suites.support.own_layers import lower_lab  # slow to import
 
-        rule = cited_rule(verdict)
-        cases = case_prefix(verdict.failure.cases if verdict.failure else ())
+        if (failure := verdict.failure) is None:
+            return None
+        rule, functions = cited_rule(verdict), parse_excerpt(verdict.code)
+        message = fields.get("observed", "").partition("\n")[0]
         return {
             "title": problem_title(self._lab, verdict),
-            "message": fields.get("observed", "").partition("\n")[0].removeprefix(cases),
-            "isStub": is_stub(verdict),
+            "message": message.removeprefix(case_prefix(failure.cases)),
+            "stub": line(failure.stub, MAX_SENTENCE),
             "preference": preference(verdict),
             "expected": fields.get("expected", ""),
             "atFault": fields.get("at fault", ""),
@@ -247,10 +251,10 @@ class _Reporter:
             "faults": fields.get("faults", ""),
             "steps": fields.get("steps", ""),
             "code": fields.get("code", ""),
-            "functions": _marks(verdict.code),
+            "functions": [_marks(f) for f in functions if any(each.ran for each in f.lines)],
             "rule": rule and {"lab": rule.lab, "key": rule.key},
             "isInvariant": rule is not None and rule.section == INVARIANTS,
-            "blamesLowerLab": verdict.optional and bool(lower_lab(verdict.failure, self._lab)),
+            "blamesLowerLab": verdict.optional and bool(lower_lab(failure, self._lab)),
             "hasCitation": bool(verdict.citation),
         }
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -12,7 +11,7 @@ from autograder.catalog import LABS, REPOSITORY, own_files
 from book.tooling.cache_key import CELL
 from tests.book.session import PYTHON_TIMEOUT, Session
 from tests.book.site import BOOK, Site, chapters
-from tests.book.workspace import Workspace
+from tests.book.workspace import FAILED, Workspace
 
 if TYPE_CHECKING:
     from playwright.sync_api import ElementHandle
@@ -57,7 +56,8 @@ def test_every_button_works(session: Session, site: Site, name: str) -> None:
 def test_every_step_opens_and_its_tests_run_on_the_stubs(session: Session, name: str) -> None:
     tab = Workspace(session.page, session.address, session.errors)
     tab.enter(f"{name}.html")
-    assert re.fullmatch(r"Finished\. \d+ of [1-9]\d* tests passed\.", tab.run("Run all steps"))
+    assert tab.run("Run all steps") == FAILED
+    tab.show("step")
     assert "UNKNOWN" not in tab.page.evaluate("JSON.stringify(localStorage)")
     for row in tab.page.locator("#checklist a").all():
         row.click()

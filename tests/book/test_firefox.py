@@ -61,4 +61,4 @@ def test_first_lab(firefox, address):
     type_over_stub("UniqueIds.__init__", UNIQUE_IDS[0])
     firefox.find_element(CSS, "#file-tabs [aria-current=true]").click()
     type_over_stub("UniqueIds.generate", UNIQUE_IDS[1])
-    assert "5 of 5 tests passed" in run()
+    assert "You finished the lab." in run()

@@ -40,15 +40,14 @@ def test_saved_code_results_and_progress_are_restored(tab, saved, tmp_path):
     files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
     assert tab.export(tmp_path / "work.zip") == files
     assert tab.page.locator("#checklist .score").all_inner_texts()[:2] == ["5/5 ✓", "3/18"]
-    summary = tab.text("#summary").strip()
-    assert summary == "3 of 18 required tests passed"  # and not "before your last edit"
+    assert tab.text("#summary") == "This step: 3 of 18 tests passed"  # and none is old
     current = {test.name: test for test in list_tests(LABS["kv"])}
     for test in json.loads(storage["course-records/results/kv:losses"])["tests"]:
-        tab.page.get_by_role("button", name=f"{test['name']}, ").click()
+        tab.select(test["name"])
         shown = tab.page.locator("#details").text_content()
         assert current[test["name"]].promise.replace("`", "") in shown
         assert test["observed"] in shown
-        assert f"{test['points']} of {test['max_points']} point" in shown
+        assert f"{test['max_points']} point" in shown
         linked = " ".join(tab.page.locator("#details .help button").all_inner_texts())
         rules = cite_rules(current[test["name"]].function, "kv")
         assert re.findall(r"Rule (\d+)", linked) == re.findall(r"\d+", rules)
@@ -84,13 +83,13 @@ def test_a_workspace_and_puzzle_scores_are_restored(tab, workspace_data, tmp_pat
     assert tab.text("#step h2").startswith("Step 2")
     assert tab.text("#progress").startswith(f"{len(records('progress/kv')[0])} of ")
     width = page.locator(".divider[data-side=left]").get_attribute("aria-valuenow")
-    assert int(width) == records("panes")[0]["left"]
+    assert int(width) > records("panes")[0]["left"] == 26, "the old default is too narrow now"
     files = {f"labs/{file}": storage[f"course/{file}"] for file in KV_FILES}
     assert tab.export(tmp_path / "work.zip") == files
     (failure,) = records("results/kv#test_lost_reply")[0]["tests"]
-    tab.click("test_lost_reply, ")
+    tab.select("test_lost_reply")
     assert failure["observed"] in page.locator("#details .observed").text_content()
-    assert "before your last edit" not in tab.text("#summary")
+    assert "This result is old" not in tab.text("#details")
 
     tab.click("server.py")
     tab.click("Versions")

@@ -13,7 +13,7 @@ from zipfile import ZipFile
 from autograder.catalog import GIVEN, REPOSITORY
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.site import environment
-from tests.book.test_typing import LIST, type_file
+from tests.book.test_typing import type_file
 from tests.book.workspace import Workspace
 
 LOCK = "lock/lock.py"
@@ -67,8 +67,6 @@ class Typist:
             if character.isalpha() and self.chance.random() < 0.03:
                 self.press("q", "Backspace")
             page.keyboard.type(character, delay=self.chance.choice([0, 0, 0, 0, 0, 0, 0, 150]))
-        if line == "break":  # Enter must not accept `breakpoint`
-            page.locator(LIST, has_text="breakpoint").wait_for(timeout=PYTHON_TIMEOUT)
         page.wait_for_timeout(300)
 
     def fill_in(self, method):
@@ -124,7 +122,7 @@ def test_the_banner_agrees_with_the_grader(session, tmp_path):
     page.reload()
     tab.editor.wait_for()
     typist.check()
-    assert tab.text("#progress") == "0 of 24 tests passed, 13 to rerun"
+    assert tab.text("#progress") == "13 of 24 tests passed (13 old)"
     tab.run()
     verdicts = graded(tab, tmp_path / "broken")
     failed = [name for name, passed in verdicts.items() if not passed]
@@ -132,9 +130,9 @@ def test_the_banner_agrees_with_the_grader(session, tmp_path):
     assert f"An earlier step failed {len(failed)} test" in tab.text("#finished")
     page.get_by_role("link", name="Back to Step 1").click()
     page.locator("#step h2", has_text="Step 1").wait_for()
-    assert sorted(page.locator("#test-list .failed code").all_inner_texts()) == sorted(failed)
+    assert sorted(page.locator("#test-list .failed code").all_text_contents()) == sorted(failed)
 
     typist.retype("self.key = name.lower()", "self.key = name  # unchanged")
     tab.run()
-    assert tab.text("#finished p") == "You finished the lab: 24 of 24 tests passed."
+    assert tab.text("#finished p") == "✓ You finished the lab."
     assert list(graded(tab, tmp_path / "fixed").values()) == [True] * 24

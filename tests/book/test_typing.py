@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import random
+
 import pytest
 
 from tests.book.session import PYTHON_TIMEOUT
@@ -101,6 +103,9 @@ def type_file(keyboard, text):
             keyboard.press("Tab" if wanted > level else "Backspace")
         keyboard.type(line.lstrip())
         level = wanted + line.partition("# ")[0].rstrip().endswith((":", "(", "[", "{"))
+        level -= level == wanted and line.lstrip().startswith(
+            ("return", "raise", "break", "continue", "pass")
+        )
 
 
 def test_text_is_exactly_as_typed(tab):
@@ -109,9 +114,37 @@ def test_text_is_exactly_as_typed(tab):
     assert tab.saved(SERVER) == TRICKY
 
 
+def test_enter_indents_from_the_start_of_the_statement(tab):
+    for lines in (
+        ["    a = f(", "        [b,", "            c],", "        ')',  # (", "    )", "    d"],
+        ["    if f(a,", "        b):", "        return (", "            c", "        )", "    d"],
+        ["    if a: return", "    returned = 1 + \\", "        2", "    raise E", "d"],
+        ['    """A (', "    return b:", '    """', "    d"],
+    ):
+        tab.write(SERVER, f"if x:\n{INDENT}")
+        tab.page.keyboard.type("\n".join(line.lstrip() for line in lines))
+        assert tab.saved(SERVER).split("\n")[1:] == lines
+
+
+def test_enter_and_closing_brackets_change_only_whitespace(tab):
+    text = "".join(random.Random(1).choices([*"()[]'\"#:\\\n\n\n", "'" * 3, "pass"], k=60))
+    tab.keys("Control+a")
+    tab.page.keyboard.type(text)
+    assert tab.saved(SERVER).replace(" ", "") == text
+
+
+def test_a_complete_word_leaves_the_arrow_keys_alone(tab):
+    tab.write(SERVER, f"{HEAD}\nbelow")
+    tab.keys("ArrowUp", "End")
+    for typed in ("rais", "e"):
+        tab.type(typed)
+        tab.send("analysis", "answer", ["raise", "raised"])
+    assert tab.keys("ArrowDown", "!") == "raise\nbelow!"
+
+
 def test_only_tab_accepts_a_completion(tab):
     tab.offer("break", "breakpoint")
-    assert tab.keys("Enter") == f"break\n{INDENT * 2}"
+    assert tab.keys("Enter") == f"break\n{INDENT}"
 
     tab.write(SERVER, HEAD)
     tab.offer("node.spa", "spawn")

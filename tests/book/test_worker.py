@@ -12,7 +12,6 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.explorer.loading import lab_scenarios
-from autograder.grading.node_states import REPLAY_SECONDS
 from book.browser import pack
 from tests.book.site import served
 
@@ -232,19 +231,12 @@ def test_correct_program_passes_the_named_tests_in_order(worker: Worker) -> None
     assert [(each["name"], each["verdict"]) for each in results] == [(n, "PASS") for n in TESTS]
 
 
-def test_a_single_test_gets_its_state_whatever_the_budget(worker):
-    def first_result(names):
-        request = json.dumps({"lab": "kv", "names": names, "seed": "1"})
-        messages = worker.call("run_tests", request, FILES | {SERVER: faulty})
-        return next(json.loads(text) for kind, text in messages if kind == "result")
-
+def test_the_clearest_failure_has_its_state_and_the_lines_that_ran(worker):
     faulty = (REPOSITORY / "book/programs/first" / SERVER).read_text("utf-8")
-    set_budget = "from autograder.grading import node_states; node_states.REPLAY_SECONDS = {}"
-    worker.call("run_cell", set_budget.format(0), {})
-    try:
-        among_others, alone = first_result(TESTS), first_result(TESTS[:1])
-    finally:
-        worker.call("run_cell", set_budget.format(REPLAY_SECONDS), {})
-    assert "run only this test" in among_others["notice"]
-    assert alone["notice"] == ""
-    assert "entries = {}" in alone["state"]
+    results = [
+        json.loads(text) for kind, text in worker.run_tests({SERVER: faulty}) if kind == "result"
+    ]
+    failures = [each for each in results if each["problem"]]
+    clearest = min(failures, key=lambda each: each["problem"]["preference"])
+    assert "entries = {" in clearest["state"]
+    assert clearest["problem"]["functions"][0]["file"] == SERVER

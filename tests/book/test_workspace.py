@@ -9,6 +9,8 @@ from tests.book.test_workspace_pages import IS_IN_VIEW
 from tests.book.workspace import (
     CLERK,
     ECHO,
+    FAILED,
+    PASSED,
     SERVER,
     SOLUTION,
     UNIQUE_IDS,
@@ -45,19 +47,20 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
     assert 0 < line["y"] < 700
     page.keyboard.type(ECHO)
     page.keyboard.press("Control+Enter")
-    assert tab.finish() == "Finished. 2 of 2 tests passed."
+    assert tab.finish() == PASSED
     assert "You finished this step." in tab.text("#finished")
 
     page.get_by_role("link", name="Next: Challenge 2").click()
     page.get_by_role("textbox", name="unique_ids.py").wait_for()
     page.keyboard.type(UNIQUE_IDS[0])
-    page.reload()  # keeps the step and the code, and goes to the next stub
+    page.reload()  # keeps the step and the code
     tab.editor.wait_for()
-    assert tab.text("#progress") == "0 of 5 tests passed, 2 to rerun"
+    assert tab.text("#progress") == "2 of 5 tests passed (2 old)"
+    tab.click("unique_ids.py")
     assert "UniqueIds.generate" in tab.selection()
     page.keyboard.type(UNIQUE_IDS[1])
-    assert tab.run() == "Finished. 5 of 5 tests passed."
-    assert "You finished the lab: 5 of 5 tests passed." in tab.text("#finished")
+    assert tab.run() == PASSED
+    assert "You finished the lab." in tab.text("#finished")
     assert page.locator("#finished a").count() == 1
     exported = tab.export(tmp_path / "work.zip")
     assert sorted(exported) == ["labs/gossip/echo.py", "labs/gossip/unique_ids.py"]
@@ -75,7 +78,7 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
         other_browser.enter("first.html")
         other_browser.upload({"work.zip": (tmp_path / "work.zip").read_bytes()})
         other_browser.click("Import selected files")
-        assert other_browser.text("#progress") == "5 of 5 tests passed"
+        assert other_browser.text("#progress") == "5 of 5 tests passed ✓"
         assert ECHO in other_browser.editor.inner_text()
         assert other_browser.export(tmp_path / "again.zip") == exported
 
@@ -105,14 +108,18 @@ def _server_with(statement):
 def _stub_fails_with_links(tab):
     page = tab.page
     tab.status.evaluate(RECORD_ANNOUNCEMENTS)
-    assert tab.run("Run 1 test") == "Finished. 0 of 1 test passed."
+    assert tab.run("Check put_and_get") == FAILED
     announced = page.evaluate("announced")
     assert len(announced) == len({*announced}) > 1, "a screen reader would repeat itself"
+    assert page.evaluate("document.activeElement.textContent") == "Tests", "the button is hidden"
+    assert tab.text("#problems").strip() == "✗ Not written yet"
+    assert page.locator("#details :is(.field, iframe)").count() == 0
     tab.click("clerk.py")
     page.locator("#details .observed button").first.click()
     assert "KVServer.__init__" in tab.selection()
     tab.click("Rule 2: Conditional puts")
     assert "A rejected put changes nothing" in tab.text("#step .rule[open]")
+    tab.show("tests")
     page.locator("#details").get_by_role("button", name="Hint").click()
     assert page.locator("#step .hint[open] summary").all_inner_texts() == ["A question"]
 
@@ -121,16 +128,17 @@ def _forgotten_await_is_located(tab):
     before, _, after = SOLUTION[CLERK].rpartition("await self._node.call(")  # in `put`
     tab.edit(CLERK, f"{before}self._node.call({after}")
     tab.edit(SERVER, SOLUTION[SERVER])
-    assert not tab.run().startswith("Finished. 0 of ")
+    assert tab.run() == FAILED
     line = before.count("\n") + 1
-    assert f"{CLERK}:{line}: self.call() was never awaited" in tab.text("#details .observed")
+    assert tab.text("#tests-pane").count(f"{CLERK}:{line}: self.call() was never awaited") == 1
     tab.click(f"{CLERK}:{line}")
     assert tab.selection().startswith("self._node.call(")
 
 
 def _infinite_loop_is_located(tab):
     tab.edit(SERVER, _server_with("while True: pass"))
-    tab.run("Run 1 test")
+    tab.show("step")
+    tab.run("Check put_and_get")
     tab.page.locator("#details .observed button").first.click()
     assert tab.selection() == "while True: pass"
 
@@ -142,10 +150,11 @@ def _solution_passes_and_prints(tab):
     for key in ("Shift+ArrowLeft", "Escape", "Tab"):  # leaves the editor even with a selection
         page.keyboard.press(key)
     assert page.evaluate("!document.activeElement.closest('#editors')")
-    assert re.fullmatch(r"Finished\. (\d\d) of \1 tests passed\.", tab.run("Run all steps"))
-    assert page.locator("#checklist .passed").count() == page.locator("#checklist a").count() - 1
-    assert "37 of 38 tests passed. To run test_memory_of_many_clients," in tab.text("#finished")
-    tab.click("test_put_and_get")
+    assert tab.run("Run all steps") == PASSED
+    assert page.locator("#checklist .passed").count() == 3
+    assert tab.text("#progress") == "37 of 38, finished in the browser ✓"
+    assert len(re.findall(r"\d+(?: of |/)\d+", tab.text("body"))) == 2, "the lab's and the step's"
+    tab.select("test_put_and_get")
     assert MARKUP in tab.text("#details")
     assert page.locator("main img").count() == 0
 
@@ -154,23 +163,41 @@ def _failure_is_drawn_and_repeated(tab):
     page = tab.page
     tab.go_to("Step 2")
     tab.edit(CLERK, SOLUTION[CLERK].replace("raise Maybe", "return  # ", 1))
-    tab.click("test_lost_reply")
-    assert tab.run("Run only this test") == "Finished. 0 of 1 test passed."
+    tab.select("test_lost_reply")
+    assert tab.run("Run only this test") == FAILED
     assert not page.locator("#finished").is_visible()
     observed = tab.text("#details .observed")
-    assert tab.run("Repeat seed") == "Finished. 0 of 1 test passed."
+    page.set_viewport_size({"width": 1366, "height": 768})
+    tab.click("server.py")
+    assert tab.run("Repeat seed") == FAILED
     assert tab.text("#details .observed") == observed
 
     frame = page.locator("#details iframe")
     frame.content_frame.locator(".run-live svg").first.wait_for()
     assert "pytest" not in tab.text("#details") + frame.content_frame.locator("body").inner_text()
+    _failure_fits_a_laptop(tab)
     tab.click("server.py")
-    tab.click("Diagram")
+    tab.click("Step through")
     assert frame.bounding_box()["width"] == page.viewport_size["width"]
     frame.content_frame.locator(".run-ran button").click()
     page.get_by_role("textbox", name=CLERK).wait_for()
     assert "self._node.call(" in tab.selection()
     assert page.locator(".full-window").count() == 0
+
+
+def _failure_fits_a_laptop(tab):
+    page = tab.page
+    page.wait_for_function(
+        IS_IN_VIEW, arg=page.wait_for_selector(".live-ran:has-text('return  #')")
+    )
+    line = tab.editor.locator(".cm-line").first.evaluate("n => getComputedStyle(n).lineHeight")
+    assert page.locator(".cm-scroller:visible").bounding_box()["height"] >= 30 * float(line[:-2])
+    assert tab.text("#details").startswith("Observed")
+    assert page.locator("#details").evaluate("pane => pane.scrollHeight <= pane.clientHeight")
+    frame = page.wait_for_selector("#details iframe").content_frame()
+    frame.wait_for_function(
+        "document.querySelector('.here').getBoundingClientRect().y < innerHeight"
+    )
 
 
 def _run_is_stopped(tab):
@@ -185,7 +212,8 @@ def _run_is_stopped(tab):
 def _reload_restores_results(tab):
     tab.enter("kv.html")
     assert tab.text("#step h2").startswith("Step 2")
-    assert "before your last edit" in tab.text("#summary")
+    tab.show("tests")
+    assert "This result is old" in tab.text("#details")
     assert "expected Maybe" in tab.text("#details .observed")
     assert "Repeat the seed to see the diagram again." in tab.text("#details")
 
@@ -194,7 +222,10 @@ def test_debugging_without_a_terminal(session):
     tab = Workspace(session.page, session.address, session.errors)
     tab.enter("first.html")
     tab.page.keyboard.insert_text("[print(f'<{n}>') for n in range(300)]; breakpoint()")
+    tab.show("tests")
     tab.run("Run only this test")
+    assert not re.search(r"__annotate|not reached|Expected", tab.text("main"))
+    tab.page.get_by_text("Printed output").click()
     shown = tab.text("#details")
     assert shown.count("<299>") == shown.count("cannot pause in a browser") == 1
     assert not re.search(r"<0>|pytest| --\w", shown)
@@ -202,6 +233,35 @@ def test_debugging_without_a_terminal(session):
     assert all(each.evaluate(IS_IN_VIEW) for each in tab.page.locator("#actions button").all())
     tab.run("Whole log")
     tab.page.locator("dialog iframe").content_frame.get_by_text("<0>").wait_for()
+    tab.click("Close")
+    tab.run("Read the test")
+    tab.page.locator("dialog .cm-line", has_text="async def test_echo(").wait_for()
+
+
+def test_advice_appears_once_on_a_pass(session):
+    tab = Workspace(session.page, session.address, session.errors)
+    tab.enter("first.html")
+    tab.page.keyboard.insert_text(f"import time; time.sleep(0.001); {ECHO}")
+    assert tab.run() == PASSED
+    assert tab.text("#tests-pane").count("time.sleep()") == 1
+    tab.page.locator("#advice button").click()
+    tab.page.keyboard.insert_text(ECHO)  # replaces the line that the link selected
+    assert tab.run() == PASSED
+    assert tab.text("#advice") == ""
+
+
+def test_the_ending_runs_a_demo_on_the_readers_code(session):
+    tab = Workspace(session.page, session.address, session.errors)
+    tab.enter("lock.html#finish-the-lab")
+    assert "After you pass" in tab.text("#step")
+    tab.run("Run on my code")
+    assert "not written yet" in tab.text(".demo-output").lower()
+    tab.page.locator(".demo").get_by_role("button", name="Edit").click()
+    tab.write("This cell", f"print({MARKUP!r})")
+    tab.go_to("Step 1")
+    tab.go_to("Finish the lab")
+    assert tab.run("Run on my code") == "Done."
+    assert tab.text(".demo-output").strip() == MARKUP
 
 
 def test_a_store_on_the_readers_own_raft(session, tmp_path):
@@ -214,10 +274,12 @@ def test_a_store_on_the_readers_own_raft(session, tmp_path):
         tab.page.evaluate("(files) => Object.assign(localStorage, files) && null", files)
         tab.page.reload()
         tab.editor.wait_for()
+        tab.show("tests")
 
     tab.enter("replicated.html")
     load(SOLUTIONS, "replicated")
     tab.go_to("run on your own Raft")
+    tab.show("tests")
     tab.run("Run only this test")
     assert "not attempted: Raft.__init__ is still a stub" in tab.text("#details")
     load(faulty, "raft")
@@ -225,5 +287,5 @@ def test_a_store_on_the_readers_own_raft(session, tmp_path):
     assert "Your Raft is at fault" in tab.text("#details")
     assert tab.page.locator("#details iframe").count() == 1
     load(SOLUTIONS, "raft")
-    assert tab.run("Run only this test") == "Finished. 1 of 1 test passed."
+    assert tab.run("Run only this test") == PASSED
     assert tab.text("#progress") == "0 of 33 tests passed"

@@ -9,10 +9,11 @@ from bs4 import BeautifulSoup
 
 from autograder.catalog import GIVEN, LABS, own_files
 from autograder.grading.tests import all_tests
+from autograder.main_path import MAIN_LABS
 from autograder.suites.support.marks import needs_processes
-from tests.book.session import PHONE
+from tests.book.session import PHONE, WIDE
 from tests.book.test_site import ids, links, resolves
-from tests.book.workspace import SERVER
+from tests.book.workspace import CLERK, SERVER
 
 IS_IN_VIEW = """(node) => {
   const { left, right, top, bottom } = node.getBoundingClientRect();
@@ -76,20 +77,28 @@ def test_lab_pages_lead_to_the_step(tab):
     assert tab.editor.inner_text() == before
 
 
+def test_a_reload_keeps_the_file_and_the_cursor(tab):
+    tab.enter("kv.html")
+    tab.click("clerk.py")
+    tab.page.keyboard.insert_text("# before")
+    tab.page.reload()
+    tab.editor.wait_for()
+    tab.page.keyboard.type(", after")
+    assert "# before, after" in tab.saved(CLERK)
+
+
+def test_main_labs_have_an_ending_with_a_demo_and_working_links(site):
+    anchors = {f"{name}.html": ids(page) for name, page in site.pages.items()}
+    assert "install" in anchors["gossip_begin.html"]  # terminal.js links to it
+    for name in MAIN_LABS:
+        text = BeautifulSoup(described(site, name)["ending"]["text"], "html.parser")
+        assert text.select(".demo pre"), name
+        assert [link for link in links(text) if not resolves(site.html, anchors, "", link)] == []
+
+
 def test_panes_resize_and_the_theme_is_shared_with_the_book(tab):
     page = tab.page
-
-    def widths():
-        return [page.locator(f"#{p}-pane").bounding_box()["width"] for p in ("step", "tests")]
-
     tab.enter("kv.html")
-    page.get_by_role("separator", name="Height of the tests").hover()
-    page.mouse.down()
-    page.mouse.move(700, 600)
-    page.mouse.up()
-    assert page.locator("#tests-pane").bounding_box()["y"] == pytest.approx(600, abs=1)
-    tab.set_display(1920, "light")
-    _, tests = widths()
     page.get_by_role("separator", name="steps").hover()
     page.mouse.down()
     page.mouse.move(400, 400)
@@ -97,7 +106,9 @@ def test_panes_resize_and_the_theme_is_shared_with_the_book(tab):
     page.get_by_role("separator", name="tests").press("ArrowLeft")
     tab.click("Dark theme")
     tab.enter("kv.html")
-    assert widths() == pytest.approx([400, tests + 0.02 * 1920], abs=1)
+    assert page.locator("#step-pane").bounding_box()["width"] == pytest.approx(
+        400 - 0.02 * WIDE, abs=1
+    )
     assert page.locator("html").get_attribute("data-theme") == "dark"
     tab.click("Handout")
     assert "Conditional puts" in tab.text("dialog")
@@ -114,7 +125,7 @@ def test_editing_on_a_phone(tab):
     tab.enter("first.html")
     assert page.locator("#step h2").is_visible()
     for name, pane in (("Step", "step"), ("Tests", "tests"), ("Code", "code")):
-        page.locator("#pane-tabs").get_by_text(name).click()
+        page.locator("#pane-tabs").get_by_text(name, exact=True).click()
         assert page.locator("main > section:visible").get_attribute("id") == f"{pane}-pane"
         assert page.locator("main > section:visible").evaluate(IS_IN_VIEW)
     page.wait_for_function(

@@ -9,6 +9,8 @@ from zipfile import ZipFile
 import pytest
 
 from book.browser.pack import SITE_DIRECTORY
+from tests.book.session import PHONE, WIDE
+from tests.book.test_workspace_pages import IS_IN_VIEW
 from tests.book.workspace import PROGRESS_FILE, open_workspace
 
 LOCK = "lock/lock.py"
@@ -58,12 +60,13 @@ def scripted_tab(browser, address):
 def tab(scripted_tab):
     """The lock lab, finished with code that imports two of the reader's other files."""
     tab = scripted_tab
+    tab.resize(WIDE)
     tab.enter("lock.html")
     store(tab, "lock/util.py", "from mapreduce import (\n  worker,\n)")
     store(tab, "mapreduce/worker.py", "# mine")
     tab.edit(LOCK, "from . import util")
     tab.run("Run all steps")
-    assert "You finished the lab: 24 of 24" in tab.text("#finished")
+    assert "You finished the lab." in tab.text("#finished")
     yield tab
     tab.page.unroute_all()
     tab.clear()
@@ -77,34 +80,35 @@ def store(tab, file, text):
 
 def test_only_code_that_a_test_can_run_makes_its_pass_old(tab):
     for file, progress in (
-        ("raft/raft.py", "24 of 24 tests passed"),
-        ("kv/server.py", "22 of 24 tests passed, 2 to rerun"),
-        ("mapreduce/worker.py", "0 of 24 tests passed, 24 to rerun"),
+        ("raft/raft.py", "24 of 24 tests passed ✓"),
+        ("kv/server.py", "24 of 24 tests passed (2 old)"),
+        ("mapreduce/worker.py", "24 of 24 tests passed (24 old)"),
     ):
         store(tab, file, "# edited")
         assert tab.text("#progress") == progress
     for name in ("workspace-lock", "lock_lab", "intro"):
         tab.open(f"{name}.html")
-        tab.page.get_by_text("0 of 24 tests passed, 24 to rerun").wait_for()
+        tab.page.get_by_text("24 of 24 tests passed (24 old)").wait_for()
         ticks = ".score, .mark, .live-passed, .page-progress, .live-progress, #lab-progress"
         assert tab.page.locator(ticks, has_text="✓").count() == 0
 
 
-def test_the_gravest_problem_is_shown_with_its_own_rule(tab):
+def test_the_clearest_problem_is_shown_with_its_own_rule(tab):
     def failure(title, rank, events):
-        problem = {"title": title, "gravity": [0, rank], "preference": [0, rank, events]}
+        problem = {"title": title, "preference": [0, rank, events]}
         problem |= {"atFault": f"<c{events}>", "rule": {"lab": "lock", "key": "6"}}
         problem |= {"code": "await self.clerk.put()", "steps": "1. c1 calls release"}
-        overview = {"total": "breaks safety", "counts": "", "rules": {"Broken": "6"}}
-        return {"verdict": "FAIL", "problem": problem, "overview": overview}
+        return {"verdict": "FAIL", "problem": problem, "breaks": ["safety"]}
 
-    names = tab.page.locator("#test-list code").all_text_contents()[-3:]
+    names = tab.page.locator("#test-list code").all_text_contents()[1:4]
     failures = failure("Stall", 2, 1), failure("Unsafe", 0, 9), failure("Unsafe", 0, 5)
     tab.page.evaluate("(each) => (records = each)", dict(zip(names, failures, strict=True)))
     tab.run()
-    assert "breaks safety" in tab.text("#overview")
-    assert tab.page.locator("#test-list .problem").all_inner_texts()[:2] == ["Unsafe", "Stall"]
+    assert tab.text("#summary").endswith("tests passed; breaks safety")
+    assert tab.page.locator("#problems b").all_inner_texts() == ["✗ Unsafe", "✗ Stall"]
+    assert not tab.page.locator("#test-list").is_visible()
     assert "<c5>" in tab.text("#details")
+    tab.page.get_by_text("More details").click()
     assert "await self.clerk.put()" in tab.text("#details")
     assert "1. c1 calls release" in tab.text("#details")
     tab.click("Rule 6")
@@ -117,7 +121,7 @@ def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):
     tab.editor.press("#")
     tab.page.evaluate("resume()")
     tab.finish()
-    assert tab.text("#progress") == "0 of 24 tests passed, 24 to rerun"
+    assert tab.text("#progress") == "24 of 24 tests passed (24 old)"
     tab.editor.press("Backspace")
     assert "You finished the lab" in tab.text("#finished")
 
@@ -125,7 +129,7 @@ def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):
 def test_neither_one_seed_nor_an_undecided_run_is_a_pass(tab):
     tab.page.evaluate("verdicts.test_nested = 'UNKNOWN'")
     tab.run()
-    tab.click("test_nested, undecided")
+    tab.click("Undecided")
     tab.page.evaluate("verdicts = {}")
     tab.run("Repeat seed")
     assert tab.text("#progress") == "23 of 24 tests passed"
@@ -140,8 +144,8 @@ def test_new_tests_on_the_site_make_passes_old(tab, site):
     )
     tab.enter("lock.html")
     tab.run()
-    assert "18 tests passed only with older code" in tab.text("#finished")
-    tab.run("Rerun 18 tests")
+    assert "passed only with older code" in tab.text("#finished")
+    tab.run("Rerun them")
     assert "You finished the lab" in tab.text("#finished")
 
 
@@ -155,11 +159,11 @@ def test_imported_passes_count_only_with_their_code(tab, tmp_path):
     tab.run()
     tab.upload(upload)
     tab.click("Import selected files")
-    assert tab.text("#progress") == "5 of 24 tests passed, 18 to rerun"
+    assert tab.text("#progress") == "23 of 24 tests passed (18 old)"
     tab.upload(upload)
     tab.page.get_by_role("checkbox", name=LOCK).check()
     tab.click("Import selected files")
-    assert tab.text("#progress") == "24 of 24 tests passed"
+    assert tab.text("#progress") == "24 of 24 tests passed ✓"
 
 
 def test_damaged_progress_is_merged_or_gets_a_reason(tab, tmp_path):
@@ -177,7 +181,7 @@ def test_damaged_progress_is_merged_or_gets_a_reason(tab, tmp_path):
     texts = [json.dumps(damaged(each))[: generator.randrange(1000)] for each in files]
     module = f"{tab.address}{SITE_DIRECTORY}/workspace/progress_file.js"
     assert set(tab.page.evaluate(PARSE, [module, texts])) == {"number", "is damaged"}
-    assert tab.text("#progress") == "24 of 24 tests passed"
+    assert tab.text("#progress") == "24 of 24 tests passed ✓"
 
 
 def test_passes_of_a_released_page_are_rerun_and_never_include_a_memory_test(tab):
@@ -186,5 +190,41 @@ def test_passes_of_a_released_page_are_rerun_and_never_include_a_memory_test(tab
     tab.open("mapreduce_lab.html")
     assert "42 of 43 tests passed" in tab.text(".live-progress")
     tab.enter("mapreduce.html")
-    tab.run("Rerun 42 tests")
-    assert tab.text("#finished").startswith("42 of 43 tests passed.")
+    tab.show("tests")
+    tab.run("Rerun them")
+    assert "You finished the lab in the browser." in tab.text("#finished")
+    assert tab.page.locator("#finished p a").get_attribute("href") == "gossip_begin.html#install"
+    tab.open("intro.html")
+    assert "42 of 43, finished in the browser ✓" in tab.text("#lab-progress")
+    assert tab.text(".page-progress[data-page='mapreduce_lab.html']") == "✓"
+
+
+def test_a_finished_lab_leads_to_its_ending_and_then_on(tab):
+    tab.page.locator("#finished .primary").click()
+    tab.page.locator("#step h2", has_text="Finish the lab").wait_for()
+    tab.run()
+    assert tab.text("#summary") == "All steps: 24 of 24 tests passed"
+    assert tab.page.locator("#finished .primary").get_attribute("href").endswith(".html")
+
+
+@pytest.mark.parametrize("width", [WIDE, PHONE])
+def test_lines_that_ran_are_in_view_until_any_tested_code_changes(tab, width):
+    lines = [{"number": 100, "values": "<b>"}]
+    ran = {"file": LOCK, "heading": "ran", "focus": 100, "first": 90, "last": 190, "lines": lines}
+    problem = {"title": "Unsafe", "preference": [0], "functions": [ran]}
+    tab.page.evaluate("(problem) => (records.test_nested = { verdict: 'FAIL', problem })", problem)
+    tab.edit(LOCK, "import util\n" + "\n".join(map(str, range(2, 300))))
+    tab.resize(width)
+    tab.run()
+    if width == PHONE:
+        tab.show("code")
+    marks = tab.page.locator(".live-ran")
+    tab.page.wait_for_function(IS_IN_VIEW, arg=marks.element_handle())
+    assert (marks.inner_text(), marks.get_attribute("data-values")) == ("100", "<b>")
+    marks.click()
+    tab.editor.press("#")
+    assert marks.count() == 0
+    tab.editor.press("Backspace")
+    assert marks.count() == 1
+    store(tab, "lock/util.py", "# edited")
+    assert marks.count() == 0

@@ -14,6 +14,7 @@ SERVER, CLERK = KV_FILES = ("kv/server.py", "kv/clerk.py")
 SOLUTION = {file: (REPOSITORY / "solutions" / file).read_text("utf-8") for file in KV_FILES}
 STUB = {file: (REPOSITORY / "labs" / file).read_text("utf-8") for file in KV_FILES}
 PROGRESS_FILE = "workspace-progress.json"
+PASSED, FAILED = "Finished. This run passed.", "Finished. This run did not pass."
 IDLE_WORKER = "window.Worker = class { postMessage() {} }"
 # The first lab's answers, in the order of its stubs.
 ECHO = "return EchoOk(request.echo)"
@@ -47,7 +48,17 @@ class Workspace(Session):
         self.click(Path(file).name)
         self.write(file, text)
 
+    def show(self, pane: str) -> None:
+        self.page.locator(f"#pane-tabs [data-pane={pane}]").click()
+
+    def select(self, test: str) -> None:
+        self.show("tests")
+        if not self.page.locator("#test-list").is_visible():
+            self.click("All tests")
+        self.click(f"{test}, ")
+
     def go_to(self, step: str) -> None:
+        self.show("step")
         self.page.locator("#checklist a", has_text=step).click()
         self.page.locator("#step h2", has_text=step).wait_for()
 

@@ -32,7 +32,7 @@ class Diagram {
     this.data = JSON.parse(figure.querySelector(".run-data").textContent);
     this.data.rows = this.data.rows.map((row) => new Row(row));
     this.failure = this.data.rows.findLastIndex((row) => row.has("found"));
-    if (this.failure >= 0 && "editor" in document.body.dataset) this.data.rows[this.failure].text = "the failure"; // the page describes it
+    if (this.failure >= 0 && "editor" in document.body.dataset) this.data.rows[this.failure].text = "the test fails"; // the page describes it
     this.build();
     figure.diagram = this;
     figure.dataset.live = "";
@@ -149,7 +149,7 @@ class Diagram {
     this.clearFilters();
     this.relayout();
     this.fit();
-    this.window.scrollTop = this.failure < 0 ? 0 : this.layout.height;
+    this.window.scrollTop = (this.selected?.y ?? 0) - this.window.clientHeight / 2;
     this.showSelection();
   }
 

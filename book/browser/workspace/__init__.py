@@ -2,7 +2,7 @@
 
 During the build:
 
-steps.py       cuts the built lab pages into steps
+steps.py       cuts the built lab pages into steps and an ending
 handout.py     renders a handout, with an anchor for each rule
 pages.py       writes one page per workspace, from page.html
 
@@ -10,13 +10,16 @@ In the page:
 
 main.js        entry point; connects the panes and follows the address
 lab.js         reads the lab's description from the page
-steps.js       left pane: the checklist, and the current step with its hints and rules
-files.js       an editor for each file
-tests.js       runs tests and lists them; details.js shows the selected one, and log.js its log
-problems.js    shows the last run's total and rules, and groups the failed tests
+steps.js       the Step tab: the checklist, and the current step with its hints and rules
+demos.js       runs a step's demo cells on the reader's code
+files.js       an editor for each file, with the lines that ran before the selected failure
+tests.js       the Tests tab: runs tests and lists them
+problems.js    groups the failed tests, with one line for each problem
+details.js     shows the selected test; log.js shows its log, and source.js its source
+advice.js      shows advice about the code, even on a pass
 banner.js      announces a finished step or lab
 results.js     saves each test's latest result
-layout.js      resizes the panes, switches between them on a phone, and sets the theme
+layout.js      resizes the columns, switches between the tabs, and sets the theme
 versions.js    keeps and restores earlier versions of a file
 transfer.js    exports and imports; uploads.js and progress_file.js read the files to import
 backup.js      requests persistent storage, and reminds the reader to export
@@ -28,13 +31,17 @@ course reaches the others months later. A step is a section that directly contai
 - It begins with the page's paragraph marked `{.lessons}`, if any, which links to the chapters to read.
 - Its hints are the dropdowns "Hint: a question", "Hint: the idea" and "Hint: an outline".
 - Its rules are the parts of the handout that its tests cite with `@enforces`.
-- It opens the section's stub, or else the first file that its text names.
+- It opens the section's stub, preferably one that its text names, or else the first file that it names.
 - It selects the first unfinished method that its text names. In a newly opened file, failing that, it
-  selects the first unfinished one.
+  selects the first unfinished one. After a reload, the cursor returns to its place instead.
+- Its cells with the tag `demo` get a button. Other cells are left out.
+
+The section "Finish the lab" is the ending. It follows the steps in the checklist, and has all their tests.
 
 A result has a stamp: hashes of the lab's tests and of the workspace's files, with the files that they
-import. A test on the reader's own layers also covers those. A pass counts only while its stamp matches,
-so undoing an edit brings it back. When the last unsolved test passes, the old passes are rerun.
+import. A test on the reader's own layers also covers those. A pass whose stamp no longer matches
+stays in the counts as old, but earns no tick until it is rerun or the edit is undone. When the last
+unsolved test passes, the old passes are rerun. The editor's marks also need a matching stamp.
 
 Every edit is saved in `localStorage`, and other tabs follow it. Up to 30 earlier versions of each file
 are kept: the oldest, the latest ten, and others spread over the time between. When the storage is full,

@@ -16,7 +16,7 @@ export const clearAdvice = () => advice.clear();
  * @param {Result[]} results
  */
 export function showAdvice(selected, results) {
-  const visible = selected?.problem?.isStub ? "" : `${selected?.observed} ${selected?.problem?.warning}`;
+  const visible = selected?.problem?.stub ? "" : `${selected?.observed} ${selected?.problem?.warning}`;
   const findings = new Map(results.flatMap((result) => Object.entries(result.findings ?? {})));
   for (const { problem } of results) findings.delete(problem?.rule?.key ?? "");
   const texts = [...[...advice].filter((text) => !visible.includes(text)), ...[...findings.values()].map((text) => `Also broken: rule ${text}`)];

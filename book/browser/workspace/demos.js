@@ -34,9 +34,10 @@ export function setUpDemo(demo) {
   const edit = button("Edit", () => {
     const onEdit = (/** @type {string} */ text) => (source = text);
     const { box, view } = createEditor({ text: source, label: "This cell", onEdit, onRun: () => exclusively(run) });
-    demo.firstElementChild?.replaceWith(box);
+    demo.querySelector(".highlight")?.replaceWith(box);
     edit.remove();
     view.focus();
   });
-  demo.append(element("div", "live-bar", runButton("Run on my code", run), edit), output);
+  demo.prepend(element("div", "live-bar", runButton("Run on my code", run), edit));
+  demo.append(output);
 }

@@ -77,11 +77,11 @@ function helpLinks(name, failure, step) {
 
 function describeFailure(name, result, step) {
   const { guarantee, optional } = lab.tests[name], { observed = "", problem } = result;
-  const { expected = guarantee, atFault, warning, faults, steps, code, functions = [], isStub } = problem ?? {};
+  const { expected = guarantee, atFault, warning, faults, steps, code, functions = [], stub } = problem ?? {};
   const help = element("span", "help", ...helpLinks(name, result, step));
-  if (isStub) {
+  if (stub) {
     const [location] = observed.match(LOCATION) ?? [];
-    return [element("p", "observed", ...withLinks(`${problem.title}${location ? ` (${location})` : ""}.`)), help, element("div", "folds", printed(result))];
+    return [element("p", "observed", ...withLinks(`Write ${stub}${location ? ` (${location})` : ""}.`)), help, element("div", "folds", printed(result))];
   }
   const causes = Object.entries({ Faults: faults, Steps: steps }).filter(([, text]) => text), isLong = ([, text]) => text.length > LONGEST_FIELD;
   const points = optional ? "optional" : result.verdict === "FAIL" && !result.hasOneSeed && `${result.points} of ${count(result.max_points, "point")}`;

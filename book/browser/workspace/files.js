@@ -154,10 +154,10 @@ export function revealFunction(wanted = marked[0]) {
   if (!wanted || !resolveFile(wanted.file)) return;
   const hadFocus = byId("editors").contains(document.activeElement), view = showFile(wanted.file);
   const whole = ({ first, last }) => [first, last], ran = ({ lines }) => lines.map(({ number }) => number), all = markedIn(wanted.file);
-  const ranges = [all.flatMap(whole), all.flatMap(ran), whole(wanted), [wanted.first, ...ran(wanted)], ran(wanted)].map((numbers) => [Math.min(...numbers), Math.max(...numbers)]);
+  const ranges = [all.flatMap(whole), all.flatMap(ran), whole(wanted), ran(wanted)].map((numbers) => [Math.min(...numbers), Math.max(...numbers)]);
   if (hadFocus) view.focus();
   unrevealed = view.dom.offsetHeight ? undefined : wanted;
-  revealLines(view, ...(ranges.find(([first, last]) => last - first <= linesInView(view)) ?? ranges.at(-1)));
+  revealLines(view, ranges.find(([first, last]) => last - first <= linesInView(view)) ?? ranges.at(-1), wanted.focus);
 }
 
 // Return the file that a path in a report refers to, or undefined if the workspace cannot show it.
@@ -167,6 +167,7 @@ export function resolveFile(path) {
 }
 
 export function goToLine(file, number) {
+  unrevealed = undefined;
   showPane("code");
   const view = showFile(file), { doc } = view.state, line = doc.line(Math.max(1, Math.min(number, doc.lines)));
   revealRange(view, line.from + Math.max(0, line.text.search(/\S/)), line.to);

@@ -10,7 +10,7 @@ import { count, lab } from "./lab.js";
  * @property {string} [message]
  * @property {string} [warning]
  * @property {string} [code]
- * @property {boolean} [isStub]
+ * @property {string} [stub]
  * @property {{ key: string }} [rule]
  */
 /**
@@ -36,7 +36,7 @@ const compare = (a, b) => a.map((value, index) => value - b[index]).find(Boolean
 /** @param {Result} result */
 function titleOf({ problem, verdict }) {
   if (!problem) return verdict === "FAIL" ? "Earlier failures" : "Undecided";
-  return problem.isStub ? "Not written yet" : problem.title;
+  return problem.stub ? "Not written yet" : problem.title;
 }
 
 /**
@@ -59,7 +59,7 @@ export function showProblems(groups, select) {
   rows = new Map(groups.map((group) => {
     const [first] = group, title = `${first.verdict === "FAIL" ? "✗" : "?"} ${titleOf(first)}${lab.tests[first.name].optional ? " (optional)" : ""}`;
     const row = Object.assign(button(element("b", "", title), () => select(first.name)), { className: "" });
-    row.append(" ", note(first.problem?.message ?? first.observed ?? ""));
+    row.append(" ", note(first.problem?.stub || first.problem?.message || first.observed || ""));
     return [row, group];
   }));
   list.replaceChildren(...[...rows.keys()].map((row) => element("li", "", row)));

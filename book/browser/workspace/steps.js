@@ -63,22 +63,26 @@ function foldedRule(rule) {
   return folded;
 }
 
-// Return the rules that the step's tests enforce, folded, in the handout's order.
-function rulesOf(step) {
-  const cited = citedBy(step);
-  return [...handout.querySelectorAll("[data-label]")].filter(({ id }) => cited.has(id)).map(foldedRule);
+// Return the rules that the step's tests enforce, folded, in the handout's order. Those that its text quotes stay there.
+function rulesOf(step, text) {
+  const cited = citedBy(step), quoted = [...text.querySelectorAll("summary")];
+  return [...handout.querySelectorAll("[data-label]")].flatMap((rule) => {
+    const quote = quoted.find(({ textContent }) => textContent.replaceAll("’", "'") === rule.dataset.label);
+    quote?.parentElement.replaceWith(foldedRule(rule));
+    return !quote && cited.has(rule.id) ? [foldedRule(rule)] : [];
+  });
 }
 
 // Show a step. `run` runs the tests with the given names.
 export function showStep(step, run) {
   for (const [each, row] of rows) row.setAttribute("aria-current", each === step ? "step" : "false");
-  const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : rulesOf(step);
+  const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : rulesOf(step, text);
   text.querySelectorAll(".check").forEach((box, index) => fillCheck(box, step.checks[index], run));
   text.querySelectorAll(".demo").forEach(setUpDemo);
   const chapter = Object.assign(link(step.chapter, `${step.page}#${step.id}`), { target: "_blank" });
   const titled = (title, parts) => (parts.length ? [element("h3", "", title), ...parts] : []);
   pane.replaceChildren(
-    element("h2", "", step.title), element("p", "source", "From ", chapter), text, ...titled("Hints", hints), ...titled("Rules that these tests check", rules),
+    element("h2", "", step.title), element("p", "source", "From ", chapter), text, ...titled("Hints", hints), ...titled(`${text.querySelector(".rule") ? "Other rules" : "Rules"} that these tests check`, rules),
   );
   for (const block of pane.querySelectorAll("pre, table")) block.tabIndex = 0; // so that the keyboard can scroll it
   pane.scrollTop = 0;

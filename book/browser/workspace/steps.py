@@ -126,7 +126,7 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
         cell.replace_with(link)
         link.wrap(soup.new_tag("p"))
     for unused in text.select(
-        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell, .step-file, .step-rule"
+        ".lab-check, .lab-file, .lab-file + *, .cell-needs, .lab-explore, .cell, .step-file"
     ):
         unused.extract()
     for dropdown in text.select("details.sd-dropdown"):
