@@ -84,6 +84,13 @@ class Server(Account, Node):
             self.balance = 1
         __annotate__()
 
+    async def batch(self):
+        for key in "abc":
+            self.store(key)
+
+    def store(self, key):
+        self.balance = key
+
 PAUSE = 0.5
 """
 
@@ -106,12 +113,12 @@ def adding(*amounts, **facts):
     return test
 
 
-def calling(*methods):
+def calling(*methods, message="wrong"):
     async def test(cluster):
         node = await cluster.start("app/bank.py:Server")
         for method in methods:
             await cluster.ask(node, method)
-        raise WRONG.broken("wrong")
+        raise WRONG.broken(message)
 
     return test
 
@@ -148,6 +155,11 @@ def test_two_calls_are_not_merged(excerpt, tmp_path):
     (tmp_path / "app/bank.py").write_text(SOURCE.replace("__init__", "unused"))
     lines = marked(excerpt(calling("twice")), "sign")
     assert lines == {58: "number = 2", 59: "", 61: "half = 1", 62: "returned 1"}
+
+
+def test_the_call_that_the_message_names_is_chosen_from_a_batch(excerpt):
+    code = excerpt(calling("batch", message="c1's store('b') failed"))
+    assert [*marked(code, "store").values()] == ["key = 'b'", "balance = 'b' (was 'a')"]
 
 
 def test_a_stall_shows_the_pauses_and_the_waiting_line(excerpt):

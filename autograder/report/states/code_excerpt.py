@@ -1,8 +1,8 @@
 """The two calls of the student's functions that a failure report quotes.
 
-The first ran at the moment of the violation. A function is relevant if it ran recently, if it had just
-reached a new statement (code that has worked many times is rarely the cause), and if it uses the words
-of the failure's message. The excerpt is evidence, and blames no line.
+The first ran at the moment of the violation. A function is relevant if it ran recently, changed a field,
+had just reached a new statement (code that has worked many times is rarely the cause), uses the words of
+the failure's message, or is waiting in a run that is too slow. The excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from labs.node.hosts.control import CodePath, FunctionSource
 _MAX_VALUES = 200  # characters
 _PLACE = re.compile(r"([\w/]+\.py):([0-9]{1,9})")
 _RAISED = re.compile(r"raised (\w+)")
+_STRING = re.compile(r"(?<!\w)'[^']*'")
 _WORD = re.compile(r"[A-Z][a-z]{2,}|[a-z]{3,}|[A-Z]{3,}")
 _CONTINUATION = re.compile(r" *(else|finally|\).*):")
 
@@ -34,6 +35,13 @@ class Call(NamedTuple):
     step: int
     owner: str
     path: CodePath
+
+    def continues(self, other: Call) -> bool:
+        """Return whether this is a later record of the same call."""
+        return (self.owner, self.path.call) == (
+            other.owner,
+            other.path.call,
+        ) and not other.path.is_over
 
 
 @dataclass(eq=False)
@@ -46,13 +54,17 @@ class _Candidate:
     seen: set[tuple[int, bool]] = field(default_factory=set)  # a line, and whether it raised
     newest: set[tuple[int, bool]] = field(default_factory=set)
     newest_step: int = 0
+    matches: int = 0  # the failure's keys and values among the arguments of `latest`
 
-    def add(self, call: Call) -> None:
+    def add(self, call: Call, subjects: set[str]) -> None:
         lines = {(each.first, each.effects.startswith("raised ")) for each in call.path.visits}
         if new := lines - self.seen:
             self.seen, self.newest, self.newest_step = self.seen | new, new, call.step
-        is_same = (call.owner, call.path.call) == (self.unusual.owner, self.unusual.path.call)
-        self.latest, self.unusual = call, call if is_same or self.newest <= lines else self.unusual
+        if call.continues(self.unusual) or self.newest <= lines:
+            self.unusual = call
+        matches = sum(each in call.path.visits[0].effects for each in subjects)
+        if call.step > self.latest.step or matches >= self.matches:  # a step may run a whole batch
+            self.latest, self.matches = call, matches
 
     def has_new_error_path(self) -> bool:
         texts = dict(enumerate(self.source.lines, self.source.first))
@@ -81,18 +93,22 @@ def code_excerpt(
         )
         calls += takewhile(lambda each: each.step == last_step and _exception(each.path), later)
     functions: dict[tuple[str, int], _Candidate] = {}
+    subjects = set(_STRING.findall(message.partition("\n")[0]))
     for call in calls:
         if (key := call.path.function) not in functions:
             functions[key] = _Candidate(states.functions[key], call, call)
-        functions[key].add(call)
+        functions[key].add(call, subjects)
     chosen = _choose(states, [*functions.values()], message, failure) if functions else []
     texts: list[str] = []
     for each in chosen:
         now = chosen[0].latest.step
         source, cited = each.source, _cited_line(each.source, message)
-        call = each.latest if each.unusual.step < each.latest.step == now else each.unusual
+        is_latest = each.latest.step == now and (each.matches or each.unusual.step < now)
+        call = each.latest if is_latest else each.unusual
         is_earlier = bool(texts) and call.step < now and call.path.is_over
-        when = f"{'earlier, ' * is_earlier}at {states.steps[call.step].begin / 1e6:.3f} s"
+        step = states.steps[call.step]
+        time = min(step.end, failure.moment or step.end)
+        when = f"{'earlier, ' * is_earlier}at {time / 1e6:.3f} s"
         place = f"{source.name} in {source.file}:{cited or each.focus(call.path)}"
         heading = f"{when}, {call.owner} ran {place}{'' if texts else LEGEND}"
         lines = _lines(source, call.path, _position(states, call, last_step))
@@ -105,7 +121,7 @@ def _choose(
 ) -> list[_Candidate]:
     """Return the most relevant function of the last step, and the most relevant other one."""
     is_late = failure.kind is Kind.PROGRESS
-    ranked = _ranked(functions, message, is_stall=is_late and failure.moment is None)
+    ranked = _ranked(functions, message, is_slow=is_late or failure.kind is Kind.COST)
     now = max(each.latest.step for each in ranked)
     first = next(e for e in ranked if e.latest.step == now or _cited_line(e.source, message))
     ranked.remove(first)
@@ -115,7 +131,7 @@ def _choose(
     return [first, *ranked[:1]]
 
 
-def _ranked(functions: Sequence[_Candidate], message: str, is_stall: bool) -> list[_Candidate]:
+def _ranked(functions: Sequence[_Candidate], message: str, is_slow: bool) -> list[_Candidate]:
     """Sort functions by relevance. The weights were fitted to mutants of the main labs."""
     asked = _words(message)
     shared = [_words(" ".join(without_comments(each.source.lines))) & asked for each in functions]
@@ -129,7 +145,8 @@ def _ranked(functions: Sequence[_Candidate], message: str, is_stall: bool) -> li
         name = _words(each.source.name)
         score = 1.5 * ran[index] + (3.5 if each.has_new_error_path() else 2) * new[index]
         score += 2 * overlaps[index] / max(*overlaps, 1) + len(name & asked) / max(len(name), 1)
-        score += 0 if each.latest.path.is_over else 0.5 if is_stall else -0.5
+        score += 0 if each.latest.path.is_over else 0.5 if is_slow else -0.5
+        score += 0.7 * any("(was " in visit.effects for visit in each.latest.path.visits)
         return bool(_cited_line(each.source, message)), score
 
     return [functions[each] for each in sorted(range(len(functions)), key=relevance, reverse=True)]

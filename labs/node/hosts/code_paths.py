@@ -17,10 +17,10 @@ from labs.node.hosts.state_values import brief, encodable, form_of, real_id
 from labs.node.hosts.statements import Statement, definitions, statements
 from labs.node.hosts.virtual_loop import SECOND, VirtualLoop
 
-MAX_PATHS = 100  # in one report
+MAX_PATHS = 300  # in one report
 MAX_FUNCTION_LINES = 400
 MAX_SOURCE_CHARS = 200
-_MAX_DESCRIBED = 12  # runs of a statement in one report; later ones get no variables
+_MAX_DESCRIBED = 20  # runs of a statement in one report; later ones get no variables
 _MAX_EFFECTS = 6  # of one statement
 _MIN_WAIT = SECOND // 100  # a shorter one is the network's or the disk's usual delay
 _LOOPS, _WITHS = (ast.For, ast.AsyncFor), (ast.With, ast.AsyncWith)
@@ -149,9 +149,9 @@ class Call:
         if visit and has_returned and value is not None and (text := brief(value)):
             effects = encodable(f"returned {text}; {visit.effects}".removesuffix("; "))
             self._visits[visit.first] = Visit(visit.first, visit.last, visit.times, effects)
-        # Of a loop's many calls along the same path, only the last is reported.
-        pending = self._paths.pending
-        key = self._source.file, self._invocation, has_returned, *self._visits
+        # Of a loop's many calls that look the same, only the last is reported.
+        pending, arguments = self._paths.pending, self._visits.get(self._source.first)
+        key = self._source.file, self._invocation, arguments, has_returned, *self._visits
         pending.pop(self._number, None)
         pending.pop(key, None)
         pending[key] = self
