@@ -75,9 +75,9 @@ def test_rules_have_the_same_labels_and_text_as_in_the_workspace(lab: str) -> No
 
 
 def test_step_lists_the_cited_rules_that_its_text_does_not_include() -> None:
-    first, second, third = (cell.get_text() for cell in rendered("lock", "rules"))
+    second, third = (cell.get_text() for cell in rendered("lock", "rules"))
     assert "Rule 1: Mutual exclusion" in second
-    assert "Rule 3: Maybe" not in first + second
+    assert "Rule 3: Maybe" not in second
     assert "Rule 3: Maybe" in third
 
 

@@ -104,3 +104,9 @@ def test_mistake_in_the_cell_is_not_called_an_internal_error(run):
     lines = run(demos_of("lock")[0].replace("locks.clients", "typo"), SOLUTIONS)
     assert lines[0] == "The scenario raised an exception."
     assert lines[-1].startswith("NameError")
+
+
+@pytest.mark.slow
+def test_guest_list_also_runs_on_raft_as_its_text_suggests(run):
+    source = demos_of("replicated")[-1].replace("start_group", "start_own")
+    assert run(source, SOLUTIONS)[-1].endswith("returned 'Ada Bo Cy '")
