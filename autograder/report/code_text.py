@@ -18,7 +18,7 @@ LEGEND = " (> marks what ran)"
 _CUT = "  ...|"
 _MIN_LINES = 2  # of a second function that is cut
 # A line or a row of values counts as this many lines farther from the focus:
-_IN_SECOND_FUNCTION, _NOT_RUN, _MAJOR_VALUES, _MINOR_VALUES = 2, 4, 3, 8
+_SECOND, _EARLIER, _NOT_RUN, _MAJOR_VALUES, _MINOR_VALUES = 2, 3, 4, 3, 8
 _MAX_VALUE_ROWS = 2
 _MIN_WIDTH, _MIN_VALUE_WIDTH = 30, 24
 _PLACE = re.compile(r" in (\S+):([0-9]{0,9})")
@@ -115,7 +115,11 @@ def _only_code(function: Function) -> Function:
 def _cut(functions: Sequence[Function], room: int, width: int) -> list[str]:
     """Return the rows that fit, or none if too little of a function would remain."""
     ranked = sorted(
-        (distance + rank * _IN_SECOND_FUNCTION, value_rows, each)
+        (
+            distance + rank * _SECOND + function.heading.startswith("earlier") * _EARLIER,
+            value_rows,
+            each,
+        )
         for rank, function in enumerate(functions)
         for distance, value_rows, each in _distances(function)
     )

@@ -25,7 +25,7 @@ def debug(keys, *arguments):
 def test_a_report_has_the_state_and_more_is_printed_on_request():
     moments = ("n1@end", "#1", "#999", "n9@0", "99")
     output = run(*RACE, "-v", *(f"--state-at={each}" for each in moments)).stdout
-    assert re.search(r"^state +n1 at the end:\n +entries = \{'race 0': GetOk", output, re.M)
+    assert re.search(r"^state +n1 at the violation:\n +entries = \{'race 0': GetOk", output, re.M)
     assert re.search(r"^code +at [\d.]+ s, n1 ran \w+ in kv/server\.py:", output, re.M)
     assert "add --pictures DIR to the repeat command" in output
     assert re.search(r"entries = \{'race 0'.*\[0\.\d+ s, kv/server\.py:27\]", output)

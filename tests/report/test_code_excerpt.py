@@ -1,6 +1,8 @@
 """The lines of the student's code that a failure report quotes."""
 
+import ast
 import asyncio
+import gc
 
 import pytest
 
@@ -8,6 +10,7 @@ from autograder.failure import Kind
 from autograder.report.code_text import parse_excerpt
 from autograder.report.states.failed_run import quote_code, summarize_state
 from autograder.testing import Requirement, run_test, suite_of
+from labs.node.hosts.statements import definitions
 from tests.mutants.mutants import SOLUTIONS
 
 WRONG = Requirement(None, Kind.SAFETY, "The balance is right.", "the balance")
@@ -214,6 +217,7 @@ def test_code_that_ran_after_the_contradicting_operations_is_omitted(excerpt):
     assert excerpt(test).startswith("at 0.000 s")
 
 
+@pytest.mark.slow
 def test_an_exception_shows_the_call_that_raised_it(excerpt):
     async def in_background(cluster):
         node = await cluster.start("app/bank.py:Server")
@@ -223,6 +227,20 @@ def test_an_exception_shows_the_call_that_raised_it(excerpt):
 
     for test in (adding(1, "text"), in_background):
         assert marked(excerpt(test), "add") == {8: "amount = 'text'", 9: "raised TypeError"}
+    gc.collect()  # so that the failed task is not logged in a later test
+
+
+def test_a_finalizer_that_parses_code_does_not_break_the_recorder():
+    class Cycle:
+        def __del__(self):
+            ast.parse("x")
+
+    gc.collect(0)
+    garbage = Cycle()
+    garbage.itself = garbage
+    del garbage
+    assert len(definitions("def f(): pass\n" * 500)) == 500
+    gc.collect(1)
 
 
 def test_the_function_that_python_generates_for_annotations_is_omitted(excerpt):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import dis
+import inspect
 import itertools
 import linecache
 from collections import Counter
@@ -53,6 +54,8 @@ class CodePaths:
         return paths, sources
 
     def _read(self, code: CodeType) -> tuple[FunctionSource, dict[int, Statement]] | None:
+        if not code.co_flags & inspect.CO_NEWLOCALS:  # a module or a class
+            return None
         lines = linecache.getlines(code.co_filename)
         node = definitions("".join(lines)).get(code.co_firstlineno)
         if node is None or node.name != code.co_name:

@@ -119,6 +119,9 @@ class StateTree:
                     inner[f"{form_of(each).name}({describe(key, {}, _KEY_WIDTH)})"] = each
         return {name: each for name, each in inner.items() if self._is_new_part(each)}
 
+    def _is_empty_wrapper(self, value: object, form: Form) -> bool:
+        return form.is_wrapper and not (self._is_new_part(value) and self._fields_of(value, form))
+
     def _is_new_part(self, value: object) -> bool:
         form = form_of(value)
         return form.shape is OBJECT and not form.is_frozen and real_id(value) not in self._known
@@ -137,8 +140,7 @@ class StateTree:
                 present += 1
                 continue
             form = form_of(value)
-            is_repeated = form.is_wrapper and real_id(value) in self._known
-            if is_part and (form.shape is HIDDEN or is_repeated):
+            if is_part and (form.shape is HIDDEN or self._is_empty_wrapper(value, form)):
                 if child is not None:
                     changed = self._remove(children.pop(name))
                 continue

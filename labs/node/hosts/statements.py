@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import functools
+import gc
 import warnings
 from collections.abc import Iterator
 from typing import NamedTuple
@@ -35,11 +36,16 @@ class Statement(NamedTuple):
 @functools.lru_cache(maxsize=16)
 def definitions(source: str) -> dict[int, Definition]:
     """Return the functions by `co_firstlineno`, or none if the file is no longer valid."""
+    is_collecting = gc.isenabled()
+    gc.disable()  # in Python 3.11, a finalizer that formats a traceback would break the parser
     try:
         with warnings.catch_warnings(action="ignore"):  # the import has reported them
             tree = ast.parse(source)
     except (SyntaxError, ValueError):
         return {}
+    finally:
+        if is_collecting:
+            gc.enable()
     functions = (each for each in _clauses(tree) if isinstance(each, Definition))
     return {min([f.lineno, *(each.lineno for each in f.decorator_list)]): f for f in functions}
 
