@@ -139,13 +139,13 @@ def _marks(function: Function) -> dict[str, object]:
     }
 
 
-def _printed(output: str, observed: str) -> str:
-    """Return a run's output without the errors and warnings that its failure already shows."""
+def _printed(output: str, shown: str) -> str:
+    """Return a run's output without the errors and warnings that the page already shows."""
     lines = _TERMINAL_ADVICE.sub("", output).splitlines()
     return "\n".join(
         line.lstrip()
         for line in lines
-        if not ((problem := _LOGGED_PROBLEM.match(line)) and problem[1].strip() in observed)
+        if not ((problem := _LOGGED_PROBLEM.match(line)) and problem[1].strip() in shown)
     )
 
 
@@ -158,6 +158,7 @@ class _Reporter:
         self._send = send
         self._remaining = 0  # planned tests without a result
         self._has_stopped = False
+        self._advice: set[str] = set()
 
     @pytest.hookimpl(trylast=True)
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
@@ -181,8 +182,10 @@ class _Reporter:
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
         self._send("started", item.name)
 
+    @pytest.hookimpl(tryfirst=True)  # before the test's result is sent
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        for text in advice_of(report) if report.when == "call" else ():
+        for text in sorted({*advice_of(report)} - self._advice):
+            self._advice.add(text)
             self._send("advice", text)
 
     def write(self, line: bytes) -> int:
@@ -226,7 +229,7 @@ class _Reporter:
             "seed": str(verdict.seed),
             "minimized": bool(verdict.smaller),
             "plan": dict(pairwise(shlex.split(verdict.command))).get("--plan", ""),
-            "output": _printed(output, observed),
+            "output": _printed(output, "\n".join([observed, *self._advice])),
             "drawn": figure is not None,
             "diagram": figure and document(verdict.name, figure, _DIAGRAM_ONLY),
         }

@@ -178,7 +178,7 @@ def _failure_is_drawn_and_repeated(tab):
     _failure_fits_a_laptop(tab)
     tab.click("server.py")
     tab.click("Step through")
-    assert frame.bounding_box()["width"] == page.viewport_size["width"]
+    assert round(frame.bounding_box()["width"]) == page.viewport_size["width"]
     frame.content_frame.locator(".run-ran button").click()
     page.get_by_role("textbox", name=CLERK).wait_for()
     assert "self._node.call(" in tab.selection()

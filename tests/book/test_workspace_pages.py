@@ -159,7 +159,7 @@ def test_the_page_and_the_step_name_a_test_that_needs_a_terminal(tab):
     tab.open("kv_lab.html")
     note = "test_memory_of_many_clients and test_memory_of_missing_keys measure"
     bar = tab.page.locator(".live-bar", has_text=note)
-    bar.get_by_role("link").click()
+    bar.get_by_role("link", name="Run it").click()
     tab.editor.wait_for()
     assert note in tab.text("#step")
     assert tab.text("#progress") == "0 of 38 tests passed"

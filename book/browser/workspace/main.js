@@ -5,7 +5,7 @@ import { exclusively, startPython } from "../python.js";
 import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../storage.js";
 import { setUpBackup } from "./backup.js";
 import { openDialog } from "./dialog.js";
-import { currentOwnFile, restoreCursor, saveCursor, setUpFiles, showFilesOf } from "./files.js";
+import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
 import { byId, handout, lab, required, stepsAndEnding } from "./lab.js";
 import { setUpLayout, showPane } from "./layout.js";
 import { unsolved } from "./results.js";
@@ -89,5 +89,6 @@ if (await loadEditor()) {
     if (!next) return; // an anchor in the handout
     showPane("step");
     open(next);
+    revealFunction();
   });
 }
