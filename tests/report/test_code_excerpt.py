@@ -2,6 +2,7 @@
 
 import ast
 import asyncio
+import functools
 import gc
 
 import pytest
@@ -94,6 +95,11 @@ class Server(Account, Node):
     def store(self, key):
         self.balance = key
 
+    async def loop(self):
+        for n in range(2):
+            if not n:
+                first = n
+
 PAUSE = 0.5
 """
 
@@ -165,6 +171,11 @@ def test_the_call_that_the_message_names_is_chosen_from_a_batch(excerpt):
     assert [*marked(code, "store").values()] == ["key = 'b'", "balance = 'b' (was 'a')"]
 
 
+def test_a_value_from_an_earlier_iteration_is_labeled(excerpt):
+    values = [*marked(excerpt(calling("loop")), "loop").values()]
+    assert values == ["", "last of 2: n = 1", "", "earlier: first = 0"]
+
+
 def test_a_stall_shows_the_pauses_and_the_waiting_line(excerpt):
     async def test(cluster):
         node = await cluster.start("app/bank.py:Server")
@@ -230,11 +241,13 @@ def test_an_exception_shows_the_call_that_raised_it(excerpt):
     gc.collect()  # so that the failed task is not logged in a later test
 
 
-def test_a_finalizer_that_parses_code_does_not_break_the_recorder():
+def test_a_finalizer_that_parses_code_does_not_break_the_recorder(request):
     class Cycle:
         def __del__(self):
             ast.parse("x")
 
+    request.addfinalizer(functools.partial(gc.set_threshold, *gc.get_threshold()))
+    gc.set_threshold(700)
     gc.collect(0)
     garbage = Cycle()
     garbage.itself = garbage

@@ -19,7 +19,7 @@ from autograder.cluster.states import States
 from autograder.failure import Failure, Kind
 from autograder.report.code_text import LEGEND, Function, Line, format_function, without_comments
 from autograder.sanitize import line
-from labs.node.hosts.control import CodePath, FunctionSource
+from labs.node.hosts.control import CodePath, FunctionSource, Visit
 
 _MAX_VALUES = 200  # characters
 _PLACE = re.compile(r"([\w/]+\.py):([0-9]{1,9})")
@@ -199,10 +199,18 @@ def _lines(source: FunctionSource, path: CodePath, position: str) -> Iterator[Li
             is_current = visit is path.visits[-1] and not path.is_over
             effects = "" if _is_obvious(visit.effects, text) else visit.effects
             values = "; ".join(filter(None, [position * is_current, effects]))
-            values = f"last of {visit.times}: {values}" if values and visit.times > 1 else values
+            values = values and _iteration(path, visit) + values
         if not visit and _CONTINUATION.match(text):  # Python has no event for it
             visit = visits.get(next((n for n in code if n > number and code[n]), 0))
         yield Line(number, text, visit is not None, line(values, _MAX_VALUES))
+
+
+def _iteration(path: CodePath, visit: Visit) -> str:
+    """Return a prefix for values in a loop, which may be older than those on the lines above."""
+    later = path.visits[path.visits.index(visit) :]
+    if any(each.effects and each.first < visit.first for each in later):
+        return "earlier: "
+    return f"last of {visit.times}: " if visit.times > 1 else ""
 
 
 def _is_obvious(effects: str, text: str) -> bool:
