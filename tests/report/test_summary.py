@@ -139,7 +139,7 @@ def test_the_total_and_the_cause_fit_one_screen(seed: int) -> None:
     failure = replace(UNSAFE, rule=rules[0], at_fault="n2", faults=faults, script=script)
     tasks = f"\n{FAILED_HEADING}\n  n2: KeyError\n{WAITING_HEADING}" + "\n  a task" * 50
     evidence = "\n".join("word " * size(1, 60) for _ in range(size(1, 20))) + tasks
-    code = "n2 ran f in raft/raft.py:" + "".join(f"\n{n}| x = {n}" for n in range(1, 60))
+    code = "n2 ran f in raft/raft.py:59" + "".join(f"\n{n}| x = {n}" for n in range(1, 60))
     tests = [verdict(r.key, Failure(Kind.COST, r)) for r in rules[1 : size(len(rules))]]
     tests.append(verdict("b", failure, evidence=evidence, code=code))
     report = printed(sum_up("raft", tests, []))
