@@ -16,7 +16,7 @@ from autograder.sanitize import MAX_EVIDENCE, block, line
 
 LEGEND = " (> marks what ran)"
 _CUT = "  ...|"
-_MIN_LINES = 2  # of a second function that is cut
+_MIN_LINES = 4  # of a second function that is cut
 # A line or a row of values counts as this many lines farther from the focus:
 _SECOND, _EARLIER, _NOT_RUN, _MAJOR_VALUES, _MINOR_VALUES = 2, 3, 4, 3, 8
 _MAX_VALUE_ROWS = 2
@@ -93,7 +93,7 @@ def fit_excerpt(code: str, rows: int, width: int) -> str:
     """Lay out a verdict's `code` in at most `rows` rows of `width` columns.
 
     Comments and blank lines give way first, and then the lines that are farthest from a function's
-    focus. A row of dots stands for any code that is cut.
+    focus. A row of dots stands for any lines that are cut.
     """
     functions, width = parse_excerpt(code), max(width, _MIN_WIDTH)
     shown = [
@@ -102,8 +102,7 @@ def fit_excerpt(code: str, rows: int, width: int) -> str:
         for row in _layout(each, dict.fromkeys(each.lines, _MAX_VALUE_ROWS), width)
     ]
     if len(shown) > rows and functions and functions[0].focus:
-        functions = [_only_code(each) for each in functions[:2]]
-        shown = _cut(functions, rows, width) or _cut(functions[:1], rows, width) or shown
+        shown = _cut(functions[:2], rows, width) or _cut(functions[:1], rows, width) or shown
     return "\n".join(shown if len(shown) <= rows else [*shown[: rows - 1], _CUT] * (rows > 0))
 
 
@@ -121,7 +120,7 @@ def _cut(functions: Sequence[Function], room: int, width: int) -> list[str]:
             each,
         )
         for rank, function in enumerate(functions)
-        for distance, value_rows, each in _distances(function)
+        for distance, value_rows, each in _distances(_only_code(function))
     )
     for count in range(min(len(ranked), room * (1 + _MAX_VALUE_ROWS)), 0, -1):
         kept = {each: value_rows for _, value_rows, each in ranked[:count]}

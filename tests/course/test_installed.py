@@ -113,7 +113,7 @@ def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None
     settings = {".devcontainer.json", ".gitignore", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
     assert names == {"README.md", "labs", *settings}
     assert "pytest labs/" in (work / "README.md").read_text(encoding="utf-8")
-    failed = run_module(site, work, "pytest", "labs/kv", "-k", "put_and_get", code=1)
+    failed = run_module(site, work, "pytest", "labs/kv", "-k", "put_and_get", "-v", code=1)
     (command,) = re.findall("repeat +pytest (.*)", failed.stdout)
     assert command.startswith("labs/kv::test_put_and_get --seed ")
     run_module(site, work, "pytest", *command.split(), code=1)

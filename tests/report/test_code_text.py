@@ -31,7 +31,11 @@ def test_comments_give_way_before_code():
     texts = ["def f():", '    """One.', "", '    Two."""', "    # three", "    return"]
     code = format_function(function([Line(n, text, True) for n, text in enumerate(texts, 1)], 6))
     assert fit_excerpt(code, 7, 90) == code
-    assert fit_excerpt(code, 6, 90).splitlines()[1:] == [">   1| def f():", ">   6|     return"]
+    assert fit_excerpt(code, 6, 90).splitlines()[1:] == [
+        ">   1| def f():",
+        "  ...|",
+        ">   6|     return",
+    ]
 
 
 def test_a_huge_function_is_cut_around_its_focus():
