@@ -18,7 +18,7 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
     """Check that the server has restored one snapshot, which ends at `index` in term 1."""
     if (restored := restored_indexes(harness)) == [index]:
         return
-    unmet = req.RESTORES_AT_START
+    unmet, restarted = req.RESTORES_AT_START, harness.cluster.engine.now
     if max(restored, default=0) > index:
         unmet = req.TRUE_SNAPSHOT
     elif index == harness.log.installed and await _is_gone(harness, index):
@@ -29,6 +29,7 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
     raise unmet.broken(
         f"{event}; at its restart, it {calls}; expected one call with the index {index}",
         details={"index": index, "action": "restored"},
+        moment=None if unmet is req.KEEPS_SNAPSHOT else restarted,
     )
 
 
