@@ -49,6 +49,7 @@ def test_a_needless_election_ends_the_run_at_the_quoted_time(tmp_path, mutant):
         ("mapreduce/empty_input_is_not_mapped", "file=empty"),
         ("raft/newest_entry_decides", "applies"),
         ("raft/old_snapshot_is_installed", "snapshot"),
+        ("raft/snapshot_in_memory", "napshot"),
         ("raft/gives_up_after_a_minute_of_tries", "AppendEntries"),
         ("replicated/restores_nothing", "② put"),
     ],
