@@ -17,7 +17,6 @@ from autograder.suites.raft.timing import APPLY_LIMIT
 from autograder.suites.raft.wire import (
     Appended,
     AppendEntries,
-    InstallSnapshot,
     RequestVote,
     describe_request,
 )
@@ -87,9 +86,6 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
         lines, moment = _last_requests(cluster, record, sent)
     elif unmet in req.ABOUT_THE_LOG:
         lines, moment = _log_history(cluster, record, every)
-    elif unmet == req.KEEPS_SNAPSHOT:
-        installed = (e.replied for e in answered if isinstance(e.request, InstallSnapshot))
-        moment = max(installed, default=None)
     own = [e for e in answered if e.src == "n1" and not isinstance(e.request, RequestVote)]
     if own and record.kind is Kind.PROGRESS:
         lines, moment = f"\nn1 sent a request to itself, and {own[-1]}.{lines}", own[-1].replied

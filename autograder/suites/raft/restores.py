@@ -5,8 +5,10 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
+from autograder.suites.raft.exchanges import exchanges
 from autograder.suites.raft.harness import Harness
 from autograder.suites.raft.timing import REPLY_LIMIT
+from autograder.suites.raft.wire import InstallSnapshot
 
 
 def restored_indexes(harness: Harness) -> list[int]:
@@ -18,18 +20,22 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
     """Check that the server has restored one snapshot, which ends at `index` in term 1."""
     if (restored := restored_indexes(harness)) == [index]:
         return
-    unmet, restarted = req.RESTORES_AT_START, harness.cluster.engine.now
+    unmet, moment = req.RESTORES_AT_START, harness.cluster.engine.now
     if max(restored, default=0) > index:
         unmet = req.TRUE_SNAPSHOT
     elif index == harness.log.installed and await _is_gone(harness, index):
-        unmet = req.KEEPS_SNAPSHOT
+        received = exchanges(harness.cluster, dest="n1")
+        installed = (
+            e.replied for e in received if e.reply and isinstance(e.request, InstallSnapshot)
+        )
+        unmet, moment = req.KEEPS_SNAPSHOT, max(installed, default=moment)
     calls = (
         f"called `restore` with the indexes {restored}" if restored else "did not call `restore`"
     )
     raise unmet.broken(
         f"{event}; at its restart, it {calls}; expected one call with the index {index}",
         details={"index": index, "action": "restored"},
-        moment=None if unmet is req.KEEPS_SNAPSHOT else restarted,
+        moment=moment,
     )
 
 
