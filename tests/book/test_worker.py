@@ -144,7 +144,7 @@ def server_with(before: str, code: str) -> tuple[str, str]:
 def test_infinite_loop_fails_its_test_and_ends_the_run(worker: Worker, name: str) -> None:
     before, code, message = LOOPS[name]
     source, place = server_with(before, code)
-    messages = worker.run_tests({SERVER: source})
+    messages = [each for each in worker.run_tests({SERVER: source}) if each[0] != "advice"]
     assert [kind for kind, _ in messages] == ["planned", "started", "result", "text"]
     result = json.loads(messages[2][1])
     assert result["verdict"] == "FAIL"
