@@ -42,7 +42,8 @@ def steps_of(source: str) -> list[tuple[str, list[Token]]]:
 
 
 def _is_check(block: Token) -> bool:
-    return block.info.startswith("{code-cell}") and bool(CHECK.search(block.content))
+    is_shown = block.info.startswith("{code-cell}") and "remove-cell" not in block.content
+    return is_shown and bool(CHECK.search(block.content))
 
 
 def problems_in(source: str) -> Iterator[str]:

@@ -164,9 +164,14 @@ def _expand(lab: Lab, text: str, handout: str, book: Path) -> str:
     """Replace the directives `rules` and `after-you-pass` with the text that they include."""
     notes = book.parent / "solutions" / lab.name / "DESIGN.md"
     text = _AFTER_YOU_PASS.sub(lambda _: fold(DESIGN_TITLE, design_notes(notes)), text)
-    return RULES_DIRECTIVE.sub(
-        lambda match: render_rules(select_rules(handout, match["names"]), not match["folded"]), text
-    )
+
+    def rules(match: re.Match[str]) -> str:
+        gap = "\n<p></p>" * bool(
+            match["folded"]
+        )  # or the next paragraph would look like its contents
+        return render_rules(select_rules(handout, match["names"]), not match["folded"]) + gap
+
+    return RULES_DIRECTIVE.sub(rules, text)
 
 
 def _build_cells(

@@ -41,7 +41,8 @@ div.check-results .run-finding { display: grid; grid-template-columns: max-conte
 div.check-results .run-finding > * { float: none; width: auto; margin: 0; padding: 0;
   white-space: pre-wrap }
 div.check-results .run-finding dt { font-weight: normal; opacity: 0.7 }
-div.check-results .run-finding pre { margin: 0; font-size: 12px; line-height: 1.3; white-space: pre-wrap }
+div.check-results .run-finding pre { margin: 0; font-size: 12px; line-height: 1.3;
+  white-space: pre-wrap; word-break: normal }
 div.check-results .run-finding blockquote { margin: 0.5em 0; white-space: normal }
 div.check-results .reason { font-weight: bold }
 </style>"""
