@@ -31,7 +31,7 @@ def main() -> None:
         result = grade(GradingRequest(ROOT, [LABS["lock"]], jobs=default_jobs()))
     finally:
         shutil.rmtree(ROOT, ignore_errors=True)
-    console = Console(record=True, width=112, file=io.StringIO(), color_system="truecolor")
+    console = Console(record=True, width=100, file=io.StringIO(), color_system="truecolor")
     terminal.show(result, console, real=False)
     svg = console.export_svg(title=f"autograder grade {result.root}", unique_id="report")
     PICTURE.write_text(WEB_FONT.sub("", svg))

@@ -109,6 +109,7 @@ class VerdictCollector:
         self.after_loop: set[str] = set()  # tests that were skipped after an infinite loop
         self.stuck = ""  # a test that failed with an infinite loop or a blocking call
         self.sandbox_levels: set[str] = set()
+        self._is_interrupted = False
         self.advice: Advice = {}
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
@@ -145,8 +146,13 @@ class VerdictCollector:
         """Explain why a test produced no verdict."""
         if name in self.unavailable:
             return f"{NOT_RUN} {NEEDS_PROCESSES}"
+        if self._is_interrupted and name not in self.errors:
+            return f"{NOT_RUN} grading was interrupted"
         error = self.errors.get(name) or "\n".join(self.errors.values())
         return f"the test produced no verdict\n{error}".rstrip()
+
+    def pytest_keyboard_interrupt(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
+        self._is_interrupted = excinfo.type is KeyboardInterrupt
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         if report.failed:

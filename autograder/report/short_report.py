@@ -26,6 +26,7 @@ _MIN_CODE_ROWS = 8
 _MAX_OTHERS, _MAX_ADVICE = 6, 3  # lines
 _MIN_LINES = {"faults": 1, "steps": 3, "observed": 2}  # of the fields that may be cut
 _CUT = "…"
+_SLACK = 2  # columns that a cut line leaves free, because some programs count "…" as more than one
 _MORE = "Add -v for every test and failure, with the nodes' state."
 
 
@@ -64,7 +65,7 @@ def short_report(
         return wrap("\n".join([total, *others, *advice_lines(advice)]), width)
     fields = split_fields(test, lab)[0] | dict(extra or {})
     unmentioned = (text for text in advice if text not in "".join(fields.values()))
-    others = [line(text, min(width, 2 * _COLUMNS)) for text in others]
+    others = [line(text, min(width, 2 * _COLUMNS) - _SLACK) for text in others]
     head = wrap(f"{total}\n{list_problems(lab, tests)[0][0]}", width)
     tail = wrap("\n".join([*others, *advice_lines(unmentioned), _MORE]), width)
     body = _fit_fields(fields, rows - count_rows(f"{head}\n\n{tail}", width), width)
@@ -89,9 +90,8 @@ def _printed_output(test: TestVerdict, advice: list[str]) -> str:
     output = block(test.evidence, MAX_EVIDENCE).partition(f"\n{OUTPUT_HEADING}\n")[2]
     known = [text[:_COLUMNS] for text in (*advice, test.failure and test.failure.warning) if text]
     lines = [each for each in output.splitlines() if not any(text in each for text in known)]
-    return "\n".join([f"In {line(test.name, _COLUMNS)}, {OUTPUT_HEADING}", *lines, "\n"]) * any(
-        lines
-    )
+    heading = f"In {line(test.name, _COLUMNS)}, {OUTPUT_HEADING}"
+    return "\n".join([heading, *lines, "\n"]) if any(lines) else ""
 
 
 def _fit_fields(fields: dict[str, str], rows: int, width: int) -> str:
@@ -120,7 +120,7 @@ def cut_fields(fields: dict[str, str], rows: int, width: int) -> dict[str, str]:
                 fields[label] = f"{_CUT} " + "\n".join(lines)
     if "code" in fields:
         room = max(code_rows(), _MIN_CODE_ROWS)
-        fields["code"] = fit_excerpt(fields["code"], room, columns - LABEL_WIDTH)
+        fields["code"] = fit_excerpt(fields["code"], room, columns - LABEL_WIDTH - _SLACK)
     return fields
 
 

@@ -71,7 +71,7 @@ def test_submission_is_sandboxed_and_failure_commands_reproduce(
     test = result.grade.labs[0].tests[0]
     assert test.command == f"pytest labs/lock::{test.name} --seed {test.seed}"
     rerun = subprocess.run(
-        [sys.executable, "-m", *test.command.split()],
+        [sys.executable, "-m", *test.command.split(), "-v"],
         cwd=REPOSITORY, capture_output=True, text=True, timeout=100,
     )  # fmt: skip
     assert rerun.returncode == 1

@@ -8,7 +8,7 @@ from collections import Counter
 import pytest
 
 from autograder.catalog import REPOSITORY
-from autograder.grading.grade import GradingRequest
+from autograder.grading.grade import GradingRequest, VerdictCollector
 from tests.cluster.shrinking.test_command_line import run
 
 NODE = """
@@ -102,3 +102,11 @@ def test_failures_are_reported_without_the_debugger_plugin(tmp_path):
     output = run_tests(tmp_path, UNREPEATABLE, *options)
     assert "a failure of PROGRESS" in output
     assert "AttributeError" not in output
+
+
+def test_an_interrupt_is_not_an_internal_error():
+    collector = VerdictCollector(print)
+    with pytest.raises(KeyboardInterrupt) as interrupt:
+        raise KeyboardInterrupt
+    collector.pytest_keyboard_interrupt(interrupt)
+    assert collector.why("test_later") == "not run: grading was interrupted"

@@ -12,7 +12,7 @@ from autograder.report.code_text import parse_excerpt
 from autograder.report.states.failed_run import quote_code, summarize_state
 from autograder.testing import Requirement, run_test, suite_of
 from labs.node.hosts.statements import definitions
-from tests.mutants.mutants import SOLUTIONS
+from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
 
 WRONG = Requirement(None, Kind.SAFETY, "The balance is right.", "the balance")
 SLOW = Requirement(None, Kind.PROGRESS, "The call returns.")
@@ -265,3 +265,24 @@ def test_the_state_of_a_client_begins_at_the_students_objects():
     paths = [each.path for each in states.owners["c1"].values(len(states.steps))]
     assert paths
     assert all(path.startswith("Lock('") and path.count(".") == 1 for path in paths), paths
+
+
+def test_a_node_that_the_failure_does_not_involve_is_not_quoted(excerpt):
+    async def test(cluster):
+        nodes = [await cluster.start("app/bank.py:Server") for _ in range(3)]
+        for node in nodes:
+            await cluster.ask(node, "add", 1)
+        raise WRONG.broken("wrong", involved=["n1", "n2"])
+
+    code = excerpt(test)
+    assert "n2 ran add" in code
+    assert "n3" not in code
+
+
+@pytest.mark.slow
+def test_a_plain_function_that_writes_files_is_shown_to_its_end(tmp_path):
+    root = apply(read(HERE / "mapreduce/salted_hash.toml"), SOLUTIONS, tmp_path / "root")
+    outcome = run_test(suite_of("mapreduce")["test_word_count"], root, host="process", states=True)
+    [task] = (each for each in parse_excerpt(quote_code(outcome)) if " _map " in each.heading)
+    assert task.lines[-1].ran
+    assert not any(" here" in each.values for each in task.lines)

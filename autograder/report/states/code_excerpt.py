@@ -38,10 +38,8 @@ class Call(NamedTuple):
 
     def continues(self, other: Call) -> bool:
         """Return whether this is a later record of the same call."""
-        return (self.owner, self.path.call) == (
-            other.owner,
-            other.path.call,
-        ) and not other.path.is_over
+        is_same = self.owner == other.owner and self.path.call == other.path.call
+        return is_same and not other.path.is_over
 
 
 @dataclass(eq=False)
@@ -86,11 +84,8 @@ def code_excerpt(
     """Quote the most relevant of the calls up to a step, for a failure with this message."""
     # A run goes on after an exception has ended a task.
     if raising := [n for n, each in enumerate(calls) if _raised_as_cited(states, each, message)]:
-        calls, later, last_step = (
-            calls[: raising[-1]],
-            calls[raising[-1] :],
-            calls[raising[-1]].step,
-        )
+        calls, later = calls[: raising[-1]], calls[raising[-1] :]
+        last_step = later[0].step
         calls += takewhile(lambda each: each.step == last_step and _exception(each.path), later)
     functions: dict[tuple[str, int], _Candidate] = {}
     subjects = set(_STRING.findall(message.partition("\n")[0]))
@@ -187,7 +182,9 @@ def _position(states: States, call: Call, last_step: int) -> str:
     for step in states.steps[call.step : last_step + 1]:
         if step.node == node and step.is_down:
             return f"was here when the node {'exited' if step.is_exit else 'went down'}"
-    return "waiting here"
+    source, last = states.functions[call.path.function], call.path.visits[-1]
+    statement = " ".join(source.lines[last.first - source.first : last.last - source.first + 1])
+    return "waiting here" if re.search(r"\b(await|async)\b", statement) else "still running here"
 
 
 def _lines(source: FunctionSource, path: CodePath, position: str) -> Iterator[Line]:

@@ -15,6 +15,8 @@ from autograder.report.states.code_excerpt import Call, code_excerpt
 from autograder.verdict import Verdict
 from labs.node.hosts.control import CodePath
 
+_SAME_MOMENT = 5_000  # microseconds
+
 
 def summarize_state(outcome: Outcome) -> str:
     """Describe the state of the nodes that a failure involves, or return "" if none is recorded."""
@@ -34,8 +36,27 @@ def quote_code(outcome: Outcome) -> str:
         return ""
     rule = failure.rule.title if failure.rule else ""
     message = " ".join([split_evidence(outcome.seen)[0], failure.warning, failure.expected, rule])
-    calls = [*_suspected_calls(outcome, states, failure)]
-    return code_excerpt(states, calls, _last_step(outcome, states), message, failure)
+    last = _last_step(outcome, states)
+    calls = _until(states, [*_suspected_calls(outcome, states, failure)], last)
+    return code_excerpt(states, calls, last, message, failure)
+
+
+def _until(states: States, calls: list[Call], last_step: int) -> list[Call]:
+    """Return the calls up to a step. A plain `def` takes a step per file operation, so it may finish."""
+    earlier = [each for each in calls if each.step <= last_step]
+    running = [
+        each
+        for each in earlier
+        if each.step == earlier[-1].step
+        and states.functions[each.path.function].lines[0].startswith("def ")
+    ]
+    for each in calls[len(earlier) :]:
+        step = states.steps[each.step]
+        if step.is_start or step.begin > states.steps[last_step].end + _SAME_MOMENT:
+            break
+        if any(map(each.continues, running)):
+            earlier.append(each)
+    return earlier
 
 
 def _last_step(outcome: Outcome, states: States) -> int:
@@ -45,11 +66,12 @@ def _last_step(outcome: Outcome, states: States) -> int:
 
 def _suspected_calls(outcome: Outcome, states: States, failure: Failure) -> Iterator[Call]:
     """Yield the calls in the student's files, on the nodes and clients that may be at fault."""
-    ids = {failure.at_fault, *(id for program in failure.suspects for id in program)}
+    named = ({*program} & {*failure.involved} or program for program in failure.suspects)
+    ids = {failure.at_fault}.union(*named)
     files = {file for file, _ in states.functions if not os.path.exists(GIVEN / file)}
     files.update(failure.files or own_files())
     clients = {number: each.client for number, each in enumerate(outcome.history)}
-    for index, step in enumerate(states.steps[: _last_step(outcome, states) + 1]):
+    for index, step in enumerate(states.steps):
         for path in step.paths:
             owner = (
                 step.node if path.invocation is None else clients.get(path.invocation, step.node)

@@ -160,6 +160,8 @@ class Figure3:
             self._requests[message.src, message.msg_id] = _SentRequest(message.dest, body, now)
             if not isinstance(body, RequestVote):
                 self._on_leader_request(message.src, body)
+            elif message.src not in self._peers:
+                self._livelock.check_election(message.src, body.term, now)
             return
         asked = self._requests.get((message.dest, message.in_reply_to))
         if asked is not None and asked.dest == message.src:

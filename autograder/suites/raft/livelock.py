@@ -1,6 +1,7 @@
-"""The detection of a leader that repeats one exchange without a pause, and makes no progress.
+"""The detection of a leader that repeats one exchange without a pause, and makes no progress, and of a
+candidate whose timers multiply.
 
-Such a leader sends thousands of requests per second, so waiting for a test's time limit would be slow.
+Such a server sends thousands of requests per second, so waiting for a test's time limit would be slow.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ from autograder.testing import Event
 # This is about 20 times the rate that rule 2 allows.
 _REPEATS, _PERIOD = 60, 150_000  # round trips, and microseconds
 _REJECTIONS = 55  # fewer, because the rejection explains a cycle that has both kinds of reply
+_ELECTIONS = 100  # in a second; a timeout that outlasts the scripted heartbeats allows under 20
 
 
 class LivelockDetector:
@@ -24,6 +26,19 @@ class LivelockDetector:
         # The times of the replies, by leader and then by the contents of the exchange.
         self._replies: defaultdict[str, dict[object, list[int]]] = defaultdict(dict)
         self._busy: set[str] = set()  # the servers that have applied nothing since a `submit`
+        self._elections: defaultdict[str, list[tuple[int, int]]] = defaultdict(list)  # term, time
+
+    def check_election(self, server: str, term: int, now: int) -> None:
+        """Count a `RequestVote`, and raise a `Violation` if its sender starts elections too fast."""
+        started = self._elections[server]
+        if not started or term > started[-1][0]:
+            started.append((term, now))
+        if len(started) >= _ELECTIONS and (elapsed := now - started[-_ELECTIONS][1]) < 1_000_000:
+            raise req.ELECTS_LEADER.broken(
+                f"{server} started {_ELECTIONS} elections in {elapsed / 1e3:.0f} ms; expected at most one "
+                "per election timeout",
+                at_fault=server,
+            )
 
     def note_work(self, event: Event) -> None:
         """Restart a server's counts when its service acts, because each call may cause a heartbeat."""
