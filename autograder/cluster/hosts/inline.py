@@ -26,6 +26,7 @@ from typing import Any, ClassVar, TypeVar
 
 import msgspec
 
+from autograder.catalog import LABS
 from autograder.cluster.errors import NodeFault, Unsupported
 from autograder.cluster.hosts import posix_files
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, RanAhead, ReportHandler
@@ -83,7 +84,7 @@ class InlineHost:
             patches.replace_in_nodes(module, name, replacement)
         patches.replace(load.SourceOnlyLoader, "compiled", {})
         patches.on_undo(code_cache.cache_in_process())
-        modules = load.unload_lab_modules()
+        modules = load.unload_lab_modules(LABS)
         patches.on_undo(lambda: random.setstate(state))
         patches.on_undo(lambda: os.chdir(outer_folder))
         patches.on_undo(clear_class_caches)

@@ -18,6 +18,7 @@ from contextvars import Context
 from functools import partial
 from typing import Any, cast
 
+from autograder.catalog import LABS
 from autograder.cluster.engine import WallEngine
 from autograder.cluster.errors import ClusterError
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle, ReportHandler
@@ -44,7 +45,7 @@ class ThreadHost:
         self.addresses: dict[str, Address] = {}
         self.loading = threading.Lock()
         self._folder = os.getcwd()
-        self._modules = load.unload_lab_modules()
+        self._modules = load.unload_lab_modules(LABS)
         self._streams = sys.stdout, sys.stderr
         self._loggers: list[node_logging.Patch] = []  # the caller's, once a node has started
         sys.stdout = cast(Any, ThreadStream(sys.stdout, 0))

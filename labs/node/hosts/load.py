@@ -160,9 +160,16 @@ def _is_lab_module(name: str) -> bool:
     )
 
 
-def unload_lab_modules() -> dict[str, ModuleType]:
-    """Remove all lab modules from `sys.modules` and return them for `restore_lab_modules`."""
+def unload_lab_modules(labs: Iterable[str] = ()) -> dict[str, ModuleType]:
+    """Remove all lab modules from `sys.modules` and return them for `restore_lab_modules`.
+
+    That includes any of `labs` that was imported through `sys.path`, as a namespace package.
+    """
     modules = lab_modules([*sys.modules])
+    for lab in labs:
+        if lab not in modules and getattr(sys.modules.get(lab), "__file__", "") is None:
+            names = [name for name in [*sys.modules] if name.partition(".")[0] == lab]
+            modules |= {name: sys.modules[name] for name in names}
     swap_modules(modules, {})
     return modules
 
