@@ -1,5 +1,4 @@
-"""The detection of a leader that repeats one exchange without a pause, and makes no progress, and of a
-candidate whose timers multiply.
+"""The detection of a leader that repeats one exchange without progress, and of a storm of elections.
 
 Such a server sends thousands of requests per second, so waiting for a test's time limit would be slow.
 """
