@@ -96,14 +96,15 @@ def fit_excerpt(code: str, rows: int, width: int) -> str:
     focus. A row of dots stands for any lines that are cut.
     """
     functions, width = parse_excerpt(code), max(width, _MIN_WIDTH)
-    shown = [
-        row
-        for each in functions
-        for row in _layout(each, dict.fromkeys(each.lines, _MAX_VALUE_ROWS), width)
-    ]
+    shown = _whole(functions, width)
     if len(shown) > rows and functions and functions[0].focus:
         shown = _cut(functions[:2], rows, width) or _cut(functions[:1], rows, width) or shown
     return "\n".join(shown if len(shown) <= rows else [*shown[: rows - 1], _CUT] * (rows > 0))
+
+
+def _whole(functions: Sequence[Function], width: int) -> list[str]:
+    kept = {each: _MAX_VALUE_ROWS for function in functions for each in function.lines}
+    return [row for function in functions for row in _layout(function, kept, width)]
 
 
 def _only_code(function: Function) -> Function:
@@ -113,6 +114,8 @@ def _only_code(function: Function) -> Function:
 
 def _cut(functions: Sequence[Function], room: int, width: int) -> list[str]:
     """Return the rows that fit, or none if too little of a function would remain."""
+    if len(rows := _whole(functions, width)) <= room:
+        return rows
     ranked = sorted(
         (
             distance + rank * _SECOND + function.heading.startswith("earlier") * _EARLIER,

@@ -23,7 +23,7 @@ export function ranLines({ Decoration, EditorView, StateEffect, StateField }) {
   function mark(view, lines) {
     const { doc } = view.state;
     const marks = lines.filter(({ number }) => number >= 1 && number <= doc.lines).map(({ number, values }) =>
-      Decoration.line({ class: "live-ran", attributes: values ? { "data-values": values } : {} }).range(doc.line(number).from));
+      Decoration.line({ class: "live-ran", attributes: values ? { "data-values": values, title: values } : {} }).range(doc.line(number).from));
     view.dispatch({ effects: replace.of(Decoration.set(marks, true)) });
   }
 
