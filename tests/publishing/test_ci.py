@@ -178,3 +178,12 @@ def test_book_is_published_only_if_pages_is_enabled(tmp_path, gh, code, output):
     (tmp_path / "output").touch()
     done = run(tmp_path, "bash", "-ec", step["run"], GITHUB_OUTPUT="output")
     assert (done.returncode, (tmp_path / "output").read_text()) == (code, output)
+
+
+def test_the_tests_for_other_versions_exist():
+    named = re.findall(
+        r"(tests/[\w/]+\.py)::(\w+)[\s\[]", (REPOSITORY / ".ci/versions").read_text()
+    )
+    assert named
+    for file, name in named:
+        assert f"def {name}(" in (REPOSITORY / file).read_text("utf-8")
