@@ -6,6 +6,7 @@ Other plugins, such as the one for JUnit XML, still get every failure in full.
 from __future__ import annotations
 
 import os
+import sys
 from collections.abc import Generator, Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -107,7 +108,7 @@ class FailureReports:
         terminal = terminalreporter
         if self._reported:
             # Scripts may read the list, but on a screen it would repeat the report.
-            if not terminal.isatty() or terminal.config.option.reportchars != "fE":
+            if not sys.stdout.isatty() or terminal.config.option.reportchars != "fE":
                 _list_failures(terminal, self._failed)
             terminal.short_test_summary()
             terminal.reportchars = ""
