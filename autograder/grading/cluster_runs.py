@@ -112,7 +112,7 @@ def run_cluster_test(item: pytest.Function) -> None:
 def _deciding_run(item: pytest.Function, outcomes: list[Outcome]) -> Outcome:
     """Return the run to report, as a pass if its failure is excused."""
     reported = shortest_failure(outcomes)
-    # `charge_findings` would fail a test that runs alone, but without a diagram or the nodes' state.
+    # `charge_findings` would fail a test that runs alone, but only after reporting it as passed.
     if not reported.is_excused or (reported.is_unsafe and len(item.session.items) == 1):
         return reported
     return replace(reported, verdict=Verdict.PASS, seen="", failure=None)

@@ -15,6 +15,7 @@ from autograder.checkers import Operation
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.member import Member
+from autograder.cluster.runner.excerpt import MAX_WARNING
 from autograder.cluster.runner.recent_faults import recent_faults
 from autograder.cluster.runner.violation import Violation, record_of, timed_out
 from autograder.failure import Failure, Kind
@@ -28,7 +29,7 @@ STUB = re.compile(r".*NotImplementedError: ([\w.]+) is (?:not implemented|yours 
 # Exceptions that no message or file from another program can cause.
 LOCAL_EXCEPTIONS = {"IndentationError", "ImportError", "NameError", "SyntaxError", "TabError"}
 _MAX_SUSPECTS = 12  # per program; a test may have thousands of clients
-_MAX_WARNING, _MAX_STEP = 300, 200  # characters
+_MAX_STEP = 200  # characters
 _MAX_SUBJECT = 100  # characters; a node may have chosen the key
 _NO_ERROR = "The program raises no unexpected exception, and stays within the limits on resources."
 
@@ -73,7 +74,7 @@ def _first_warning(cluster: Cluster) -> str:
     """Return a node's first warning. A warning with a traceback is only a routine RPC error."""
     notes = (note for member in cluster.members.values() for note in member.notes)
     texts = (note.text for note in notes if note.kind == "advice" and not note.traceback)
-    return line(next(texts, ""), _MAX_WARNING)
+    return line(next(texts, ""), MAX_WARNING)
 
 
 def _base_record(error: Exception) -> Failure:
