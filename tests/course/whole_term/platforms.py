@@ -137,9 +137,9 @@ def _roster(model: Model, name: str, platform: str) -> Roster:
             last = result.uploads[student] = uploads[-1]
             status, modified = ["Submitted for grading"], _date(model, last.time)
             if last.time > deadline:
-                status.append(f"{_duration(last.time - deadline)} late")
+                status.append(f"{moodle_duration(last.time - deadline)} late")
         elif model.now > deadline:
-            status.append(f"Assignment is overdue by: {_duration(model.now - deadline)}")
+            status.append(f"Assignment is overdue by: {moodle_duration(model.now - deadline)}")
         if deadline != model.due(name):
             result.extensions[student] = deadline
             status.append(f"Extension granted until: {_date(model, deadline)}")
@@ -157,7 +157,7 @@ def _date(model: Model, time: datetime) -> str:
     return f"{time.astimezone(model.zone):%A, %-d %B %Y, %-I:%M %p}"
 
 
-def _duration(length: timedelta) -> str:
+def moodle_duration(length: timedelta) -> str:
     """Format the largest unit of a duration and the next smaller one."""
     minutes, seconds = divmod(length.seconds, 60)
     parts = [(length.days, "day"), (minutes // 60, "hour"), (minutes % 60, "min"), (seconds, "sec")]

@@ -1,0 +1,1 @@
+"""An ordinary week of grading, in which nothing goes wrong."""
