@@ -145,7 +145,6 @@ def test_damaged_table_raises_only_settings_error(tmp_path):
         ("Exceptions (1).CSV", HEADER + "bo,lock,2 days", True),
         ("exceptions.xlsx", "PK\x03 damaged", True),
         ("extensions.csv", "who,days\nal,2", True),
-        ("Sheet1.csv", HEADER + "al,kv,,,2,Why", True),
         ("exceptions.csv", HEADER + "bo,lock,1 day", False),
         ("exceptions.csv", HEADER, False),
         ("exceptions.csv", "", False),

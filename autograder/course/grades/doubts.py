@@ -2,6 +2,8 @@
 
 They come only from the files and findings on disk. `import` prints them and grading holds on them, so
 no problem can be printed and then forgotten.
+
+`confirm-time` stores a digest of each reason that it dismisses, so rewording a reason revives the doubt.
 """
 
 from __future__ import annotations
@@ -16,17 +18,13 @@ from pathlib import Path
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.misplaced_work import (
-    copied_timestamp,
+    empty_uploads,
     lost_batch,
     misdirected_uploads,
     shared_uploads,
-    stray_changes,
-    ungraded_solutions,
     work_in_backups,
 )
-from autograder.course.grades.mistyped_times import mistyped_due_date, mistyped_times
 from autograder.course.grades.policy import Hold
-from autograder.course.grades.teams import team_corrections
 from autograder.course.lms.download import Entry
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
@@ -41,6 +39,7 @@ from autograder.course.submissions.status import Status
 from autograder.course.submissions.timestamps import parse_date
 
 UNASSIGNED = "the student may own a file that import has not assigned"
+DISMISSAL = "accept the files and time as they are"  # identifies a doubt in a stored ledger
 
 
 @dataclass(frozen=True)
@@ -56,12 +55,10 @@ class Doubts:
         found, seen = evidence.located.get(student), evidence.seen(student)
         holds = [*self._stored(student)]
         if found:
-            holds += [*self._about_files(student, found), *self._about_class]
-            holds += copied_timestamp(evidence, found)
-            holds += team_corrections(evidence, student, loses_points)
-            holds += [*shared_uploads(evidence, found), *stray_changes(evidence, found)]
-            holds += [*mistyped_times(evidence, student), *lost_batch(evidence, found, self.course)]
-            holds += ungraded_solutions(evidence, found) if loses_points else ()
+            holds += self._about_files(student, found)
+            holds += shared_uploads(evidence, found)
+            holds += lost_batch(evidence, found, self.course)
+            holds += empty_uploads(evidence, found) if loses_points else ()
         elif seen and not loses_points:
             is_archived = not (self.course / seen.batch / student).is_dir()
             remedy = (
@@ -70,10 +67,11 @@ class Doubts:
             holds += [each._replace(remedy=remedy) for each in seen.doubts if is_archived]
         else:
             holds += self._about_absence(student, loses_points)
-        holds += work_in_backups(evidence, student) if loses_points else ()
-        holds += misdirected_uploads(evidence, student) if loses_points else ()
-        if loses_points and (not found or evidence.main_platform):
-            holds += self._loose_files
+        if loses_points:
+            holds += work_in_backups(evidence, student)
+            holds += misdirected_uploads(evidence, student)
+            if not found or evidence.main_platform:
+                holds += self._loose_files
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
         holds = list(dict.fromkeys(holds))
         return [each for each in holds if not confirmed or self.key(student, each) not in confirmed]
@@ -85,12 +83,11 @@ class Doubts:
     def holds(self, student: str, loses_points: bool = False) -> list[Hold]:
         """Return the open doubts, with the command that dismisses those that it can see."""
         command = f"`autograder confirm-time --lab {self.evidence.lab.assignment} STUDENT`"
-        effect = "accept the files and time as they are, including any late penalty or zero"
         holds = self.of(student, loses_points)
         stored = self._without_gradebook.of(student, loses_points) if holds else []
         last = [each for each in holds if each in stored][-1:]  # one command dismisses them all
         return [
-            each._replace(remedy=f"{each.remedy}. To instead {effect}, run {command}")
+            each._replace(remedy=f"{each.remedy}. To {DISMISSAL}, run {command}")
             if [each] == last
             else each
             for each in holds
@@ -212,10 +209,6 @@ class Doubts:
             for file in files
             if Entry((file.name,)).is_gradable and not file.is_dir()
         ][:1]
-
-    @cached_property
-    def _about_class(self) -> list[Hold]:
-        return list(mistyped_due_date(self.evidence))
 
     @cached_property
     def _newest(self) -> dict[str, datetime]:

@@ -148,19 +148,6 @@ class Evidence:
             times += [time for time in (*taken, self._collected) if is_older(time, arrived)]
         return max(filter(None, times))
 
-    def uploaded_after(self, student: str) -> datetime:
-        """Return the time of the last Canvas download that a student's upload appears to follow.
-
-        A download may lack an upload because it is partial. But file IDs grow over time, so the
-        download then usually has a higher ID.
-        """
-        if not (own := self.sighting(student)):
-            return DISTANT_PAST
-        earlier = [each for each in self._file_ids if is_older(each.latest, own.first.earliest)]
-        if not earlier or any(self._file_ids[each] >= own.upload for each in earlier):
-            return DISTANT_PAST
-        return max(each.earliest for each in earlier)
-
     def known_until(self, student: str) -> datetime:
         """Return the time up to which every upload of a student is known."""
         listed = self.enrolled.get(student, Findings()).listed
@@ -243,12 +230,6 @@ class Evidence:
         # If several students' files have the same time, the platform dated them as it packed.
         is_dated = platform in PLATFORMS and early[1:] and not is_older(early[0], early[-1])
         return min(each.latest for each in times) if early and not is_dated else DISTANT_PAST
-
-    @cached_property
-    def _file_ids(self) -> dict[Interval, int]:
-        """The highest file ID that was new in each Canvas download."""
-        seen = sorted(filter(None, map(self.sighting, self.located)), key=lambda each: each.upload)
-        return {each.first: each.upload for each in seen if each.upload}
 
     @cached_property
     def _platforms(self) -> dict[str, str]:

@@ -18,6 +18,7 @@ from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.arrivals import Arrivals
+from autograder.course.grades.doubts import DISMISSAL
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, Scores, read_scores
 from autograder.course.grades.penalty_source import penalties_are_ours
@@ -34,7 +35,6 @@ from autograder.course.settings.course_toml import (
     read_settings,
 )
 from autograder.course.settings.nbgrader_dates import query_file
-from autograder.course.settings.unnamed_tables import unnamed_scores
 from autograder.course.submissions.batches import batches_of, listed_batches, locate
 from autograder.course.submissions.import_log import read_log
 from autograder.course.submissions.students import file_name
@@ -131,12 +131,14 @@ def open_term(
 def current_grades(term: Term) -> Ledger:
     """Derive the grades, and raise `CourseError` if the tables and reports show different ones.
 
-    Manual grading in nbgrader is exempt, because its database is the report.
+    Manual grading in nbgrader is exempt, because its database is the report. The end of a doubt is not.
     """
     ledger, old = term.grades(), term.reported
 
     def is_manual(name: str) -> bool:
         was, safety = old.statements[name], term.safety(name)
+        if any(DISMISSAL in remedy for remedy in was.remedies):
+            return False
         if (tests := old.origins.get(name, Origin()).test_points) is not None:
             safety = safety._replace(points=tests)
         recomputed = term.arrivals.policy.apply(
@@ -216,7 +218,7 @@ def check_policy(
         students.update(read_scores(database, lab.assignment).students)
     for batch in batches_of(results, lab.assignment):
         students.update(name for name, each in read_log(batch, lab).students.items() if each.listed)
-    return [*policy.warnings(students), *unnamed_scores(settings, lab.assignment, policy.checkoff)]
+    return policy.warnings(students)
 
 
 def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:

@@ -21,7 +21,6 @@ from autograder.course.submissions.receipts import (
     unchanged,
 )
 from autograder.course.submissions.timestamps import (
-    TIMESTAMP,
     lacks_zone,
     parse_date,
     possible_times,
@@ -77,29 +76,21 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     If a download from the deadline lacked the code, it cannot be assumed to be on time. Nor is it
     certainly late, because that download may have had the wrong branch, for example.
     """
-    name, versions = evidence.lab.assignment, evidence.receipt(student).versions
-    same, seen = unchanged(versions), evidence.sighting(student)
-    lacked_at = evidence.lacked_at(student)
+    name, seen = evidence.lab.assignment, evidence.sighting(student)
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
-    changed = UnknownTime(
+    uploads = unchanged(evidence.receipt(student).versions)
+    is_on_time_on_platform = any(each.late is not None for each in uploads)
+    if not deadline or is_on_time_on_platform:
+        return absent_time(name)
+    if seen and seen.committed and evidence.is_late(student, seen.committed):
+        when = format_time(seen.committed, evidence.settings.zone)
+        return UnknownTime(f"the last commit to {name} is dated {when}, after the deadline")
+    lacked_at = evidence.lacked_at(student)
+    if is_older(lacked_at, deadline):
+        return absent_time(name)
+    return UnknownTime(
         f"the {name} submission has no time, and a download after the deadline lacked its code"
     )
-    if not deadline:
-        return absent_time(name)
-    if all(each.late is None for each in same):  # no platform has called it on time
-        files = evidence.located[student].directory.glob("[Tt]ime*[Ss]tamp*")
-        if any(each.suffix != ".py" for each in files):
-            return UnknownTime(f"the timestamp of {name} is misnamed", f"Name it {TIMESTAMP}")
-        if seen and seen.committed and evidence.is_late(student, seen.committed):
-            when = format_time(seen.committed, evidence.settings.zone)
-            return UnknownTime(f"the last commit to {name} is dated {when}, after the deadline")
-        return absent_time(name) if is_older(lacked_at, deadline) else changed
-    has_changed = seen and same != versions and is_older(lacked_at, seen.first.earliest)
-    if deadline < (lacked_at if has_changed else evidence.uploaded_after(student)):
-        return changed
-    if seen and seen.was_late and seen.upload == same[0].upload and deadline == evidence.rules.due:
-        return UnknownTime(f"only an earlier download marked the {name} submission as late")
-    return absent_time(name)
 
 
 def platform_deadlines(evidence: Evidence) -> dict[str, datetime]:

@@ -302,6 +302,8 @@ def _check_assignment(
     remaining = [test for test in list_tests(lab) if test.name not in settings.left_out]
     if not any(settings.weights.get(test.name, test.points) for test in remaining):
         raise SettingsError(f"{key}: the remaining tests are worth 0 points in total.")
+    if policy.due and (policy.due.hour, policy.due.minute) == (11, 59):
+        warn_once(f"{key}.due is at 11:59 in the morning. For 11:59 PM, write 23:59.")
     if policy.checkoff_weight and not (policy.checkoff_scores or course.checkoff_scores):
         raise SettingsError(f'{key}.checkoff_weight: also set checkoff_scores = "scores.csv".')
     if 0 < policy.checkoff_weight < 1:

@@ -20,8 +20,7 @@ from autograder.course.spreadsheets.cells import iso_time
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.spreadsheets.records import Record, read_records
 
-ENTRY_COLUMNS = ("extension", "submitted_at", "adjustment")
-_OPTIONAL = (*ENTRY_COLUMNS, "reason")
+_OPTIONAL = ("extension", "submitted_at", "adjustment", "reason")
 # Only these further columns are allowed. Any other could be meant to grant or revoke an exception,
 # such as "new due date" or "approved".
 _IDENTITY = re.compile(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Container, Iterator, Mapping
-from contextlib import suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -18,7 +17,6 @@ from autograder.course.submission_files.candidates import (
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import (
     PathParts,
-    ReadError,
     format_path,
     format_paths,
 )
@@ -41,12 +39,10 @@ from autograder.grading.file_names import (
     match_name,
 )
 from autograder.grading.notebook.versions import same_text
-from autograder.grading.source_text import handout_text, main_definition, normalize
-from autograder.grading.validation import SIZE_LIMIT
+from autograder.grading.source_text import handout_text, main_definition
 
 MAX_WARNINGS = 40
 _MAX_EXPLAINED_FILES = 3
-_MAX_VERSIONS = 50
 # Files that nbgrader and operating systems add.
 _SYSTEM_FILES = frozenset({"timestamp.txt", "submission_secret.txt", "thumbs.db", "desktop.ini"})
 
@@ -90,24 +86,6 @@ def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submissio
     warnings += [*_describe_origin(candidates, lab), *contents.warnings, *candidates.warnings]
     files = _fill_in_stubs(files, contents, lab, warnings)
     return Submission(files, _limit_warnings(warnings), lab.name, candidates.answers)
-
-
-def all_versions(folder: Path, lab: Lab) -> Iterator[tuple[str, bytes]]:
-    """Yield the place and text of everything that may be a version of one of the lab's files.
-
-    A single notebook's cell is omitted, because students leave it behind when they edit the file.
-    """
-    contents = Contents(folder, [Path(file).name for file in lab.files])
-    cells = _find_candidates(contents, lab).cells
-    for own in (cells.get(file, []) for file in lab.files):
-        if len({each.place for each in own}) > 1:
-            yield from ((each.place, each.text) for each in own if not each.is_loaded)
-    stems = [Path(file).stem for file in lab.files]
-    others = {*LABS, "autograder", "book", "solutions"} - {lab.name}
-    named = [path for path in contents.files if any(stem in path[-1].lower() for stem in stems)]
-    for path in [p for p in named if is_python(p[-1]) and others.isdisjoint(p)][:_MAX_VERSIONS]:
-        with suppress(ReadError):
-            yield format_path(path), normalize(contents.read(path, SIZE_LIMIT))[0]
 
 
 def _find_candidates(contents: Contents, lab: Lab) -> Candidates:

@@ -17,6 +17,7 @@ from tests.course.evidence.steps import (
     attempt,
     clones,
     collect,
+    configure,
     grade,
     unpacked,
     zipped,
@@ -40,27 +41,9 @@ def test_a_newer_download_with_an_older_upload_is_a_doubt():
     assert (collect(zipped({attempt(8): GOOD}, 12)), grade()) == (3, HELD)
 
 
-@pytest.mark.slow_variations
-@pytest.mark.parametrize(("code", "cell"), [(FLAWED, HELD), (GOOD, "100")])
-@pytest.mark.parametrize("name", ["lock_v2.py", "lock (conflicted copy).py", "new/lock.py", None])
-def test_an_ungraded_version_matters_if_points_were_lost(code, cell, name):
-    other = "class Lock: version = 2"
-    files = {"alee/lock.py": f"{code}\nclass Lock: pass"}
-    collect(zipped(files | {f"alee/{name}": other} if name else files, 10))
-    write(Path("submitted/alee"), {} if name else {"lock-late/lock.py": other})
-    assert grade() == cell
-
-
 def test_a_link_may_replace_the_code():
     collect(zipped({ALEE: FLAWED}, 8))
     assert (collect(zipped({"leeanna_101_link.html": "<a>"}, 10)), grade()) == (3, HELD)
-
-
-@pytest.mark.parametrize(("day", "cell"), [(3, "0"), (9, HELD)])
-def test_work_may_have_gone_to_the_milestone(day, cell):
-    collect(zipped({attempt(day): GOOD}, 10), "lock-first")
-    collect(zipped({attempt(9, student="bkim"): GOOD}, 10))
-    assert grade() == cell
 
 
 @pytest.mark.parametrize(
@@ -125,3 +108,10 @@ def test_two_assignments_are_not_attempts_at_one():
     assert (collect(" ".join(downloads)), grade()) == (3, HELD)
     shutil.rmtree("submitted/alee/lock")
     assert (collect("10.zip"), grade()) == (0, "100")
+
+
+def test_code_that_was_uploaded_for_another_lab_holds_a_zero():
+    configure("[labs.storage]\ndue = 2020-11-16")
+    collect(zipped({attempt(9): GOOD}, 10), "storage")
+    collect(zipped({attempt(9, student="bkim"): GOOD}, 10))
+    assert grade() == HELD

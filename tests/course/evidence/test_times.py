@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from tests.course.evidence.steps import (
-    ALEE,
     BKIM,
     EXTENDED,
     FLAWED,
@@ -47,8 +46,6 @@ def test_a_push_after_the_deadline_is_not_assumed_to_be_on_time():
         ({"lab": EXTENDED}, 11, "100"),
         ({"lab": EXTENDED}, 13, HELD),
         ({"penalty": "50%"}, 20, "50"),
-        ({"lab": "submitted_at.alee = 2020-03-11"}, 11, HELD),
-        ({"lab": "submitted_at.alee = 2020-12-10"}, 11, HELD),
     ],
 )
 def test_a_late_flag_means_between_the_due_date_and_the_download(settings, day, cell):
@@ -72,42 +69,10 @@ def test_a_missing_zone_matters_only_near_the_deadline(time, cell):
     assert grade() == cell
 
 
-def test_a_late_file_that_nothing_imports_is_not_penalized_unnoticed():
-    collect(zipped({attempt(9): GOOD, attempt(12, "scratch.py"): "x = 1"}, 13))
-    assert grade() == HELD
-    configure("submitted_at.alee = 2020-11-09")
-    assert grade() == "100"
-
-
 def test_work_that_is_added_after_the_download_needs_a_time():
     collect(zipped(BKIM, 10))
     write(Path("submitted/alee/lock"), {"lock.py": GOOD})
     assert grade() == HELD
-
-
-def test_a_misnamed_timestamp_is_not_an_absent_one():
-    write(Path("submitted/alee/lock"), {"lock.py": GOOD, "timestamp.txt.txt": "2020-11-11"})
-    assert grade() == HELD
-
-
-def test_a_change_after_the_deadline_outweighs_a_missing_late_flag():
-    collect(zipped({ALEE: FLAWED}, 10))
-    collect(zipped({"leeanna_101_7_lock.py": GOOD}, 12))
-    assert grade() == HELD
-
-
-def test_a_copied_directory_does_not_bring_its_time_along():
-    collect(zipped({attempt(2): GOOD}, 3), "lock-first")
-    shutil.copytree("submitted/alee/lock-first", "submitted/alee/lock")
-    assert grade() == HELD
-
-
-def test_a_late_flag_that_disappears_needs_an_extension():
-    collect(zipped({LATE: GOOD}, 11))
-    collect(zipped({LATE.replace("_LATE", ""): GOOD}, 12))
-    assert grade() == HELD
-    configure(EXTENDED)
-    assert grade() == "100"
 
 
 def test_a_late_push_in_another_batch_is_not_on_time():
@@ -150,14 +115,6 @@ def test_a_late_commit_is_not_assumed_to_be_on_time(file, lab, depth, expected):
     git("clone", "--no-local", f"--depth={depth}", "origin", "clones/alee")
     write(Path("clones/alee/.git"), {"config": "[Git fails if it reads this"})
     assert (collect("clones"), grade()) == expected
-
-
-@pytest.mark.parametrize(("file_id", "cell"), [(1, "100"), (7, HELD)])
-def test_a_file_id_reveals_a_first_upload_after_the_deadline(file_id, cell):
-    collect(zipped(BKIM, 10))
-    collect(zipped({f"leeanna_101_{file_id}_lock.py": GOOD}, 12))
-    collect(zipped(BKIM, 13))
-    assert grade() == cell
 
 
 @pytest.mark.parametrize(("lab", "expected"), [("", (3, HELD)), (EXTENDED, (0, "100"))])
