@@ -111,24 +111,29 @@ parts:
       - file: instructors
         sections:
           - file: instructors_weekly
-          - file: instructors_settings
+          - file: instructors_canvas
+          - file: instructors_moodle
+          - file: instructors_git
+          - file: instructors_directories
+          - file: instructors_nbgrader
+          - file: instructors_gradescope
           - file: instructors_handout
           - file: instructors_collect
           - file: instructors_grading
           - file: instructors_deadlines
-          - file: instructors_milestones
-          - file: instructors_own_tests
-          - file: instructors_nbgrader
-          - file: instructors_gradescope
-          - file: instructors_cluster
           - file: instructors_grades
           - file: instructors_feedback
+          - file: instructors_milestones
+          - file: instructors_own_tests
+          - file: instructors_cluster
           - file: instructors_solutions
           - file: instructors_checkoff
           - file: instructors_similarity
           - file: instructors_language_models
           - file: instructors_exams
           - file: instructors_book
+          - file: instructors_settings
+          - file: instructors_messages
       - file: syllabus
       - file: promises
       - file: guarantees

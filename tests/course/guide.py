@@ -1,0 +1,99 @@
+"""A reader who follows a page of the instructors' guide literally, and checks what the page shows.
+
+It acts on three kinds of block, in the page's order:
+
+- A `code-block` whose caption is a file's name is saved as that file.
+- In a `console` block, each line that starts with `$` is run, and the lines below it are its output.
+- A `csv-table` whose title is a file's name shows the columns of that file that its header names.
+
+`make snapshots` writes the actual outputs and tables into the page.
+"""
+
+from __future__ import annotations
+
+import csv
+import difflib
+import io
+import re
+import shlex
+import subprocess
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import pytest
+
+from autograder.catalog import REPOSITORY
+from autograder.cluster.runner.secret import fingerprint
+from autograder.cluster.sandbox import SANDBOX_LEVELS
+from autograder.report.summary import confinement
+from tests.course.classes import PRELOAD, environment
+from tests.course.fork_server import run_python
+
+Result = subprocess.CompletedProcess[str]
+
+BLOCK = re.compile(r"^```([^\n]*)\n((?::[^\n]*\n)+\n)?(.*?)^```$", re.MULTILINE | re.DOTALL)
+PRELOADS = {"autograder": PRELOAD, "nbgrader": "tests.course.preload_nbgrader"}
+SECRET = "0123456789abcdef" * 4  # replaces each new secret, so that the seeds are always the same
+# A terminal shows a bar instead of these lines, whose order varies.
+PROGRESS = re.compile(r"^(\S+: (already )?graded|\d+ of \d+ done)\n", re.MULTILINE)
+
+
+def follow(page: str, directory: Path, config: pytest.Config) -> list[Result]:
+    """Follow a page in a directory, and return the result of each command, whose text is in `args`."""
+    file, reader = REPOSITORY / "book" / f"{page}.md", _Reader(directory)
+    shown = file.read_text(encoding="utf-8")
+    actual = BLOCK.sub(reader.follow_block, shown)
+    if config.option.update_snapshots:
+        file.write_text(actual, encoding="utf-8")
+    elif actual != shown:
+        diff = "\n".join(difflib.unified_diff(shown.splitlines(), actual.splitlines(), lineterm=""))
+        pytest.fail(f"{file.name} is out of date; `make snapshots` updates it.\n{diff}")
+    return reader.results
+
+
+@dataclass
+class _Reader:
+    directory: Path
+    results: list[Result] = field(default_factory=list)
+
+    def follow_block(self, block: re.Match[str]) -> str:
+        """Act on a block, and return the text that it should have."""
+        kind, options, body = block.groups("")
+        if caption := re.search(r"^:caption: (\S+)$", options, re.MULTILINE):
+            (self.directory / caption[1]).write_text(body, encoding="utf-8")
+        elif kind == "console" and body.startswith("$ "):
+            commands = re.findall(r"^\$ (.*)", body, re.MULTILINE)
+            body = "".join(f"$ {command}\n{self._output_of(command)}" for command in commands)
+        elif kind.startswith("{csv-table} "):
+            body = _columns(self.directory / kind.split()[1], next(csv.reader(body.splitlines())))
+        return f"```{kind}\n{options}{body}```"
+
+    def _output_of(self, command: str) -> str:
+        result = _run(command, self.directory)
+        self.results.append(Result(command, result.returncode, result.stdout, ""))
+        output = PROGRESS.sub("", result.stdout).replace(f"{self.directory}/", "")
+        if command.startswith("autograder secret new"):
+            file = self.directory / command.split()[-1]
+            output = output.replace(fingerprint(file.read_text().strip()), fingerprint(SECRET))
+            file.write_text(f"{SECRET}\n")
+        for level in SANDBOX_LEVELS:  # it depends on the machine
+            output = output.replace(f"{confinement(level)}\n", f"{confinement('namespaces')}\n")
+        return "".join(f"{line.rstrip()}\n" for line in output.splitlines())
+
+
+def _run(command: str, directory: Path) -> Result:
+    words, env = shlex.split(command), environment(COLUMNS="80")
+    if preload := PRELOADS.get(words[0]):
+        return run_python(preload, ["-m", *words], directory, env, merge_output=True)
+    return subprocess.run(
+        ["bash", "-c", command],
+        cwd=directory, env=env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=True,
+    )  # fmt: skip
+
+
+def _columns(file: Path, header: list[str]) -> str:
+    with file.open(encoding="utf-8-sig", newline="") as table:
+        rows = [[row[name].strip() for name in header] for row in csv.DictReader(table)]
+    text = io.StringIO()
+    csv.writer(text, lineterminator="\n").writerows([header, *rows])
+    return text.getvalue()
