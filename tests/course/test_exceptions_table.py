@@ -3,11 +3,12 @@
 import random
 import tomllib
 from contextlib import suppress
-from datetime import date, datetime
+from datetime import UTC, date, datetime
 
 import pytest
 
 from autograder.course.settings.course_toml import SettingsError, parse_settings
+from autograder.course.settings.deadlines import parse_time
 from autograder.course.settings.unnamed_tables import unnamed_tables
 
 HEADER = "student,lab,extension,submitted_at,adjustment,reason\n"
@@ -161,3 +162,50 @@ def test_table_that_the_settings_do_not_name(tmp_path, setting, name, text, is_r
     settings = parse_settings(tomllib.loads(setting + COURSE), str(tmp_path))
     assert [name in warning for warning in unnamed_tables(settings)] == [True] * is_reported
     assert "al" not in settings.of("lock").extensions
+
+
+DISPLAYED = {
+    "10 Nov 2026 07:59": "2026-11-10 07:59",
+    "Tuesday, 10 November 2026, 7:59 AM": "2026-11-10 07:59",
+    "Dienstag, 10. November 2026, 19:59": "2026-11-10 19:59",
+    "Nov 10, 2026 at 7:59am": "2026-11-10 07:59",
+    "Tue Nov 10, 2026 7:59\N{NARROW NO-BREAK SPACE}PM": "2026-11-10 19:59",
+    "Nov 10 at 12:05am": "2026-11-10 00:05",
+    "10 Nov at 19:59": "2026-11-10 19:59",
+    "Jan 3 by 8pm": "2027-01-03 20:00",
+}
+
+
+@pytest.mark.parametrize(("text", "iso"), DISPLAYED.items())
+def test_times_as_the_platforms_display_them(tmp_path, text, iso):
+    entries = 'extensions.al = "{0}"\nsubmitted_at.al = "{0}"'.format
+    table = read(tmp_path, f'{HEADER}al,lock,"{text}","{text}"')
+    assert table == in_toml(entries(text)) == in_toml(entries(iso))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "10/11/2026 07:59",
+        "10/11 at 7:59am",
+        "May 1 at 7:59am",
+        "Nov 10 at 7",
+        "Nov 31 at 7:59am",
+        "Nov 10, 2026 at 7:59am PST",
+        "10 Nov 2026 +01:00",
+        "Oct 25 at 2:30am",  # the clocks repeat this hour
+    ],
+)
+def test_an_unclear_time_is_refused(tmp_path, text):
+    with pytest.raises(SettingsError):
+        read(tmp_path, f'{HEADER}al,lock,,"{text}"')
+    with pytest.raises(SettingsError):
+        in_toml(f'submitted_at.al = "{text}"')
+
+
+def test_a_damaged_time_raises_only_value_error():
+    rng, due = random.Random(0), datetime(2026, 11, 1, tzinfo=UTC)
+    for text in map(list, [*DISPLAYED] * 100):
+        text[rng.randrange(len(text))] = rng.choice(["", *"09:, ./-é\0"])
+        with suppress(ValueError):
+            assert parse_time("".join(text), UTC, due).tzinfo

@@ -13,6 +13,7 @@ from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from typing import NamedTuple
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
+from autograder.course.lms.platform_times import moodle_date
 from autograder.project import install_command
 
 HOUR, DAY = timedelta(hours=1), timedelta(days=1)
@@ -20,6 +21,12 @@ _YEARS = range(2000, 2200)
 _TIME = re.compile(
     r"(\d{4}-\d\d-\d\d)(?:[ T]+(\d\d:\d\d(?::\d\d(?:\.\d+)?)?) *(Z|UTC|[+-]\d\d:?\d\d)?)?", re.ASCII
 )
+# Canvas omits the current year, and the minutes of a full hour.
+_CANVAS_TIME = re.compile(
+    r"(?P<day>[a-z., ]*\d\d?(?: [a-z.]{3,})?),? (?:(?P<year>\d{4}),? )?(?:at |by )?"
+    r"(?P<hour>\d\d?)(?:(?P<minutes>:\d\d)|(?= ?[ap]m))(?P<half> ?[ap]m)?"
+)
+_SAME_TERM = 150 * DAY  # the greatest distance from the due date of a time without a year
 _AMOUNT = re.compile(r"(\d{1,4}) ?(week|day|hour|minute)s?", re.ASCII)
 _DURATION = re.compile(rf"{_AMOUNT.pattern}(?:,? (?:and )?{_AMOUNT.pattern})*", re.ASCII)
 _PENALTY = re.compile(r"(\d{1,5}(?:\.\d{1,5})?) *(%|points?)(?: +per +(hour|day))?", re.ASCII)
@@ -38,14 +45,15 @@ def parse_zone(name: str) -> tzinfo:
     raise ValueError(f'expected a time zone such as "America/New_York", not {name!r:.60}')
 
 
-def parse_time(value: object, zone: tzinfo | None) -> datetime:
+def parse_time(value: object, zone: tzinfo | None, due: datetime | None = None) -> datetime:
     """Convert a TOML date, time or string to a time with a fixed offset. A date means 23:59.
+
+    A string is in ISO 8601, or as Moodle or Canvas displays it. Near `due`, it may omit the year.
 
     Raises:
         ValueError: If the value is not a time, or does not identify exactly one moment.
     """
-    text = value.isoformat() if isinstance(value, date) else value
-    match = _TIME.fullmatch(text.strip()) if isinstance(text, str) else None
+    match = _TIME.fullmatch(_iso_text(value, due))
     if match is None or int(match[1][:4]) not in _YEARS:
         raise ValueError(f'expected a time such as "2026-11-09 23:59", not {value!r:.60}')
     day, clock, offset = match[1], match[2] or time(23, 59).isoformat(), match[3] or ""
@@ -57,6 +65,23 @@ def parse_time(value: object, zone: tzinfo | None) -> datetime:
             'the time has no zone. Set timezone at the top of course.toml, such as "America/New_York"'
         )
     return _localize(moment, zone)
+
+
+def _iso_text(value: object, due: datetime | None) -> str:
+    """Rewrite a time that names its month in ISO 8601, and return any other value as text."""
+    text = value.isoformat() if isinstance(value, date) else " ".join(str(value).split())
+    if not (found := _CANVAS_TIME.fullmatch(text.lower())):
+        return text if re.search(r"[-+/]\d", text) else moodle_date(text)
+    clock = f"{found['hour']}{found['minutes'] or ':00'}{found['half'] or ''}"
+    if found["year"]:
+        return moodle_date(f"{found['day']} {found['year']} {clock}")
+    if due:
+        first, last = due.date() - _SAME_TERM, due.date() + _SAME_TERM
+        for year in first.year, last.year:
+            iso = moodle_date(f"{found['day']} {year} {clock}")
+            if _TIME.fullmatch(iso) and first <= date.fromisoformat(iso[:10]) <= last:
+                return iso
+    raise ValueError(f'expected a time with its year, such as "2026-11-09 23:59", not {text!r:.60}')
 
 
 def _localize(local: datetime, zone: tzinfo) -> datetime:
@@ -81,11 +106,11 @@ def parse_extension(value: object, due: datetime, zone: tzinfo | None) -> dateti
         raise ValueError(
             'the cell looks like hours and minutes. Write a duration such as "48 hours"'
         )
-    if not isinstance(value, date) and not _TIME.fullmatch(str(value).strip()):
+    if not _TIME.fullmatch(_iso_text(value, due)):
         raise ValueError(
             f'expected "2 days", "36 hours" or a time such as "2026-11-09 23:59", not {value!r:.60}'
         )
-    extended = parse_time(value, zone)
+    extended = parse_time(value, zone, due)
     if extended < due:
         raise ValueError(f"{format_time(extended, zone)} is before the due date")
     return extended

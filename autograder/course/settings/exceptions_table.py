@@ -123,7 +123,7 @@ def _entries(
     if extension and due:
         yield "extensions", parse_extension(iso_time(extension), due, zone)
     if time:
-        yield "submitted_at", parse_time(iso_time(time), zone)
+        yield "submitted_at", parse_time(iso_time(time), zone, due)
     if points := points.replace("\N{MINUS SIGN}", "-"):
         if not _POINTS.fullmatch(points):
             raise ValueError(f"expected points such as 5 or -2.5, not {points!r:.60}")

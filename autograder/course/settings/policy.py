@@ -110,7 +110,7 @@ def resolve_times(table: Any, key: str, zone: tzinfo | None) -> Any:
             extensions[student] = parse_extension(value, due, zone)
     for student, value in table.get("submitted_at", {}).items():
         with at_key(f"{key}.submitted_at.{student}"):
-            times[student] = parse_time(value, zone)
+            times[student] = parse_time(value, zone, due)
     return table | {"due": due, "extensions": extensions, "submitted_at": times}
 
 
