@@ -166,9 +166,12 @@ class Arrivals:
     ) -> Iterator[Student]:
         """Yield a batch's students, each with the directory of the submission that counts.
 
-        An empty directory never replaces the grade from another batch that has since been deleted.
+        Students on an imported roster belong to the class even without a directory. An empty
+        directory never replaces the grade from another batch that has since been deleted.
         """
-        for student in students:
+        absent = self.evidence.enrolled.keys() - self.located - {each.label for each in students}
+        batch = self.batches[0] if self.batches else self.course / "submitted"
+        for student in sorted([*students, *(Student(name, batch / name) for name in absent)]):
             found, seen = self.located.get(student.label), self.evidence.seen(student.label)
             verdict = self.results / self.lab.assignment / "students" / f"{student.file_name}.json"
             if found:

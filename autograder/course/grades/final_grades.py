@@ -23,6 +23,7 @@ from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, Scores, read_scores
 from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Policy, load_policy
+from autograder.course.grades.review import review_rows
 from autograder.course.grades.term import Term
 from autograder.course.grades.verdicts import JSON_FILE, Origin, Points, read_rows
 from autograder.course.lms.gradebook import FinalGrade
@@ -260,6 +261,8 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
             score.stale_cells > 0,
             is_absent,
             leftovers,
+            tuple(() if pending else review_rows(term, name, grade, ledger.times[name], score)),
+            tuple(grade.holds()),
         )
 
 

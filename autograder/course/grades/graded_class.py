@@ -9,7 +9,7 @@ from functools import cached_property
 from pathlib import Path
 
 from autograder.course.errors import CourseError
-from autograder.course.files import STAMP_START
+from autograder.course.files import EMPTY_SUBMISSION_HASH, STAMP_START
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, open_term
 from autograder.course.grades.grade_migration import as_graded
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS
@@ -68,7 +68,9 @@ class GradedClass:
         grade: Statement | None,
     ) -> str:
         """Return the reason why the report of a final grade cannot be sent, or an empty string."""
-        if not (submitted / record.student).is_dir():
+        is_empty = record.result.hand_in == EMPTY_SUBMISSION_HASH
+        is_absent = is_empty and record.student in term.arrivals.evidence.enrolled
+        if not (is_absent or (submitted / record.student).is_dir()):
             return f"is no longer in {submitted}"
         if record.result.undecided:
             return "has undecided tests"

@@ -204,6 +204,10 @@ class Policy:
         points = round(max(0.0, points), 2) if rules.has_policy else earned
         return Statement(earned, points, max_points, steps, reasons, remedies)
 
+    def late_penalty(self, student: str, points: float, times: Times) -> float:
+        """Return the points that `apply` deducts from a submission for lateness."""
+        return self._late_deduction(student, points, times, [], []) if self.rules.due else 0
+
     def on_time_until(self, student: str) -> datetime:
         """Return a student's deadline plus the free grace hours. The assignment must have a due date."""
         due, grace = self._deadline(self.assignment, student)

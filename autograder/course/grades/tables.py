@@ -141,8 +141,10 @@ class Tables:
                     self.settings.of(self.lab.name),
                 )
                 _write_page(self.store.page(student), record, grade, diagrams, remarks, stamp)
-                if isinstance(student, Student):
+                if isinstance(student, Student) and student.folder.exists():
                     summary.add(row)
+                elif isinstance(student, Student):  # not in the totals, which decide the exit code
+                    summary.absent.append(row.student)
             json_file.write("\n]}\n")
         ledger.save(term.arrivals.policy, folder)
         return summary

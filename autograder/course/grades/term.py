@@ -85,7 +85,7 @@ class Term:
         """Derive each student's grade with its explanation, or the reasons to hold it back."""
         policy, located = self.arrivals.policy, self.arrivals.located
         ledger = Ledger(has_policy=policy.rules.has_policy)
-        graded = self.scores.students if self.scores else self.points
+        graded = [*self.scores.students, *policy.enrolled] if self.scores else [*self.points]
         known = {*graded, *located}
         doubted = [
             n
@@ -96,7 +96,7 @@ class Term:
             times = ledger.times[name] = self._times(name)
             grade = ledger.statements[name] = self.grade(name)
             if policy.rules.due and not (grade.earned or grade.pending):
-                ledger.zeros[name] = self._known_until(name)
+                ledger.zeros[name] = self.known_until(name)
             if found := located.get(name):
                 ledger.batches[name] = portable_path(
                     found.student.folder.parent, self.arrivals.course
@@ -133,7 +133,7 @@ class Term:
             holds += self.arrivals.doubts.holds(name)
         if 0 < earned < most and not holds:
             holds += self._unfinished_work(name, times)
-        known_until = None if earned else self._known_until(name)
+        known_until = None if earned else self.known_until(name)
         return policy.apply(name, earned, most, times, holds, known_until, self.safety(name))
 
     def safety(self, name: str) -> Safety:
@@ -157,7 +157,7 @@ class Term:
                 self.remedies.regrade(name, retry_undecided=not self.points.get(name)),
             )
 
-    def _known_until(self, name: str) -> datetime:
+    def known_until(self, name: str) -> datetime:
         """Return the time up to which a student's uploads are known.
 
         In a copy of the results alone, the ledger has the only evidence. Earlier releases stored no

@@ -28,6 +28,15 @@ _ATTEMPTED = "needs grading", "needs marking", "in progress"  # Blackboard
 _EMPTY = "", "-", "'-", *_ATTEMPTED  # Moodle writes a dash, which it may escape
 
 
+class ReviewRow(NamedTuple):
+    """A zero, penalty or exception for the instructor to check. The points are not scaled."""
+
+    what: str
+    points: str
+    time: str
+    source: str
+
+
 @dataclass(frozen=True)
 class FinalGrade:
     """A student's grade.
@@ -38,6 +47,8 @@ class FinalGrade:
         needs_review: Whether the instructor should look at the grade before uploading it.
         is_absent: Whether the grade is a zero because no submission was found.
         leftovers: The result files, if they have outlived the submission.
+        review: The zeros, penalties and exceptions in a final grade.
+        holds: The parts of `pending`. Their commands have STUDENT in place of the name.
     """
 
     student: str
@@ -48,6 +59,8 @@ class FinalGrade:
     needs_review: bool = False
     is_absent: bool = False
     leftovers: str = ""
+    review: tuple[ReviewRow, ...] = ()
+    holds: tuple[str, ...] = ()
 
 
 class Change(NamedTuple):

@@ -20,7 +20,9 @@ def unnamed_tables(settings: CourseSettings) -> list[str]:
         f"exceptions: {file} has no effect, because course.toml does not name it. "
         + (f"Copy its rows to {named}." if named else f'Set exceptions = "{file.name}".')
         for file in sorted(folder.glob("*"))
-        if _TABLE_NAME.fullmatch(file.name.lower()) and _may_add_entries(file, settings)
+        if file.name != named
+        and _TABLE_NAME.fullmatch(file.name.lower())
+        and _may_add_entries(file, settings)
     ]
 
 

@@ -94,7 +94,8 @@ def find_submission(student: Path, lab: Lab) -> tuple[Path, Submission]:
     own = collect_with_dependencies(lab_dir, lab) if is_real_directory(lab_dir) else None
     if own and own.files:
         return lab_dir, own
-    if any(is_real_directory(student / name) for name in other_assignments(lab)):
+    has_others = any(is_real_directory(student / name) for name in other_assignments(lab))
+    if has_others or not os.path.lexists(student):
         return lab_dir, own or Submission(
             {}, [f"Nothing was submitted for {lab_dir.name}."], lab.name
         )

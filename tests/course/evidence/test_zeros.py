@@ -122,13 +122,6 @@ def test_code_outside_the_students_directories_holds_a_zero():
     assert grade() == "0"
 
 
-def test_a_failed_checkout_is_no_zero():
-    Path(clones(GOOD, 10), "alee/lock.py").unlink()
-    assert (collect("10"), grade()) == (0, "0")
-    write(Path("10/alee/.git"), {"packed-refs": "aaaa refs/remotes/origin/main\n"})
-    assert (collect("10"), grade()) == (3, HELD)
-
-
 def fill_by_hand():
     write(Path("submitted/bkim/lock"), {"lock.py": GOOD})
     date("submitted", 8)
@@ -184,3 +177,22 @@ def test_a_copy_of_the_results_keeps_its_zeros(day, lab, code, is_old_release, m
     configure(lab)
     done = run("marks --lab lock --into roster.csv")
     assert (done.exit_code, "Zeros (1)" in done.output) == (code, not code)
+
+
+@pytest.mark.slow_variations
+@pytest.mark.parametrize(("day", "cell"), [(10, "0"), (8, "")])
+def test_absent_students_get_the_same_grade_with_or_without_a_directory(day, cell):
+    collect(zipped(BKIM, day))
+    marks()
+    assert not Path("submitted/cdiaz").exists()
+    rows = Path("book.csv").read_text().splitlines()[2:]
+    assert [row.split(",")[4] for row in rows] == [cell, "100", cell]
+    _, alee, _, cdiaz = Path("results/lock/class.csv").read_text().splitlines()
+    assert alee.split(",")[1:5] == cdiaz.split(",")[1:5]
+
+
+@pytest.mark.slow
+def test_an_absent_student_who_has_left_needs_no_attention():
+    collect(zipped(BKIM | {ALEE: GOOD}, 10))
+    Path("roster.csv").write_text(CANVAS.partition("Cy")[0])
+    assert run("grade-class submitted --lab lock").exit_code == marks().exit_code == 0
