@@ -6,6 +6,7 @@ import dataclasses
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
+from os.path import lexists
 from pathlib import Path
 
 from msgspec.structs import replace
@@ -169,9 +170,10 @@ class Arrivals:
         Students on an imported roster belong to the class even without a directory. An empty
         directory never replaces the grade from another batch that has since been deleted.
         """
-        absent = self.evidence.enrolled.keys() - self.located - {each.label for each in students}
         batch = self.batches[0] if self.batches else self.course / "submitted"
-        for student in sorted([*students, *(Student(name, batch / name) for name in absent)]):
+        names = self.evidence.enrolled.keys() - self.located - {each.label for each in students}
+        absent = [Student(name, batch / name) for name in names if not lexists(batch / name)]
+        for student in sorted([*students, *absent]):
             found, seen = self.located.get(student.label), self.evidence.seen(student.label)
             verdict = self.results / self.lab.assignment / "students" / f"{student.file_name}.json"
             if found:

@@ -141,9 +141,11 @@ class Tables:
                     self.settings.of(self.lab.name),
                 )
                 _write_page(self.store.page(student), record, grade, diagrams, remarks, stamp)
-                if isinstance(student, Student) and student.folder.exists():
+                if not isinstance(student, Student):
+                    continue
+                if row.hand_in != EMPTY_SUBMISSION_HASH or student.folder.exists():
                     summary.add(row)
-                elif isinstance(student, Student):  # not in the totals, which decide the exit code
+                else:  # only on the roster, and so not in the totals that decide the exit code
                     summary.absent.append(row.student)
             json_file.write("\n]}\n")
         ledger.save(term.arrivals.policy, folder)

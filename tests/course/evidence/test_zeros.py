@@ -196,3 +196,11 @@ def test_an_absent_student_who_has_left_needs_no_attention():
     collect(zipped(BKIM | {ALEE: GOOD}, 10))
     Path("roster.csv").write_text(CANVAS.partition("Cy")[0])
     assert run("grade-class submitted --lab lock").exit_code == marks().exit_code == 0
+
+
+@pytest.mark.slow
+def test_a_skipped_link_is_not_an_absent_student():
+    collect(zipped(BKIM, 10))
+    Path("submitted/cdiaz").symlink_to("bkim")
+    marks()
+    assert not Path("results/lock/students/cdiaz.json").exists()

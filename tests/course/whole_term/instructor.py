@@ -71,6 +71,7 @@ class Instructor:
         self._downloads: dict[str, list[Download]] = defaultdict(list)
         self._imported: dict[str, Download] = {}
         self._replaced: set[tuple[str, str]] = set()  # assignments and batches, until graded
+        self._cells: dict[str, float] = {}  # of the last `marks`
         self._written: dict[tuple[str, str], float] = {}
         self._listed: dict[tuple[str, str], list[tuple[str, str]]] = defaultdict(list)
         for number, secret in enumerate(SECRETS):
@@ -262,8 +263,11 @@ class Instructor:
         self.grader.runs.clear()
 
     def marks(self, name: str, is_graded: bool = False) -> dict[str, float]:
-        """Run `marks`, check each grade that it writes with the oracle, and return the grades."""
-        self.holds = {}
+        """Run `marks`, check each grade that it writes with the oracle, and return the grades.
+
+        The result omits students who upload nothing all term, so that a script can ignore them.
+        """
+        self.holds, self._cells = {}, {}
         if not Path("results", name, "students").exists():
             return {}
         book, blank = Path("book.csv"), GRADEBOOK.format(sum(self.model.weights(name).values()))
@@ -272,11 +276,13 @@ class Instructor:
         if result.exit_code == 2:
             assert not is_graded, "marks refused a class that was just graded"
             assert book.read_text() == blank, "marks wrote grades, and exited with 2"
-        if held := re.search(r"No final grade yet.*\n((?:  .*\n)+)", result.output):
-            self.holds = dict(re.findall(r"\((\w+)\): (.*)", held[1]))
+        if held := re.search(r"Held, so unchanged.*\n((?:  .*\n)+)", result.output):
+            for students, hold in re.findall(r"  (.*?): (.*)", held[1]):
+                for each in students.split(", "):
+                    self.holds[each] = f"{self.holds.get(each, '')} {hold}"
             assert result.exit_code == 3, "marks held a grade without asking for attention"
         rows = list(csv.reader(book.read_text().splitlines()))[2:]
-        written = {row[2]: float(row[4]) for row in rows if row[4]}
+        self._cells = written = {row[2]: float(row[4]) for row in rows if row[4]}
         for student, got in written.items():
             allowed = self.oracle.grades(student, name)
             if not any(abs(got - each) < _ROUNDING for each in allowed):
@@ -285,7 +291,8 @@ class Instructor:
                     f"{self.oracle.true_grade(student, name)}, and the inputs allow {allowed}"
                 )
             self._check_change_was_listed(student, name, got)
-        return written
+        active = {student for (student, _), work in self.model.work.items() if work.uploads}
+        return {student: got for student, got in written.items() if student in active}
 
     def regrade(self, name: str, expect: Collection[str] = ()) -> dict[str, float]:
         """Grade every batch and run `marks`, which must write the grades of the students `expect`."""
@@ -298,10 +305,9 @@ class Instructor:
             if re.search("not graded|since (it was )?grad", each)
         ]
         assert not stale, f"grading left outdated verdicts: {stale}"
-        for student in sorted({*expect} - {*written}):
-            is_known = (
-                any(Path().glob(f"submitted/*/{name}")) and Path("submitted", student).exists()
-            )
+        for student in sorted({*expect} - {*self._cells}):
+            is_listed = name in self._imported or Path("submitted", student).exists()
+            is_known = is_listed and any(Path().glob(f"submitted/*/{name}"))
             if is_known or self.model.uploads_so_far(student, name):
                 raise NeedlessHoldError(
                     f"{student} has no grade in {name}: {self.holds.get(student)}"
