@@ -9,6 +9,7 @@ from pathlib import Path
 import click
 
 from autograder.cli.assignment import assignment_options, reporting_errors
+from autograder.cli.class_output import echo
 from autograder.course.errors import CourseError
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import settings_of
@@ -26,7 +27,7 @@ from autograder.sanitize import MAX_EVIDENCE, line
 def confirm_time_command(
     student: tuple[str, ...], name: str, results: Path, course: Path | None
 ) -> None:
-    """Confirm that each STUDENT's submission and its time are right as they are.
+    """Release a held grade by confirming the student's files and time.
 
     If the code has changed, for example because you repaired a file, it keeps the time of its upload or
     its submitted_at. Otherwise the command dismisses the doubts that hold the grade, and lists them.
@@ -37,7 +38,7 @@ def confirm_time_command(
         arrivals = Arrivals(settings, settings.assignment(name), results)
         for label in dict.fromkeys(Student(each, Path()).label for each in student):
             message = _keep_time(arrivals, label) or _dismiss(arrivals, label)
-            click.echo(line(f"{message} Grade again.", MAX_EVIDENCE))
+            echo(line(f"{message} Grade again.", MAX_EVIDENCE))
 
 
 def _keep_time(arrivals: Arrivals, student: str) -> str:

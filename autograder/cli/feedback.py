@@ -10,6 +10,7 @@ import click
 
 from autograder.checkers.labels import counted
 from autograder.cli.assignment import assignment_options, reporting_errors
+from autograder.cli.class_output import echo, grouped
 from autograder.cli.options import FOLDER
 from autograder.course.class_report.page import render_class_report
 from autograder.course.class_report.statistics import summarize
@@ -24,6 +25,7 @@ from autograder.course.lms.roster import read_roster
 from autograder.sanitize import MAX_SENTENCE, line
 
 NEEDS_ATTENTION = 3
+_ALSO = " Also, "  # separates a report's problems
 _UPLOAD_ACTIONS = {
     CANVAS: "Re-Upload Submissions",
     MOODLE: "Upload multiple feedback files in a zip",
@@ -73,18 +75,21 @@ def feedback_command(
         reports += [Report(student, Path(), "has not been graded") for student in ungraded]
         file.parent.mkdir(parents=True, exist_ok=True)
         packed = pack(reports, read_roster(roster)[0], uploads, name, file)
-    count = counted(len(packed.students), "student")
-    click.echo(f"Packed the reports of {count} from {graded.source} into {file}.")
+    count = counted(len(packed.students), "report")
+    echo(f"Packed {count} from {graded.source} into {file}.")
     if packed.students:
         action = _UPLOAD_ACTIONS[packed.platform]
-        click.echo(f'Upload it to the assignment in {packed.platform} with "{action}".')
+        echo(f'Upload it to {packed.platform} with "{action}".')
     if packed.platform == CANVAS and absent:
-        click.echo(f"Canvas delivers no report without a submission: {', '.join(absent)}")
+        echo(f"Canvas delivers no report without a submission: {', '.join(absent)}")
         packed.withheld = {name: why for name, why in packed.withheld.items() if name not in absent}
     if packed.withheld:
-        click.echo(f"Withheld ({len(packed.withheld)}):")
-        for student, reason in sorted(packed.withheld.items()):
-            click.echo(f"  {line(f'{student}: {reason}', MAX_SENTENCE)}")
+        reasons = [
+            f"{student}: {reason}"
+            for student, problem in sorted(packed.withheld.items())
+            for reason in problem.split(_ALSO)
+        ]
+        echo("", *grouped("Withheld", reasons))
         sys.exit(NEEDS_ATTENTION)
 
 
@@ -95,7 +100,7 @@ def _reports(graded: GradedClass, term: Term, submitted: Path) -> Iterator[Repor
         name = line(record.student, MAX_SENTENCE)
         found, grade = term.arrivals.located.get(name), statements.get(name)
         batch = found.student.folder.parent if found else submitted
-        problem = " Also, ".join(grade.holds() if grade else ())
+        problem = _ALSO.join(grade.holds() if grade else ())
         problem = problem or graded.page_problem(owner, record, batch, term, grade)
         yield Report(record.student, graded.page(owner, record), problem)
 
@@ -121,7 +126,6 @@ def class_report_command(name: str, results: Path, source: str | None, course: P
         with atomic_write(file) as page:
             page.write(render_class_report(statistics, lab))
     count = counted(len(statistics.scores), "submission")
-    click.echo(f"Wrote {file}, from {count} graded by {graded.source}.")
-    for student, hold in held.items():
-        click.echo(line(f"Omitted {student}: {hold.reason}. {hold.remedy}.", MAX_SENTENCE))
-    click.echo("Read it before you show it: students may recognize their own failures.")
+    echo(f"Wrote {file}, from {count} graded by {graded.source}.")
+    echo(*grouped("Omitted", (f"{who}: {why.reason}. {why.remedy}." for who, why in held.items())))
+    echo("Read it before you show it: students may recognize their own failures.")

@@ -134,9 +134,9 @@ def grade_command(
     course: Path | None = None,
     own_layers: bool = False,
 ) -> None:
-    """Grade the solution directory ROOT and print a report.
+    """Grade your labs and print a report.
 
-    ROOT may also be one lab's directory, such as labs/kv, or the directory that contains labs/. It
+    ROOT is a solution directory, one lab's directory such as labs/kv, or the parent of labs/. It
     defaults to the current directory. Tests that you wrote yourself are not run. If a file is still the
     stub and you edited its cell in the lab's notebook, the saved cell is graded.
 

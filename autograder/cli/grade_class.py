@@ -12,10 +12,11 @@ from pathlib import Path
 
 import click
 from rich.console import Console
-from rich.text import Text
 
+from autograder.cli.class_output import grouped
 from autograder.cli.grade_class_output import (
     print_changes,
+    print_lines,
     print_summary,
     print_warnings,
     show_progress,
@@ -29,9 +30,9 @@ from autograder.course.errors import CourseError
 from autograder.course.files import portable_path
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import adjusted_students, open_term
+from autograder.course.grades.ledger import Ledger
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.tables import Tables
-from autograder.course.grades.unused_edits import edited_grades
 from autograder.course.runner.batch import Grader, grade_all
 from autograder.course.runner.dask_workers import MAX_IN_FLIGHT, connect_to_workers
 from autograder.course.runner.grade_one import grade_files
@@ -40,7 +41,7 @@ from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.settings.grading_config import UNCONFINED, GradingConfig
 from autograder.course.submissions.students import Student, list_students
 from autograder.report.summary import confinement
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
+from autograder.sanitize import MAX_SENTENCE, line
 
 _EXIT_INTERRUPTED = 130
 sandbox_option = click.option(
@@ -86,6 +87,11 @@ class _InternalError(click.ClickException):
     help="Regrade submissions that have undecided tests.",
 )
 @click.option("--force", is_flag=True, help="Regrade every submission, with the current secret.")
+@click.option(
+    "--allow-lost-points",
+    is_flag=True,
+    help="Exit with 0 instead of 1 if students lose points, so that a script can continue.",
+)
 def grade_class_command(
     submitted: Path,
     name: str,
@@ -98,16 +104,17 @@ def grade_class_command(
     minimize: bool,
     retry_undecided: bool,
     force: bool = False,
+    allow_lost_points: bool = False,
 ) -> None:
-    """Grade all submissions in the directory SUBMITTED.
+    """Grade every student's submission for one lab.
 
     Each student's files are in SUBMITTED/STUDENT/, or in SUBMITTED/STUDENT/LAB/ as with nbgrader.
     The results go to RESULTS/LAB/: class.csv, .xlsx and .json, and a record and an HTML report per
     student. If the command is interrupted, run it again to continue. Changed submissions are
     regraded, and every grade that changes is listed with the reason.
 
-    Exit codes: 0 full points for everyone, 1 points lost, 2 invalid arguments, 3 review needed
-    because a grade is held back or the settings name an unknown student.
+    Exit codes: 0 full points for everyone, 1 points lost (0 with --allow-lost-points), 2 invalid
+    arguments, 3 a grade is held, a test is undecided or the settings name an unknown student.
     """
     console = Console(soft_wrap=True)  # so that a printed command stays on one line
 
@@ -119,13 +126,8 @@ def grade_class_command(
         check_secret_location(submitted, config)
         with _open_grader(scheduler, config) as (config, grade, default_parallelism):
             store, jobs = ResultStore(results / name), jobs or default_parallelism
-            console.print(Text(line(source, MAX_SENTENCE)))
-            edits = [
-                f"{each}. Grading discards this edit; enter it as an adjustment."
-                for each in edited_grades(store.folder)
-            ]
-            for warning in [*security_warnings(config), *skipped, *edits]:
-                console.print(Text(line(warning, MAX_SENTENCE), "yellow"))
+            print_lines(console, [source])
+            print_lines(console, [*security_warnings(config), *skipped], "yellow")
             file = course or Path(settings.folder, "course.toml")
             recorded = portable_path(file, results.parent) if file.exists() else ""
             with store.locked():
@@ -142,13 +144,15 @@ def grade_class_command(
                     )
                 summary = tables.write()
         print_summary(summary, config, store, console)
-        for notice in _later_changes(settings, name, results):
-            console.print(Text(line(notice, MAX_EVIDENCE), "yellow"))
+        print_lines(console, _later_changes(settings, name, results), "yellow")
         adjusted = adjusted_students(lab, results)
-    problems = list(summary.ledger.problems()) if summary.ledger else []
+    ledger = summary.ledger or Ledger()
+    holds = [f"{who}: {hold}" for who, grade in ledger.statements.items() for hold in grade.holds()]
+    problems = [*ledger.warnings, *grouped("Held", holds)]
     print_warnings(adjusted, problems, console)
-    needs_review = summary.undecided_students or summary.unread or problems
-    sys.exit(3 if needs_review else int(summary.full < summary.students))
+    if summary.undecided_students or summary.unread or problems:
+        sys.exit(3)
+    sys.exit(int(summary.full < summary.students and not allow_lost_points))
 
 
 def _record_batch(arrivals: Arrivals, students: list[Student], console: Console) -> list[Student]:
@@ -166,8 +170,7 @@ def _record_batch(arrivals: Arrivals, students: list[Student], console: Console)
         for each in chosen
         if each.folder.parent != batch
     ]
-    for notice in notices:
-        console.print(Text(line(notice, MAX_SENTENCE), "yellow"))
+    print_lines(console, notices, "yellow")
     return chosen
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import sys
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from itertools import count
 
@@ -29,9 +30,9 @@ from autograder.course.spreadsheets.xlsx_writer import can_write
 from autograder.course.submissions.students import Student
 from autograder.project import install_command
 from autograder.report.summary import confinement
+from autograder.report.wrapping import wrap
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 
-_MAX_CHANGES = 20  # the number of changed grades to list
 _PROGRESS_STEP = 10  # students between progress lines, when there is no terminal for a bar
 
 
@@ -48,7 +49,11 @@ def show_progress(console: Console, students: list[Student]) -> Iterator[Progres
     """Yield a callback that shows a progress bar on a terminal, and one line per student otherwise."""
     columns = (BarColumn(), MofNCompleteColumn(), _RateColumn(), TimeRemainingColumn())
     with Bars(
-        TextColumn("grading"), *columns, console=console, disable=not console.is_terminal
+        TextColumn("grading"),
+        *columns,
+        console=console,
+        transient=True,
+        disable=not console.is_terminal,
     ) as bar:
         task = bar.add_task("", total=len(students))
         yield _progress_callback(bar, task)
@@ -75,64 +80,66 @@ def _progress_callback(bar: Bars, task: TaskID) -> Progress:
     return progress
 
 
+def print_lines(console: Console, messages: Iterable[str], style: str = "") -> None:
+    """Print each message without control characters, wrapped to the terminal's width."""
+    for message in messages:
+        console.print(Text(wrap(line(message, sys.maxsize)), style))
+
+
 def print_changes(summary: ClassSummary, console: Console) -> None:
     """List the grades that changed since the last run."""
     if summary.changes:
-        console.print(
-            f"{counted(len(summary.changes), 'grade')} changed since the last run:", style="yellow"
-        )
-    for change in summary.changes:
-        console.print(Text(f"  {line(change, MAX_EVIDENCE)}"))
+        title = f"{counted(len(summary.changes), 'grade')} changed since the last run:"
+        print_lines(console, ["", title], "yellow")
+        print_lines(console, (f"  {line(change, MAX_EVIDENCE)}" for change in summary.changes))
 
 
 def print_summary(
     summary: ClassSummary, config: GradingConfig, store: ResultStore, console: Console
 ) -> None:
-    """Print the class's points, the adjusted and changed grades, and the location of the results."""
+    """Print the class's points, the location of the results, and the changed grades."""
+    if config.sandbox == UNCONFINED:
+        print_lines(console, [confinement(UNCONFINED)], "bold yellow")
+    else:
+        print_lines(console, [f"The code ran {confinement(config.sandbox)}."], "dim")
     mean = summary.points / summary.students if summary.students else 0.0
-    console.print(
-        f"{summary.students} graded: {summary.full} with all of {summary.max_points} points, "
-        f"mean {mean:.1f}"
-    )
-    for entry in _describe_grades(summary.ledger, config) if summary.ledger else ():
-        console.print(Text(line(entry, MAX_SENTENCE)))
-    print_changes(summary, console)
+    full = f"{summary.full} with all of {summary.max_points} points"
+    lines = [f"{summary.students} graded: {full}, mean {mean:.1f}."]
     if summary.absent:
-        console.print(Text(f"no submission was found for {', '.join(summary.absent)}"))
-    for entry in _describe_other_records(summary):
-        console.print(Text(line(entry, MAX_SENTENCE)))
-    style = "bold yellow" if config.sandbox == UNCONFINED else "dim"
-    console.print(Text(confinement(config.sandbox), style))
-    console.print(Text(f"results written to {store.folder / CSV_FILE} and its directory"))
+        lines.append(f"No submission ({len(summary.absent)}): {', '.join(summary.absent)}")
+    lines += _describe_grades(summary.ledger, config) if summary.ledger else ()
+    lines += _describe_other_records(summary)
+    lines.append(f"Wrote {store.folder / CSV_FILE} and the reports in {store.folder / 'students'}.")
     if not can_write():
-        console.print(Text(f"To get {WORKBOOK} too, first run: {install_command('openpyxl')}"))
+        lines.append(f"To get {WORKBOOK} too, first run: `{install_command('openpyxl')}`")
+    print_lines(console, lines)
+    print_changes(summary, console)
 
 
 def print_warnings(adjusted: int, problems: list[str], console: Console) -> None:
     """Print the number of students whose points nbgrader adjusts, and the grades to review."""
     if adjusted:
-        console.print(
+        notice = (
             f"{CSV_FILE} has the points of the tests only. nbgrader has manual points or late penalties "
-            f"for {counted(adjusted, 'student')}, and `autograder marks` includes them.",
-            style="yellow",
+            f"for {counted(adjusted, 'student')}, and `autograder marks` includes them."
         )
-    for problem in problems:
-        console.print(Text(line(problem, MAX_EVIDENCE), "yellow"))
+        print_lines(console, [notice], "yellow")
+    if problems:
+        print_lines(console, ["", *problems], "yellow")
 
 
 def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
     secret = config.fingerprint()
     if kept := sum(origin.secret != secret for origin in ledger.origins.values()):
         yield f"Kept {counted(kept, 'verdict')} from an earlier secret; --force regrades everyone."
-    if not ledger.has_policy:
-        return
-    changed = {name: each for name, each in ledger.statements.items() if each.points != each.earned}
-    if changed:
-        yield f"course.toml adjusts {counted(len(changed), 'grade')}; see final_points in {CSV_FILE}"
-    for name, each in list(changed.items())[:_MAX_CHANGES]:
-        yield f"  {name}: {each.points:g}, from {each.earned:g} earned"
-    if len(changed) > _MAX_CHANGES:
-        yield f"  and {len(changed) - _MAX_CHANGES} more"
+    adjusted = [
+        f"{name} {grade.earned:g} -> {grade.points:g}"
+        for name, grade in ledger.statements.items()
+        if grade.points != grade.earned and not grade.pending
+    ]
+    if adjusted:
+        grades = line(", ".join(adjusted), MAX_SENTENCE)
+        yield f"course.toml adjusts {counted(len(adjusted), 'grade')}: {grades}"
 
 
 def _describe_other_records(summary: ClassSummary) -> Iterator[str]:

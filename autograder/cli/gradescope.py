@@ -48,7 +48,7 @@ def _policy_notes(policy: Policy) -> Iterator[str]:
 @settings_option("course.toml in the current directory")
 @click.option("--unconfined", is_flag=True, help="Grade even if Gradescope provides no sandbox.")
 def gradescope_command(name: str, file: Path, course: Path | None, unconfined: bool) -> None:
-    """Create the Gradescope autograder zip for LAB, which may be a milestone.
+    """Create Gradescope's autograder zip for a lab or milestone.
 
     The zip includes the setup.sh and run_autograder scripts that Gradescope runs.
     """

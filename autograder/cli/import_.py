@@ -13,6 +13,7 @@ import click
 
 from autograder.catalog import assignment_named
 from autograder.checkers.labels import counted
+from autograder.cli.class_output import echo, grouped
 from autograder.cli.options import ASSIGNMENT, directory_option, settings_option
 from autograder.cli.runtime import InputError
 from autograder.course.errors import CourseError
@@ -76,11 +77,12 @@ def import_command(
     due: datetime | None,
     course: Path | None = None,
 ) -> None:
-    """Sort downloaded submissions into INTO/STUDENT/LAB/.
+    """Sort downloaded submissions into one directory per student.
 
     Each argument is a zip or a directory: a download from Canvas, Moodle, Blackboard Original,
     Brightspace or Gradescope, or Git clones or directories that are named after the students. If a
-    student uploaded several times, the latest version of each file counts.
+    student uploaded several times, the latest version of each file counts. The files are copied to
+    INTO/STUDENT/LAB/.
 
     Exit codes: 0 done, 2 unusable arguments or files, 3 something needs your attention, such as a
     question in whose.csv. Answer it and run the same command again.
@@ -93,14 +95,17 @@ def import_command(
         arrivals = Arrivals(settings, assignment, results)
         if Policy(settings, lab).rules.submitted_at:  # these times are for the code in every batch
             for failure in arrivals.update_receipts():
-                click.echo(line(failure, MAX_SENTENCE))
+                echo(line(failure, MAX_SENTENCE))
         with opened(downloads, own=[into, owners, results, *filter(None, [roster])]) as files:
             done = import_downloads(
                 files, assignment, people, answers, into, results / lab, deadline, settings, roster
             )
         if into not in batches_of(results, lab):
             arrivals.add(into)
-        problems = list(_problems(Arrivals(settings, assignment, results, [into]), done.withdrawn))
+        arrivals = Arrivals(settings, assignment, results, [into])
+        problems = list(_problems(arrivals, done.withdrawn))
+        # Moodle has the times in its worksheet, for which `_problems` asks.
+        advice = [] if "Moodle" in done.platforms else _missing_setting(arrivals)
     except (TableError, DownloadError, SettingsError, CourseError) as error:
         _record_refusal(downloads, into, lab)
         raise InputError(line(str(error), MAX_SENTENCE)) from None
@@ -113,10 +118,9 @@ def import_command(
     if due and not due.tzinfo and not settings.zone:
         messages.append("--due is in this computer's time zone, because no timezone is set.")
     messages += [*_summary(done, into, due), *_absent(done, people, into, lab)]
-    messages += _notes(done, problems)
-    messages += _listed("Check these, because they hold grades back:", problems)
-    for message in [*messages, *_questions(done, owners, lab)]:
-        click.echo(line(message, sys.maxsize))
+    echo(*messages, *_notes(done, problems), *advice)
+    echo(*grouped("Check these, because they hold grades back", problems))
+    echo(*_questions(done, owners, lab))
     if any(each.level is Level.DAMAGED for each in done.outcomes):
         sys.exit(UNUSABLE)
     if problems or done.assignment.questions or done.assignment.unconfirmed:
@@ -164,6 +168,24 @@ def _unusable_time(evidence: Evidence, student: str) -> Iterator[Hold]:
             yield Hold(time.reason, "Import again with the grading worksheet as --roster")
 
 
+def _missing_setting(arrivals: Arrivals) -> list[str]:
+    """Return advice if grades will be held only because `assume_on_time` is not set."""
+    policy = Policy(arrivals.settings, arrivals.lab.assignment)
+    if arrivals.settings.assume_on_time or not (policy.rules.due and policy.penalty):
+        return []
+    times = (
+        arrival(arrivals.evidence, name)
+        for name in arrivals.located
+        if name not in policy.rules.submitted_at
+    )
+    count = sum(not time or (isinstance(time, UnknownTime) and time.is_absent) for time in times)
+    advice = (
+        f"The late penalty needs a time for {counted(count, 'submission')} with no sign of being late. "
+        "To count such work as on time, put `assume_on_time = true` at the top of course.toml."
+    )
+    return [advice] if count else []
+
+
 def _deadline(due: datetime, zone: tzinfo | None) -> datetime:
     if moment := exact_time(str(due), zone):
         return moment
@@ -181,7 +203,7 @@ def _summary(done: Imported, into: Path, due: datetime | None) -> Iterator[str]:
     waiting = f", {counts[QUESTION]:,} waiting for an answer" if counts[QUESTION] else ""
     yield (
         f"Files: {counts[IMPORTED]:,} imported, {counts[LEFT_OUT]:,} left out{waiting}. "
-        f"{done.report} lists each one with the reason."
+        f"{done.report} lists each one."
     )
     attempts = sorted(done.assignment.attempts.items())
     if repeated := [student for student, own in attempts if len(own) > 1]:

@@ -12,6 +12,7 @@ import click
 from autograder.catalog import assignment_named
 from autograder.checkers.labels import counted
 from autograder.cli.assignment import course_option
+from autograder.cli.class_output import echo, echo_table, grouped, listed
 from autograder.cli.options import ASSIGNMENT, Number, directory_option
 from autograder.cli.runtime import InputError, input_errors
 from autograder.course.errors import CourseError
@@ -21,11 +22,10 @@ from autograder.course.grades.final_grades import (
     check_policy,
     final_grades,
     find_database,
-    ignored_settings,
     settings_of,
 )
 from autograder.course.grades.policy import Policy
-from autograder.course.grades.unused_edits import edited_grades, unimported_answers
+from autograder.course.lms.columns import parse_number
 from autograder.course.lms.gradebook import Change, Plan, plan, save
 from autograder.course.lms.report import FILE_NAME, files_without_owner, late_students
 from autograder.course.lms.roster import people_in
@@ -66,7 +66,7 @@ NEEDS_ATTENTION = 3
     help="The value of a full score; by default the column's maximum in the gradebook.",
 )
 @click.option("--overwrite", is_flag=True, help="Replace cells that have a different value.")
-@click.option("--dry-run", is_flag=True, help="Show the changes without making them.")
+@click.option("--dry-run", is_flag=True, help="List every change without making it.")
 @course_option
 def marks_command(
     name: str,
@@ -82,8 +82,9 @@ def marks_command(
 ) -> None:
     """Write a lab's grades into a gradebook, for upload to the platform that exported it.
 
-    The command fills the empty cells of the lab's column, lists every change, and keeps a backup. If
-    nbgrader has graded the lab, its manual points, extra credit and late penalties are included.
+    The command fills the empty cells of the lab's column, keeps a backup, and shows every zero,
+    penalty and adjustment for your review. If nbgrader has graded the lab, its manual points, extra
+    credit and late penalties are included.
 
     Exit codes: 0 done, 2 nothing was written, 3 something needs your attention before the upload.
     """
@@ -95,82 +96,80 @@ def marks_command(
         people = people_in(table.rows).values()
         grades, origin = final_grades(lab, results, database, source, settings, people)
         warnings = check_policy(settings, lab, results, database, source)
-        ignored, differs = (
-            ("", False) if course else ignored_settings(settings, lab, results, database)
-        )
-        logs = {batch: read_log(batch, lab) for batch in batches_of(results, name)}
-        edits, answers = [*edited_grades(results / name)], [*unimported_answers(logs, name)]
-    unassigned = sorted({path for log in logs.values() for path in log.unowned})
-    if not any(log.downloads for log in logs.values()):  # earlier releases kept no log
+        logs = [read_log(batch, lab) for batch in batches_of(results, name)]
+    unassigned = sorted({path for log in logs for path in log.unowned})
+    if not any(log.downloads for log in logs):  # earlier releases kept no log
         unassigned = files_without_owner(results / name / FILE_NAME)
     lab = replace(lab, milestones=tuple(settings.of(lab.name).milestones))
     try:
         planned = plan(table.rows, grades, lab, column, out_of)
     except TableError as error:
         raise InputError(line(f"{file}: {error}", MAX_EVIDENCE)) from None
-    _echo(origin)
-    if differs:
-        warnings.append(ignored)
-    elif ignored:
-        _echo(ignored)
+    echo(origin)
     _write_changes(planned, table, file, overwrite, dry_run)
-    _echo(*_notes(planned))
+    _show_review(planned.changes)
+    echo(*_notes(planned))
     if planned.column.maximum is None and out_of is None:
-        _echo(
+        echo(
             "Warning: the gradebook states no maximum for this column, so the points are not scaled. "
             f"Confirm that with --out-of {planned.out_of:g}, or scale them with --out-of N --overwrite."
         )
     late, policy = late_students(results / name / FILE_NAME), Policy(settings, name)
     if late and not (policy.rules.due and policy.penalty):
-        _echo(f"Late according to import, with no penalty unless noted above: {', '.join(late)}")
+        echo(f"Late according to import, with no penalty unless noted above: {', '.join(late)}")
     problems = [*_column_problems(planned), *_student_problems(planned, overwrite)]
-    problems += _listed(
+    problems += listed(
         "Files without an owner; answer in whose.csv or repair them, and import again", unassigned
     )
-    problems += _listed("Answers that have no effect until you import again", answers)
-    problems += _listed(
-        "Edits that have no effect; enter them as adjustments, and grade again", edits
-    )
-    problems += _listed("Problems in the settings", warnings)
+    problems += listed("Problems in the settings", warnings)
     if problems:
-        _echo("", "Check these before you upload:", *problems)
+        echo("", "Check these before you upload:", *problems)
         sys.exit(NEEDS_ATTENTION)
 
 
 def _write_changes(planned: Plan, table: Table, file: Path, overwrite: bool, dry_run: bool) -> None:
-    """List the cells that change, and write them unless this is a dry run."""
+    """Write the cells that change and list the replaced values, or list all changes in a dry run."""
     changes = [c for c in planned.changes if not c.is_same and (overwrite or not c.replaces)]
-    _echo(f"Column {planned.column.title!r}, out of {planned.out_of:g}:")
-    _echo(*(f"  {_described(change)}" for change in changes))
-    outcome = f"{counted(len(changes), 'cell')} would change" if dry_run else "No cell changed"
-    if changes and not dry_run:
+    column = f"column {planned.column.title!r}, out of {planned.out_of:g}"
+    if dry_run:
+        echo(f"{counted(len(changes), 'cell')} would change in {column}.")
+        echo(*(f"  {_described(change)}" for change in changes))
+    elif changes:
         values = {(change.row, planned.column.index): change.new for change in changes}
         with input_errors(writing=file):
             backup = save(file, table.changed(values))
-        outcome = f"Wrote {counted(len(changes), 'grade')} to {file}; the backup is {backup}"
-    same = sum(change.is_same for change in planned.changes)
-    _echo(
-        f"{outcome}." + (f" {counted(same, 'cell')} already had the right grade." if same else "")
-    )
-    _echo(*_listed("Zeros", [_why_zero(change) for change in changes if not change.grade.points]))
+        echo(f"Wrote {counted(len(changes), 'grade')} to {file}, in {column}.")
+        echo(f"The backup is {backup}.")
+        echo(*listed("Replaced", [_described(change) for change in changes if change.replaces]))
+    else:
+        echo(f"No cell changed in {column}.")
+    if same := sum(change.is_same for change in planned.changes):
+        echo(f"{counted(same, 'cell')} already had the right grade.")
 
 
-def _why_zero(change: Change) -> str:
-    reason = "nothing was submitted" if change.grade.is_absent else "submitted, but has no points"
-    return f"{change.student}: {reason}"
-
-
-def _echo(*lines: str) -> None:
-    for text in lines:
-        click.echo(line(text, sys.maxsize))
+def _show_review(changes: Sequence[Change]) -> None:
+    """Print the table of zeros, penalties and adjustments."""
+    rows = []
+    for change in changes:
+        grade = change.grade
+        scale = "" if parse_number(change.new) == grade.points else f" of {grade.max_points:g}"
+        for what, points, time, source in grade.review:
+            reason = what if points in ("", "0") else f"{what} {points}{scale}"
+            rows.append(
+                [grade.student, change.new, reason, f"{time} ({source})" if time else source]
+            )
+    if rows:
+        echo("", "Review these zeros, penalties and adjustments:")
+        echo_table([["Student", "Grade", "Reason", "Time and source"], *rows])
 
 
 def _described(change: Change) -> str:
-    note = f" ({change.grade.note})" if change.grade.note else ""
-    return line(f"{change.student}: {change.old or 'empty'} -> {change.new}{note}", MAX_SENTENCE)
+    return line(f"{change.student}: {change.old or 'empty'} -> {change.new}", MAX_SENTENCE)
 
 
 def _notes(planned: Plan) -> Iterator[str]:
+    noted = [c.grade for c in planned.changes if c.grade.note and not c.grade.needs_review]
+    yield from grouped("Notes", (f"{grade.student}: {grade.note}" for grade in noted))
     lists = {"Excused or not assigned": planned.excused, "Not graded": planned.absent}
     for title, names in lists.items():
         if names:
@@ -191,22 +190,16 @@ def _column_problems(planned: Plan) -> Iterator[str]:
         for change in planned.changes
         if round(change.grade.points * planned.out_of - most * change.grade.max_points, 6) > 0
     ]
-    yield from _listed(f"Above the maximum of {most:g}, which a platform may skip or cap", above)
+    yield from listed(f"Above the maximum of {most:g}, which a platform may skip or cap", above)
 
 
 def _student_problems(planned: Plan, overwrite: bool) -> Iterator[str]:
     kept = [_described(c) for c in planned.changes if c.replaces and not overwrite]
     review = [f"{c.student}: {c.grade.note}" for c in planned.changes if c.grade.needs_review]
-    yield from _listed(
+    yield from listed(
         "Not changed, because the cell has another value; --overwrite replaces it", kept
     )
-    yield from _listed("No final grade yet, so unchanged", planned.pending)
-    yield from _listed("To review in nbgrader's formgrader", review)
-    yield from _listed("Ambiguous, so unchanged", planned.ambiguous)
-    yield from _listed("Graded, but not in the gradebook", planned.unknown)
-
-
-def _listed(title: str, items: Sequence[str]) -> Iterator[str]:
-    if items:
-        yield f"{title} ({len(items)}):"
-        yield from (f"  {line(item, MAX_EVIDENCE)}" for item in items)
+    yield from grouped("Held, so unchanged", planned.pending)
+    yield from listed("To review in nbgrader's formgrader", review)
+    yield from listed("Ambiguous, so unchanged", planned.ambiguous)
+    yield from listed("Graded, but not in the gradebook", planned.unknown)

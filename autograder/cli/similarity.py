@@ -25,7 +25,7 @@ _MAX_GROUPS = 20  # that are printed; the CSV file has the rest
 @click.argument("submitted", type=FOLDER)
 @assignment_options
 def similarity_command(submitted: Path, name: str, results: Path, course: Path | None) -> None:
-    """List exact copies in SUBMITTED, and export the code for similarity detectors.
+    """List copied submissions, and export the code for similarity detectors.
 
     A copy equals another submission or the reference solution apart from names, comments and
     formatting. MOSS, JPlag, Dolos and copydetect can read the export in RESULTS/LAB/similarity/,

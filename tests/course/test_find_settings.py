@@ -34,9 +34,7 @@ def test_file_in_the_current_directory_is_used_and_reported(folders: list[Path])
     Path("course.toml").write_text("seeds = 7")
     loaded = find_settings(None, folders)
     assert loaded.settings.seeds == 7
-    assert loaded.message.startswith(
-        "Using the settings in course.toml (--course selects another file"
-    )
+    assert loaded.message.startswith("Using the settings in course.toml.")
 
 
 def test_file_next_to_the_submissions_takes_precedence(

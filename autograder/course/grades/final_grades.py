@@ -223,7 +223,7 @@ def check_policy(
 
 
 def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
-    """Yield the current grades, with a note on each that is not simply the points of the tests."""
+    """Yield the current grades, each with its holds, or with the rows and notes to review."""
     statuses = {folder_name(person.key): status_of(person) for person in people}
     term = replace(term, arrivals=replace(term.arrivals, statuses=statuses))
     ledger = current_grades(term)
@@ -232,8 +232,7 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
         if ledger.has_policy or term.has_our_penalties:
             score = replace(score, penalty=0)
         is_absent = term.lab.assignment not in ledger.times.get(name, {})
-        notes = ["nothing was submitted"] if is_absent else []
-        leftovers = ""
+        notes, leftovers = [], ""
         if (
             name not in term.arrivals.located
             and (points := term.points.get(name))
@@ -248,8 +247,6 @@ def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
             notes.append(f"{total}: {score.tests:g} from tests, {score.adjustments}")
         if score.stale_cells:
             notes.append("graded again since its manual points were given")
-        if grade.points != grade.earned:
-            notes.append(" ".join([f"{grade.earned:g} points earned.", *grade.steps]))
         pending, note = " Also, ".join(grade.holds()), "; ".join(notes)
         pending = pending.replace(" STUDENT`", f" {shlex.quote(name)}`")
         yield FinalGrade(

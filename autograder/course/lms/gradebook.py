@@ -43,7 +43,7 @@ class FinalGrade:
 
     Attributes:
         pending: The reason why the points are not final, or an empty string.
-        note: An explanation of points that are not simply those of the tests.
+        note: Details that `review` lacks, such as the parts of nbgrader's score.
         needs_review: Whether the instructor should look at the grade before uploading it.
         is_absent: Whether the grade is a zero because no submission was found.
         leftovers: The result files, if they have outlived the submission.
@@ -90,7 +90,7 @@ class Plan:
 
     Attributes:
         out_of: The value of a full score.
-        pending: Students whose grades are not final, with the reason.
+        pending: The reasons why grades are not final, each as `student: reason`.
         ambiguous: Grades that fit several students, or students with several grades.
         absent: Students in the gradebook who were not graded.
         unknown: Graded students who are not in the gradebook.
@@ -134,14 +134,15 @@ def plan(
         elif cells[row].casefold() in _EXCUSED:
             result.excused.append(person.shown)
         elif (grade := owned[person]) and grade.pending:
-            kept = f" (the cell keeps {cells[row]})" if cells[row].casefold() not in _EMPTY else ""
-            result.pending.append(f"{person.shown}: {grade.pending}{kept}")
+            holds = [*(grade.holds or [grade.pending])]
+            holds += [] if cells[row].casefold() in _EMPTY else [f"the cell keeps {cells[row]}."]
+            result.pending += [f"{grade.student}: {hold}" for hold in holds]
         elif grade:
             value = grade.points * result.out_of / (grade.max_points or 1)
             text = f"{value:.2f}".rstrip("0").rstrip(".").replace(".", sign)
             change = Change(row, person.shown, cells[row], text, grade)
             if not change.is_same and (obstacle := _obstacle(change, person, column)):
-                result.pending.append(f"{person.shown}: {obstacle}")
+                result.pending.append(f"{grade.student}: {obstacle}.")
             else:
                 result.changes.append(change)
     ours = {change.row for change in result.changes if change.is_same}
@@ -207,7 +208,7 @@ def _match(
             unsure |= owners
             shown = " and ".join(sorted(person.shown for person in owners))
             result.ambiguous.append(f"{grade.student} fits {shown}")
-        else:
+        elif grade.points or grade.pending or not grade.is_absent:  # otherwise the student has left
             remedy = f": if this is no student, delete {grade.leftovers}, and grade again"
             result.unknown.append(grade.student + (remedy if grade.leftovers else ""))
     for person, own in found.items():

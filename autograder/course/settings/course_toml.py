@@ -424,9 +424,7 @@ def find_settings(
         return LoadedSettings(
             CourseSettings(), f"There is no {_FILE_NAME}, so the default settings and points apply."
         )
-    message = (
-        f"Using the settings in {files[0]} (--course selects another file, or /dev/null for none)."
-    )
+    message = f"Using the settings in {files[0]}."
     settings = read_settings(files[0], gradebook)
     others = [file for file in files[1:] if not (file.exists() and file.samefile(files[0]))]
     message += "".join(

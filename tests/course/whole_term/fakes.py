@@ -82,4 +82,3 @@ def install(patch: pytest.MonkeyPatch, grader: FakeGrader, now: Callable[[], dat
         name = f"autograder.course.submission_files.{module}.handout_text"
         patch.setattr(name, cache(handout_text))
     patch.setattr("autograder.course.grades.tables.writing_workbook", lambda _: nullcontext(len))
-    patch.setenv("COLUMNS", "500")
