@@ -34,7 +34,14 @@ from autograder.cluster.message_faults import First, is_reply, is_request
 from autograder.cluster.network import Hold, InstalledRule, Network
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.deadlines import within
-from autograder.cluster.runner.decorators import enforces, fallback, optional, points, points_of
+from autograder.cluster.runner.decorators import (
+    enforces,
+    fallback,
+    optional,
+    points,
+    points_of,
+    with_seed,
+)
 from autograder.cluster.runner.discovery import suite_of
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
@@ -124,6 +131,7 @@ __all__ = [
     "suite_of",
     "tear",
     "variants",
+    "with_seed",
     "within",
 ]  # fmt: skip
 

@@ -136,11 +136,13 @@ class Network:
             for an invalid message, and otherwise None.
         may_forward: An optional predicate on sender IDs. A node may use an ID that it accepts
             as `src`, for example to forward a client's request.
+        latency: The seconds that are added to the delay of every message.
         is_usual: False if this run has used a `NetworkProfile` other than the usual one.
     """
 
     validate: Callable[[Message], str | None] | None = None
     may_forward: Callable[[str], bool] | None = None
+    latency = 0.0
     is_usual = True
 
     def __init__(self, cluster: Context, random: Random, chance: FaultReplay | None = None) -> None:
@@ -286,7 +288,7 @@ class Network:
         elif self._holds and any(hold.take(message) for hold in self._holds):
             return
         for delay in delays:
-            self._cluster.scheduler.deliver_at(now + delay, message)
+            self._cluster.scheduler.deliver_at(now + delay + int(self.latency * 1e6), message)
 
     def _read(self, src: str, line: msgspec.Raw, operation: int | None) -> Message:
         try:

@@ -196,7 +196,8 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
     name = original_name(item.name) if is_optional(item.obj) else item.name
     if item.nodeid in session.passed_runs:
         return session.passed_runs.pop(item.nodeid)
-    [first] = seeds_for(name, session.seed, 1, session.secret)
+    chosen = getattr(test, "first_seed", None) if session.seed is None else session.seed
+    [first] = seeds_for(name, chosen, 1, session.secret)
     if problems:
         return [
             Outcome(
@@ -210,7 +211,7 @@ def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list
     if session.seed is not None and session.plan is not None:
         return [run_plan(item, session.runner, test, session.seed, session.plan)]
     number = runs_of(lab_name(item.path), item.name, session.number, len(variants_of(test)))
-    seeds = seeds_for(name, session.seed, number, session.secret)
+    seeds = seeds_for(name, chosen, number, session.secret)
     if (sweeps := sweeps_of(item.config)).enabled:
         command = functools.partial(session.command, item, plan=None)
         outcomes = sweeps.run(item, session.runner, test, seeds, command)

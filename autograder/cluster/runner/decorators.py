@@ -33,6 +33,20 @@ def points_of(test: Callable[..., Any]) -> int:
     return int(getattr(test, "points", 0))
 
 
+def with_seed(seed: int) -> Callable[[TestT], TestT]:
+    """Set the seed of a test's first run under pytest, unless the command has `--seed`.
+
+    Args:
+        seed: A seed with which the test has found a bug.
+    """
+
+    def decorate(test: TestT) -> TestT:
+        vars(test).update(first_seed=seed)
+        return test
+
+    return decorate
+
+
 def optional(test: TestT) -> TestT:
     """Mark a test that is run and reported, but is worth no points. Use it instead of `@points`.
 

@@ -18,7 +18,7 @@ from autograder.suites.lock import requirements as req
 from autograder.suites.lock.causes import CANCELED, Causes, describe
 from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
 from autograder.suites.lock.requirements import REPLIES
-from autograder.suites.support.fake_store import SPIN, FakeStore
+from autograder.suites.support.fake_store import SPIN, FakeStore, HandledRequest, ReplyMode
 from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.traffic import Traffic
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
@@ -28,6 +28,7 @@ from labs.node import RPCError
 APPS = Path(__file__).parent / "apps"
 LOCKS = f"{APPS / 'locks.py'}:Locks"
 CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
+_RESENDING_CLERK = f"{SUITES}/support/apps/store_clerk.py:ResendingClerk"
 FINISH_LIMIT = 30.0  # seconds for the last visits, after which the lock must keep changing hands
 HOLD_TIME = 0.01  # seconds that a visit lasts, and the longest pause before the next one
 _TICK = 1e-6  # seconds; the resolution of the clock
@@ -374,3 +375,15 @@ async def start_on_store(
     for session in sessions:
         cluster.set_label(session, "client")
     return CriticalSections(cluster, [Client(session) for session in sessions])
+
+
+async def start_resending(cluster: Cluster, clients: int) -> tuple[FakeStore, CriticalSections]:
+    """Start clients that survive lost messages, and a store that answers a repeated put with `Maybe`."""
+
+    def maybe_if_repeated(asked: HandledRequest) -> ReplyMode:
+        earlier = ((each.client, each.request) for each in store.requests[:-1])
+        return ReplyMode(maybe=bool(asked.error) and (asked.client, asked.request) in earlier)
+
+    store = FakeStore(cluster, maybe_if_repeated)
+    store.ends_maybes = True
+    return store, await start_on_store(cluster, store.id, _RESENDING_CLERK, clients, clients)

@@ -7,6 +7,7 @@ from autograder.suites.lock.critical_sections import (
     start,
     start_on_store,
 )
+from autograder.suites.lock.play import Game
 from autograder.suites.support.fake_store import (
     FakeStore,
     HandledRequest,
@@ -20,6 +21,7 @@ __all__ = [
     "Client",
     "CriticalSections",
     "FakeStore",
+    "Game",
     "HandledRequest",
     "Put",
     "ReplyMode",

@@ -1,5 +1,6 @@
 """The public part of this lab's test harness, available as `autograder.testing.mapreduce`."""
 
 from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.play import Game
 
-__all__ = ["Job"]
+__all__ = ["Game", "Job"]

@@ -8,5 +8,14 @@ from autograder.suites.raft.group import (
     start_with_spares,
 )
 from autograder.suites.raft.invariants import Figure3
+from autograder.suites.raft.play import Game
 
-__all__ = ["ChangingGroup", "Figure3", "Group", "ServerStatus", "start", "start_with_spares"]
+__all__ = [
+    "ChangingGroup",
+    "Figure3",
+    "Game",
+    "Group",
+    "ServerStatus",
+    "start",
+    "start_with_spares",
+]

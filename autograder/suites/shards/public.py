@@ -4,12 +4,14 @@ from autograder.suites.shards.assignments import SPREADER
 from autograder.suites.shards.configs import SHARDS, fewest_moves, key_in, shard_of
 from autograder.suites.shards.deployment import Deployment, deploy
 from autograder.suites.shards.harness import Caller, start_group
+from autograder.suites.shards.play import Game
 
 __all__ = [
     "SHARDS",
     "SPREADER",
     "Caller",
     "Deployment",
+    "Game",
     "deploy",
     "fewest_moves",
     "key_in",

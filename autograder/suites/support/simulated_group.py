@@ -57,6 +57,15 @@ class SimulatedGroup(Group):
         ]
         return reachable if 2 * len(reachable) > len(self.servers) else []
 
+    @property
+    def committed(self) -> Sequence[Entry]:
+        """The committed entries, without no-ops."""
+        return self._log
+
+    def term_led_by(self, server: Server) -> int | None:
+        """Return the term that a server believes it leads, if any."""
+        return self._claimed_terms.get(server)
+
     async def wait_for_leader(self) -> Server:
         """Return the leader, as soon as there is one."""
         while self.leader is None:
