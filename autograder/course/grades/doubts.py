@@ -164,6 +164,9 @@ class Doubts:
             yield Hold(reason, IMPORT_AGAIN)
         if not loses_points:
             return
+        if status.is_unknown and not status.doubt:
+            reason = "no files were imported, and the platform's status is in an unknown language"
+            yield Hold(reason, "If it means that work was submitted, import a new download")
         if seen := evidence.seen(student):
             yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
         had_code = any(e.sighting and e.sighting.files for e in evidence.findings(student))

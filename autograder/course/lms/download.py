@@ -6,9 +6,9 @@ import os
 import re
 import stat
 import zipfile
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from io import BytesIO
 from pathlib import Path
@@ -19,7 +19,7 @@ from autograder.course.submission_files.archives import (
     split_member_path,
     zip_entry_name,
 )
-from autograder.course.submission_files.directory import SKIPPED_DIRECTORIES, PathParts, is_skipped
+from autograder.course.submission_files.directory import SKIPPED_DIRECTORIES, PathParts
 from autograder.grading.file_names import is_archive, is_notebook, is_python
 
 MAX_FILES = 200_000
@@ -43,7 +43,6 @@ class Entry:
         parts: The path's components. For a directory, the last one is an empty string.
         skipped: The reason why it cannot be imported, or an empty string.
         packed: The time in a zip's entry, from the year to the second.
-        hidden_files: Lists the files of a hidden entry, which may be backups of the work.
     """
 
     parts: PathParts
@@ -51,7 +50,6 @@ class Entry:
     open: Callable[[], IO[bytes]] = BytesIO
     skipped: str = ""
     packed: tuple[int, int, int, int, int, int] | None = None
-    hidden_files: Callable[[], Iterable[Entry]] = tuple
 
     @property
     def path(self) -> str:
@@ -127,22 +125,13 @@ def in_directory(top: Path, own: Collection[Path] = ()) -> Iterator[Entry]:
             status = path.lstat()
             is_directory = stat.S_ISDIR(status.st_mode)
             if reason := _reason_to_skip(parts, status.st_mode):
-                entry = Entry((*parts, "") if is_directory else parts, skipped=reason)
-                if entry.is_clutter and not (
-                    path.is_symlink() or is_skipped(path.name, hidden=True)
-                ):
-                    entry = replace(entry, hidden_files=partial(_files_at, path, parts))
-                yield entry
+                yield Entry((*parts, "") if is_directory else parts, skipped=reason)
             elif is_directory:
                 waiting += [(*parts, name) for name in sorted(os.listdir(path), reverse=True)]
             else:
                 yield Entry(parts, status.st_size, partial(_open_file, path))
         except OSError as error:
             yield Entry(parts or (".",), skipped=f"cannot be read: {error.strerror}")
-
-
-def _files_at(path: Path, parts: PathParts) -> Iterator[Entry]:
-    return (replace(each, parts=parts + each.parts) for each in in_directory(path))
 
 
 def _open_file(path: Path) -> IO[bytes]:
@@ -166,7 +155,7 @@ def _in_zip(file: Path, stack: ExitStack) -> Iterator[Entry]:
         raise DownloadError(
             f"{file} is not a readable zip: download it again, or pass the unpacked directory."
         ) from None
-    skipped: dict[PathParts, list[Entry]] = {}
+    skipped: set[PathParts] = set()
     for info in archive.infolist():
         name = zip_entry_name(info)
         if name.endswith(("/", "\\")):
@@ -178,10 +167,8 @@ def _in_zip(file: Path, stack: ExitStack) -> Iterator[Entry]:
         elif hidden is not None:
             top = parts if hidden + 1 == len(parts) else (*parts[: hidden + 1], "")
             if top not in skipped:
-                skipped[top] = []
-                yield Entry(top, skipped=_HIDDEN, hidden_files=skipped[top].copy)
-            if not any(is_skipped(part, hidden=True) for part in parts):
-                skipped[top].append(Entry(parts, info.file_size, partial(archive.open, info)))
+                skipped.add(top)
+                yield Entry(top, skipped=_HIDDEN)
         elif len(parts) > MAX_DEPTH:
             yield Entry(parts, skipped=_TOO_DEEP)
         elif stat.S_ISLNK(info.external_attr >> 16):

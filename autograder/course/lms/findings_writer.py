@@ -1,9 +1,16 @@
-"""Recording of everything that an import has found, about students with and without files."""
+"""Recording of an import's findings in the batch's import log, from which grading reads them.
+
+A student has three kinds of finding:
+
+- The roster's row shows that the student is in the class, and may have the platform's status.
+- A `Sighting` names the downloads that had the student's code. Their times bound an undated upload.
+- A `Doubt` describes work that could not be imported, and holds the grade.
+"""
 
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from datetime import datetime
 from itertools import islice
@@ -12,23 +19,17 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.catalog import Lab
-from autograder.course.files import portable_path
-from autograder.course.lms.directory_submissions import DIRECTORIES, FILES
 from autograder.course.lms.download import Download, DownloadError, Entry, opened
 from autograder.course.lms.download_times import DownloadTimes
 from autograder.course.lms.git_clones import last_commit_date
-from autograder.course.lms.merging import contents_digest, may_be_code
+from autograder.course.lms.merging import may_be_code
 from autograder.course.lms.ownership import Assignment
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.report import Level, Outcome
 from autograder.course.lms.roster import Person, folder_name
-from autograder.course.lms.roster_matching import Roster, words_of
+from autograder.course.lms.roster_matching import Roster
 from autograder.course.lms.statuses import status_of
-from autograder.course.lms.whose_csv import Answers
 from autograder.course.spreadsheets.cells import escape_cell
-from autograder.course.submission_files import collect
-from autograder.course.submission_files.backups import find_backups, unwritten_files
-from autograder.course.submission_files.directory import MAX_DIRECTORY_ENTRIES, PathParts
 from autograder.course.submissions.collection_times import last_collected, modified_at
 from autograder.course.submissions.findings import Doubt, Sighting, is_older
 from autograder.course.submissions.import_log import Unowned, read_log, write_log
@@ -50,13 +51,12 @@ class FindingsWriter:
         self._into, self._lab, self._assignment = into, lab, assignment
         self._log = read_log(into, lab)
         self.times = DownloadTimes(downloads, self._log.downloads, into)
-        self._time = max(each.latest for each in self.times.whole)
-        self._digests: dict[str, str] = {}
-        self._changing = {*assignment.attempts}
-        self._existing = {each for each in self._changing if self._directory(each).is_dir()}
-        seen = filter(None, (self._log.of(each).sighting for each in self._existing))
-        # The time of the last download with some of these students.
-        self._previous = max((each.last.latest for each in seen), default=None)
+        self._downloaded_at = max(each.latest for each in self.times.whole)
+        self._changing = set(assignment.attempts)
+        self._had_files = {each for each in self._changing if self._directory(each).is_dir()}
+        self._old_doubts = {each: self._log.of(each).doubts for each in sorted(self._changing)}
+        sightings = filter(None, (self._log.of(each).sighting for each in self._had_files))
+        self._previous_download = max((each.last.latest for each in sightings), default=None)
 
     def begin(self, withdrawn: Collection[str]) -> None:
         """Record the students whose directories are about to change."""
@@ -67,175 +67,105 @@ class FindingsWriter:
     def finish(self) -> None:
         """Store the findings."""
         self._log.unfinished = sorted({*self._log.unfinished} - self._changing)
-        if not is_older(self._time, self._log.refused):
+        if not is_older(self._downloaded_at, self._log.refused):
             self._log.refused = None
         write_log(self._into, self._lab, self._log)
+
+    def notes(self) -> Iterator[str]:
+        """Yield a message for each stored doubt that this import has cleared."""
+        for student, old in self._old_doubts.items():
+            remaining = {each.reason for each in self._log.of(student).doubts}
+            for reason in (each.reason for each in old if each.reason not in remaining):
+                yield f"{student}: this import clears an earlier hold ({reason})."
 
     def withdraw(self, student: str, message: str) -> None:
         """Forget the files that a student had received by mistake."""
         self._log.update(student, sighting=None, doubts=[], withdrawn=line(message, MAX_SENTENCE))
 
-    def add_answers(self, answers: Answers) -> None:
-        """Record the answers that this import has read, so that later edits can be recognized."""
-        self._log.answers = answers.entered()
-        self._log.answers_file = portable_path(answers.file, self._into.parent)
-
     def add_roster(
         self, people: Sequence[Person], submissions: Sequence[Submission], file: Path | None
     ) -> None:
-        """Record who is enrolled, and each status unless it comes from an outdated worksheet."""
+        """Record the class and its statuses. Without a roster, the class is unchanged."""
         taken = max(self.times.of(each).earliest for each in submissions)
-        time = min(self._time, modified_at([file])) if file else self._time
         by_name = {folder_name(person.key): person for person in people}
         for student in by_name or [name for name, old in self._log.students.items() if old.listed]:
             self._log.update(student, listed=max(taken, self._log.of(student).listed or taken))
+        exported = min(self._downloaded_at, modified_at([file])) if file else self._downloaded_at
         for student, person in by_name.items():
-            old, status = self._log.of(student), status_of(person)
             self._log.update(student, section=person.section)
-            is_current = (status.text or status.modified) and not is_older(time, old.status_at)
+            old = self._log.of(student)
+            status = status_of(person, has_files=self._directory(student).is_dir())
+            is_current = (status.text or status.modified) and not is_older(exported, old.status_at)
             if is_current or status.adds_to(old.status):
-                self._log.update(student, status=status, status_at=time)
+                self._log.update(student, status=status, status_at=exported)
 
-    def add_files(
-        self,
-        outcomes: Sequence[Outcome],
-        receipts: Mapping[str, Receipt],
-        lost: Mapping[str, Doubt],
-    ) -> None:
-        """Record the download's students, with a doubt for every outcome that needs a check."""
-        by_student, before = defaultdict(list), self._code()
-        for each in outcomes:
-            by_student[each.student].append(each)
-        teams = defaultdict(set)
-        for student, attempts in self._assignment.attempts.items():
-            teams[attempts[-1].place].add(student)
-        for student, attempts in self._assignment.attempts.items():
-            own, old = by_student[student], self._log.of(student).sighting
-            doubts = [*self._doubts(student, own), *([lost[student]] if student in lost else [])]
-            self._replace_doubts(student, doubts, own)
-            if student in receipts:
-                new = self._sighting(student, attempts, receipts[student])
-                new = replace(new, was_late=new.was_late or bool(receipts[student].late))
-                new = replace(new, teammates=sorted(teams[attempts[-1].place] - {student}))
-                self._log.update(student, sighting=new)
-                if old and student in self._existing and old.files != new.files:
-                    self._check_order(student, attempts[-1], old)
-        after = self._code()
-        given_up = {code: name for name, code in before.items() if code and after[name] != code}
-        for student, code in before.items():
-            attempts = self._assignment.attempts[student]
-            if after[student] != code and after[student] in given_up and not attempts[-1].owners:
-                reason = f"the new code was {given_up[after[student]]}'s in an earlier download"
-                self._add(
-                    student, Doubt(reason, "Check its owner, and import again", is_lasting=True)
-                )
+    def add_files(self, student: str, outcomes: Sequence[Outcome], lost: Doubt | None) -> None:
+        """Record the problems with a student's files. `lost` describes code that they replaced."""
+        time = self.times.of(self._assignment.attempts[student][-1]).latest
+        self._clear_doubts(student, outcomes, time)
+        for doubt in filter(None, [*islice(self._doubts(student, outcomes), _MAX_DOUBTS), lost]):
+            self._add(student, replace(doubt, since=time))
+
+    def add_sighting(self, student: str, receipt: Receipt) -> None:
+        """Record that this download had the code that is now in a student's directory."""
+        old, new = self._log.of(student).sighting, self._sighting(student, receipt)
+        is_same_upload = old and (old.files, old.upload) == (new.files, new.upload)
+        if old and student in self._had_files:
+            self._check_order(student, old, new)
+            last = new.last.newer(old.last)
+            new = replace(old, last=last) if is_same_upload else replace(new, first=last, last=last)
+        elif old and is_same_upload:  # the instructor removed the directory to start over
+            new = replace(new, lacked_at=old.lacked_at)
+        self._log.update(student, sighting=new)
 
     def add_empty(self, submissions: Sequence[Submission], roster: Roster) -> None:
         """Record the submissions that the platform lists, but whose files the download lacks."""
         for each in submissions:
             reason = f"{each.platform} lists {short_path(each.place)}, but its files are missing"
-            for key in (key for who in each.owners for key in roster.match(who).owners):
-                if each.doubts or folder_name(key) not in self._assignment.attempts:
-                    self._add(folder_name(key), Doubt(reason, IMPORT_AGAIN, since=self._time))
+            keys = (key for who in each.owners for key in roster.match(who).owners)
+            for student in map(folder_name, keys):
+                if each.doubts or student not in self._assignment.attempts:
+                    self._add(student, Doubt(reason, IMPORT_AGAIN, since=self._downloaded_at))
 
-    def add_mentions(self, roster: Roster) -> None:
-        """Record the uploads whose file names have the login of a student who uploaded nothing."""
-        attempts = self._assignment.attempts
-        for student, (*_, last) in attempts.items():
-            names = " ".join(parts[-1] for parts, entry in last.files if entry.is_gradable)
-            own = " ".join(
-                [*self._lab.files, *(who.get("name", "") for who in last.owners)]
-            ).lower()
-            words = [word for word in sorted(words_of(names)) if word not in own and last.owners]
-            for person in (
-                each for word in words for each in roster.with_id(word, "login", "user")
-            ):
-                if (other := folder_name(person.key)) not in attempts:
-                    reason = f"{student} uploaded a file that is named after {other}"
-                    for each in student, other:
-                        self._add(each, Doubt(reason, "Assign it in whose.csv, and import again"))
-
-    def add_unowned(self, outcomes: Sequence[Outcome], questions: Collection[str]) -> None:
-        """Record the files that were given to nobody. `questions` includes those of earlier imports."""
-        old, owners = self._log.unowned, defaultdict(set)
-        asked = {path: old.get(path, Unowned()) for path in questions}
+    def add_questions(self, paths: Collection[str]) -> None:
+        """Record the files whose owner is unknown. `paths` includes those of earlier imports."""
+        unowned = {path: self._log.unowned.get(path, Unowned()) for path in paths}
         for question in self._assignment.questions:
-            digest = question.digest or contents_digest(question.submission.entries)
-            candidates = Unowned(sorted(map(folder_name, question.candidates)), digest=digest)
-            asked |= {escape_cell(each.path): candidates for each in question.submission.entries}
-        self._expire_dismissals(asked)
-        self._log.unowned = asked | {
-            path: each
-            for path, each in old.items()
-            if each.problem and (not self._previous or is_older(self._time, each.since))
-        }
+            candidates = Unowned(sorted(map(folder_name, question.candidates)))
+            unowned |= {escape_cell(each.path): candidates for each in question.submission.entries}
+        for path, old in self._log.unowned.items():
+            is_superseded = self._previous_download and not is_older(self._downloaded_at, old.since)
+            if old.problem and not is_superseded:
+                unowned[path] = old
+        self._log.unowned = unowned
+
+    def add_skipped(self, outcomes: Sequence[Outcome]) -> None:
+        """Record each unreadable entry, such as a link, for the owners of its directory if any."""
+        time, owners = self._downloaded_at, defaultdict(set)
         for each in outcomes:
             if each.student and each.submission:
                 owners[each.entry.parts[: len(each.submission.location) + 1]].add(each.student)
-        hidden: dict[str, list[tuple[int, Entry]]] = defaultdict(list)
-        for each in (each for each in outcomes if not each.student):
+        for each in outcomes:
+            if each.student or each.level < Level.CHECK:
+                continue
             parents = (each.entry.parts[:depth] for depth in range(1, len(each.entry.parts)))
-            top = next((path for path in parents if path in owners), ())
-            students = owners.get(top, set())
-            for student in students:
-                hidden[student].append((len(top), each.entry))
-            if each.level >= Level.CHECK:
-                for student in students:
-                    self._add(student, replace(self._doubt(student, each), since=self._time))
-                if not students:
-                    unowned = Unowned([], each.reason, self._time)
-                    self._log.unowned[short_path(each.entry.path)] = unowned
-        for student, entries in hidden.items():
-            self._check_backups(student, entries)
-
-    def _expire_dismissals(self, asked: Mapping[str, Unowned]) -> None:
-        """Reopen the dismissed doubts of students who may own a new or changed file."""
-        old = self._log.unowned
-        new = [
-            e for at, e in asked.items() if at not in old or old[at].digest not in ("", e.digest)
-        ]
-        for student, found in self._log.students.items():
-            if found.confirmed and any(not found.sighting or student in e.candidates for e in new):
-                self._log.update(student, confirmed=[])
-
-    def _check_backups(self, student: str, skipped: list[tuple[int, Entry]]) -> None:
-        """Record work that is only in hidden files. Each entry comes with its submission's depth."""
-        listed = ((e.parts[depth:], e) for depth, top in skipped for e in top.hidden_files())
-        if not (entries := dict(islice(listed, MAX_DIRECTORY_ENTRIES))):
-            return
-
-        def read(path: PathParts, limit: int) -> bytes:
-            with entries[path].open() as file:
-                return file.read(limit)
-
-        lab, directory = self._lab, self._directory(student)
-        files = unwritten_files(collect(directory, lab).files, lab)
-        for file, reason in find_backups(entries, read, files, lab).items():
-            target = directory / Path(file).name
-            remedy = f"If that code should count, save it from the download as {target}"
-            self._add(student, Doubt(reason, remedy, missing=[file], since=self._time))
-
-    def _code(self) -> dict[str, str]:
-        """Return the digest of the code that was last imported for each of the download's students."""
-        seen = ((name, self._log.of(name).sighting) for name in self._assignment.attempts)
-        return {name: each.files for name, each in seen if each}
+            if directory := next((path for path in parents if path in owners), None):
+                for student in owners[directory]:
+                    if len(self._log.of(student).doubts) < _MAX_DOUBTS:
+                        self._add(student, replace(self._doubt(student, each), since=time))
+            else:
+                self._log.unowned[short_path(each.entry.path)] = Unowned([], each.reason, time)
 
     def _doubts(self, student: str, outcomes: Sequence[Outcome]) -> Iterator[Doubt]:
-        yield from (self._doubt(student, each) for each in outcomes if each.level >= Level.CHECK)
-        attempts = self._assignment.attempts[student]
-        if (
-            len({each.assignment for each in attempts}) > 1
-            and len({each.download for each in attempts}) > 1
-        ):
-            remedy = "Remove the student's directory, and import only this assignment's download"
-            yield Doubt("the downloads are for different assignments", remedy, is_lasting=True)
-        for attempt in attempts:
+        for attempt in self._assignment.attempts[student]:
             yield from (Doubt(line(each, MAX_SENTENCE), IMPORT_AGAIN) for each in attempt.doubts)
             if attempt.place in self._assignment.unconfirmed:
                 reason = "the answer that assigns these files may be from another lab"
                 yield Doubt(reason, "Enter its lab in whose.csv, and import again")
-        if not self._directory(student).is_dir() and all(e.level < Level.CHECK for e in outcomes):
-            yield from (self._doubt(student, each) for each in outcomes[:1])
+        if problems := [each for each in outcomes if each.level >= Level.CHECK]:
+            yield from (self._doubt(student, each) for each in problems)
+        elif not self._directory(student).is_dir():  # every file was left out
+            yield self._doubt(student, outcomes[0])
 
     def _doubt(self, student: str, outcome: Outcome) -> Doubt:
         reason = f"{short_path(outcome.entry.path)} was {outcome.result}: {outcome.reason}"
@@ -246,73 +176,61 @@ class FindingsWriter:
         remedy = IMPORT_AGAIN if outcome.level is Level.DAMAGED else repair
         return Doubt(line(reason, MAX_SENTENCE), remedy, entry=_identity(outcome.entry))
 
-    def _replace_doubts(self, student: str, new: list[Doubt], outcomes: Sequence[Outcome]) -> None:
-        """Replace a student's doubts, except those about which this download shows nothing."""
-        time = self.times.of(self._assignment.attempts[student][-1]).latest
+    def _clear_doubts(self, student: str, outcomes: Sequence[Outcome], time: datetime) -> None:
+        """Remove the doubts that a download settles, with the same file or with newer code."""
         entries = {_identity(each.entry) for each in outcomes}
         has_code = any(may_be_code(each.entry) for each in outcomes)
-        old = [each for each in self._log.of(student).doubts if each.entry not in entries]
-        if {each.reason for each in old if each.entry} & {each.reason for each in new}:
-            self._log.update(student, confirmed=[])  # another file has the same name and problem
-        is_fresh = student not in self._existing
-        kept = [each for each in old if (each.is_lasting and not is_fresh) or not has_code]
+        kept = []
+        for doubt in self._log.of(student).doubts:
+            if doubt.entry in entries:
+                continue
+            if is_older(time, doubt.since) and not doubt.is_lasting:
+                kept.append(replace(doubt, files=self._digest(student)))
+            elif not has_code or (doubt.is_lasting and student in self._had_files):
+                kept.append(doubt)
         self._log.update(student, doubts=kept)
-        for each in old:
-            if is_older(time, each.since) and not each.is_lasting:
-                self._add(student, each)
-        for each in new:
-            self._add(student, replace(each, since=time))
-
-    def _check_order(self, student: str, attempt: Submission, old: Sighting) -> None:
-        time = self.times.of(attempt).latest
-        if not (attempt.moment or attempt.upload) and is_older(time, old.last.earliest):
-            reason = "an older download has replaced the code from a newer one"
-            self._add(student, Doubt(reason, "Import the newer one again", since=old.last.earliest))
-        if old.platform in (DIRECTORIES, FILES) and attempt.owners:
-            reason = (
-                f"an upload to {attempt.platform} has replaced code that arrived by another route"
-            )
-            self._add(
-                student,
-                Doubt(reason, "Import the version that counts", since=time, is_lasting=True),
-            )
 
     def _add(self, student: str, doubt: Doubt) -> None:
-        if student not in self._digests:
-            self._digests[student] = work_digest(self._directory(student), self._lab)
         others = [each for each in self._log.of(student).doubts if each.reason != doubt.reason]
-        kept = [each for n, each in enumerate(others) if n < _MAX_DOUBTS or each.is_lasting]
-        self._log.update(student, doubts=[*kept, replace(doubt, files=self._digests[student])])
+        self._log.update(student, doubts=[*others, replace(doubt, files=self._digest(student))])
 
-    def _sighting(self, student: str, attempts: Sequence[Submission], receipt: Receipt) -> Sighting:
-        old, same = self._log.of(student).sighting, unchanged(receipt.versions)
-        files = same[0].files if same else work_digest(self._directory(student), self._lab)
-        upload, last = same[0].upload if same else 0, self.times.of(attempts[-1])
-        last = last.newer(old.last if old and student in self._existing else None)
-        new = Sighting(attempts[-1].platform, files, last, last, upload)
-        new = replace(new, status_at=self._log.of(student).status_at)
-        is_changed = old and (old.files, old.upload) != (files, upload)
-        if old and not is_changed and student in self._existing:
-            return replace(old, last=last)
-        if clone := attempts[-1].clone:
-            new = replace(new, committed=last_commit_date(clone, self._lab.name))
-        if not old or is_changed:
-            has_changed = same != receipt.versions
-            return replace(new, lacked_at=self._lacked_at(student, attempts, has_changed))
-        return replace(new, lacked_at=old.lacked_at)
+    def _sighting(self, student: str, receipt: Receipt) -> Sighting:
+        """Describe this download as the first one with a student's code."""
+        attempt, same = self._assignment.attempts[student][-1], unchanged(receipt.versions)
+        time = self.times.of(attempt)
+        return Sighting(
+            attempt.platform,
+            files=same[0].files if same else self._digest(student),
+            first=time,
+            last=time,
+            upload=same[0].upload if same else 0,
+            lacked_at=self._lacked_at(student, is_resubmission=same != receipt.versions),
+            status_at=self._log.of(student).status_at,
+            committed=last_commit_date(attempt.clone, self._lab.name) if attempt.clone else None,
+        )
 
-    def _lacked_at(
-        self, student: str, attempts: Sequence[Submission], has_changed: bool
-    ) -> datetime | None:
-        """Return the time of the last download that should have had a student's new code."""
-        if has_changed and attempts[1:]:
-            return self.times.of(attempts[-2]).latest
+    def _lacked_at(self, student: str, is_resubmission: bool) -> datetime | None:
+        """Return the time of the last download that did not have a student's new code yet."""
+        *earlier, _ = self._assignment.attempts[student]
+        if is_resubmission and earlier:  # both versions are in this import
+            return self.times.of(earlier[-1]).latest
         if old := self._log.of(student).sighting:
             return old.last.latest
-        if has_changed:
+        if is_resubmission:  # nbgrader or an earlier release collected the old code
             return last_collected([self._into], self._lab.assignment)
-        is_new = student not in self._existing and not self._log.unowned
-        return self._previous if is_new and is_older(self._previous, self._time) else None
+        was_absent = student not in self._had_files and not self._log.unowned
+        previous = self._previous_download
+        return previous if was_absent and is_older(previous, self._downloaded_at) else None
+
+    def _check_order(self, student: str, old: Sighting, new: Sighting) -> None:
+        attempt = self._assignment.attempts[student][-1]
+        is_undated = not (attempt.moment or attempt.upload)
+        if is_undated and old.files != new.files and is_older(new.last.latest, old.last.earliest):
+            reason = "an older download has replaced the code from a newer one"
+            self._add(student, Doubt(reason, "Import the newer one again", since=old.last.earliest))
+
+    def _digest(self, student: str) -> str:
+        return work_digest(self._directory(student), self._lab)
 
     def _directory(self, student: str) -> Path:
         return self._into / student / self._lab.assignment

@@ -1,4 +1,4 @@
-"""Checks of a Git clone's state. Git never runs in the clone, where it could run a student's hooks."""
+"""The date of a clone's last commit. Git never runs in the clone, which may have a student's hooks."""
 
 from __future__ import annotations
 
@@ -11,40 +11,9 @@ from datetime import UTC, datetime
 from pathlib import Path
 
 from autograder.course.submission_files.directory import ReadError, read_file
-from autograder.course.submissions.collection_times import modified_at
 
 _MAX_BYTES = 1 << 20
 _TIMEOUT = 30  # seconds
-
-
-def checkout_problem(clone: Path) -> str:
-    """Return the reason why a clone's files may not be the last ones that were pushed, or ""."""
-    origin = re.search(
-        r'origin"]\s*url = \S*/(\w[\w.-]{0,99}?)(?:\.git)?\s', _read(clone, "config")
-    )
-    if origin and origin[1] != clone.name and _read(clone.with_name(origin[1]), "HEAD"):
-        return f"the clone was made from {origin[1]}"
-    fetched = _read(clone, "FETCH_HEAD").splitlines()
-    if (clone / ".git" / "FETCH_HEAD").is_file() and not fetched:
-        return "the last fetch into the clone failed"
-    if head := re.fullmatch(r"ref: refs/heads/((?!.*\.\.)\S+)", _read(clone, "HEAD")):
-        local, remote = (
-            _commit(clone, f"refs/{at}/{head[1]}") for at in ("heads", "remotes/origin")
-        )
-        is_gone = fetched and all("\tnot-for-merge\t" in each for each in fetched)
-        if local and remote and (local != remote or is_gone):
-            return "the clone's branch differs from the fetched one, so a pull may have failed"
-    elif fetched and not any(each.startswith(_read(clone, "HEAD")) for each in fetched):
-        # An instructor may check out an older commit on purpose, but does so after the fetch.
-        checkout, fetch = (modified_at([clone / ".git" / name]) for name in ("HEAD", "FETCH_HEAD"))
-        if checkout < fetch:
-            return "the clone is on no branch, and other commits were fetched later"
-    return ""
-
-
-def has_commits(clone: Path) -> bool:
-    """Return whether anything was ever pushed to a clone's repository."""
-    return "refs/remotes/" in _read(clone, "packed-refs")
 
 
 def last_commit_date(clone: Path, lab: str) -> datetime | None:

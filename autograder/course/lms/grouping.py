@@ -9,7 +9,6 @@ from itertools import takewhile
 from autograder.course.lms import directory_submissions
 from autograder.course.lms.directory_submissions import CLONES, DIRECTORIES, FILES
 from autograder.course.lms.download import Download, Entry
-from autograder.course.lms.git_clones import checkout_problem, has_commits
 from autograder.course.lms.platform_naming import PLATFORMS, Submission
 from autograder.course.lms.roster_matching import Roster
 from autograder.course.submission_files.directory import PathParts
@@ -29,26 +28,14 @@ def group(
     submissions: list[Submission] = []
     skipped: Skipped = []
     for number, download in enumerate(downloads):
-        download.entries += _empty_checkouts(download)
         for submission in _group_one(download, roster, has_answer, skipped):
             submission.download = number
             if submission.platform == CLONES and not download.is_zip:
                 submission.clone = download.source.joinpath(*submission.location, submission.place)
-                submission.doubts += filter(None, [checkout_problem(submission.clone)])
             skipped += submission.extras
             submissions.append(submission)
     _make_places_unique(submissions, downloads)
     return submissions, skipped
-
-
-def _empty_checkouts(download: Download) -> list[Entry]:
-    files = (entry.parts for entry in download.entries if not entry.skipped)
-    empty = download.clones - {parts[:depth] for parts in files for depth in range(len(parts))}
-    return [
-        Entry((*parts, ""), skipped="the clone has commits, but no files are checked out")
-        for parts in sorted(empty)
-        if not download.is_zip and has_commits(download.source.joinpath(*parts))
-    ]
 
 
 def _group_one(

@@ -25,6 +25,7 @@ from autograder.course.lms.report import (
 )
 from autograder.course.lms.roster import Person
 from autograder.course.lms.roster_matching import Roster
+from autograder.course.lms.statuses import unknown_statuses
 from autograder.course.lms.submission_writer import Writer
 from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import CourseSettings
@@ -97,28 +98,34 @@ def import_downloads(
     findings.begin(withdrawn)
     for student in withdrawn:
         findings.withdraw(student, writer.withdraw(student))
-    outcomes = [each for name in targets for each in writer.write(name, assignment.attempts[name])]
+    outcomes = list(_write_files(assignment, writer, findings))
     outcomes += _unassigned(assignment, skipped, answers.file, feedback)
     flags = {student: recorder.late_flag(target) for student, target in targets.items()}
     answers.save(assignment.questions, add_lab_column=bool(assignment.unconfirmed))
     sources = {e: each.source for each in (*downloads, *feedback) for e in each.entries}
     report.write(outcomes, flags, sources, writer.rewritten)
     findings.add_roster(people, submissions, roster_file)
-    current = {
-        name: each for name, each in recorder.receipts.items() if name not in writer.outdated
-    }
-    findings.add_files(outcomes, current, writer.doubts)
+    for student in sorted(recorder.receipts.keys() - writer.outdated):
+        findings.add_sighting(student, recorder.receipts[student])
     findings.add_empty([each for each in mentioned if not each.files], roster)
-    findings.add_mentions(roster)
-    findings.add_unowned(outcomes, files_without_owner(report.file))
-    findings.add_answers(answers)
+    findings.add_questions(files_without_owner(report.file))
+    findings.add_skipped(outcomes)
     findings.finish()
     platforms = list(dict.fromkeys(submission.platform for submission in submissions))
     late = recorder.overdue | {student: flag for student, flag in flags.items() if flag}
-    notes += [*recorder.notes(), *writer.notes]
+    notes += [*unknown_statuses(people), *recorder.notes(), *findings.notes(), *writer.notes]
     return Imported(
         platforms, assignment, outcomes, late, notes, report.file, recorder.receipts, withdrawn
     )
+
+
+def _write_files(
+    assignment: Assignment, writer: Writer, findings: FindingsWriter
+) -> Iterator[Outcome]:
+    for student, attempts in sorted(assignment.attempts.items()):
+        outcomes = writer.write(student, attempts)
+        findings.add_files(student, outcomes, writer.doubts.get(student))
+        yield from outcomes
 
 
 def _misassigned(

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import errno
-import filecmp
 import hashlib
 import os
 import re
@@ -15,7 +14,7 @@ from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.course.lms.directory_submissions import DIRECTORIES
-from autograder.course.lms.download import Entry, in_directory
+from autograder.course.lms.download import Entry
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.report import IMPORTED, LEFT_OUT, Level, Outcome
 from autograder.course.lms.roster import shortened
@@ -163,33 +162,6 @@ def solved_files(directory: Path, lab: Lab) -> dict[str, bytes]:
         if text.rstrip() != handout_text(name).rstrip()
         and not is_handout_version(text.decode("utf-8", "replace"), name)
     }
-
-
-def ignored_code(old: Path, new: Path, lab: Lab) -> str:
-    """Return the path of a changed file with a solution, if the graded code has not changed."""
-    changed = [
-        entry
-        for entry in in_directory(new)
-        if not (entry.skipped or has_copy(entry.parts, new, old))
-    ]
-    if not changed or (graded := solved_files(new, lab)) != solved_files(old, lab):
-        return ""
-    classes = re.findall(rb"(?m)^class \w+[:(]", b"\n".join(graded.values()))
-    for entry in changed[:_MAX_TRIALS]:
-        with tempfile.TemporaryDirectory() as scratch, entry.open() as file:
-            _copy(Path(scratch), entry.parts, entry, Submission("", (), ""))
-            own = solved_files(Path(scratch), lab)
-            text = b"" if own or entry.is_gradable else file.read(SIZE_LIMIT)
-        differs = any(own[name] != graded.get(name) for name in own.keys() & lab.files)
-        if differs or any(each in text for each in classes):
-            return entry.path
-    return ""
-
-
-def has_copy(parts: PathParts, source: Path, other: Path) -> bool:
-    """Return whether another directory has an identical copy of a file in `source`."""
-    file, copy = source.joinpath(*parts), other.joinpath(*parts)
-    return os.path.isfile(copy) and filecmp.cmp(file, copy, shallow=False)
 
 
 def left_out(outcome: Outcome, reason: str, level: Level = Level.ROUTINE) -> Outcome:

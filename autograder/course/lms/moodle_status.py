@@ -1,29 +1,29 @@
 """Parsing of the Status cell in Moodle's worksheet: a state, and remarks that each follow ` - `.
 
-Translations vary between versions and sites, so their form counts where their words are unknown. Only a
-draft has parentheses, only an extension has a date, and an upload's only other number is its delay.
+Translations vary between versions and sites. A state counts only if its words are known. A remark is
+recognized by its form: only an extension has a date, and an upload's only other number is its delay.
 """
 # ruff: noqa: RUF001  (Cyrillic letters are intended)
 
 from __future__ import annotations
 
 import re
-from collections import Counter
-from collections.abc import Sequence
 
 from autograder.course.lms.platform_times import moodle_date
 from autograder.course.spreadsheets.column_labels import LATE
 from autograder.course.submissions.status import Status
 
 _STATES = {
-    "draft": r"draft|\D+[(（]\D+[)）]",
+    "draft": "(?:draft|entwurf|brouillon|borrador|esborrany|zirriborroa|versión preliminar|rascunho|"
+    "trabalho em curso|bozza|concept|черновик|草稿|下書き|초안).*",
     "reopened": "reopened|erneut geöffnet|rouvert|re-?abi?ert[ao]|reoberta|berrirekita|riaperto|"
     "heropend|возобновлено|разрешен повторный ответ|.*重新[开開].|已开启重交|再オープン|다시 오픈됨",
-    "none": "no submission|keine abgabe|pas de travail remis|s[ei]n en(?:trega|vío)|no s'ha tramès|"
+    "none": "no submission|keine abgabe|pas de travail remis|s[ei]n en(?:trega|vío)|no s'ha tram[èé]s|"
     "ez dago bidalketarik|não submetido|nenhum envio|nessuna consegna|geen ingestuurde opdracht|"
+    "non remis|ответ не представлен|沒有繳交的作業|"
     "nova entrega|нет ответа.*|没有作业|未提交|尚?未繳交|提出なし|제출이 없습니다.",
     "submitted": "submitted(?: for grading)?|zur bewertung abgegeben|remis pour évaluation|"
-    "(?:enviado|entregado|submetido) para .*|s'ha tramès.*|kalifikat.* bidali.*|consegnato per .*|"
+    "(?:enviado|entregado|submetido) para .*|s'ha tram[èé]s.*|kalifikat.* bidali.*|consegnato per .*|"
     "opdracht ingestuurd.*|отправлено для .*|ответы для оценки|已经?提交.*|已經?繳交.*|"
     "評定のため.*|채점을 위해.*",
 }
@@ -55,9 +55,7 @@ def parse_status(text: str, time: str = "", is_english: bool = False) -> Status:
     """
     state, remarks = _split(text)
     modified, late = moodle_date(time.strip("'-")), late_remark(text)
-    has_work = None
-    if state or modified or (time and text):
-        has_work = bool(modified) or state not in ("", "none")
+    has_work = (bool(modified) or state != "none") if state or modified else None
     extension = next(filter(_EXTENSION.search, remarks), "")
     delay = _duration(late)
     understood = extension, late if LATE.search(late) else ""
@@ -82,19 +80,10 @@ def late_remark(text: str) -> str:
     )
 
 
-def unusual_statuses(texts: Sequence[str]) -> set[str]:
-    """Return those statuses of a class's uploads whose unknown state may not mean "submitted".
-
-    If no upload has a known word for that, the state of more than half of them is taken for it.
-    """
-    states = {text: state or "".join(rest[:1]) for text in texts for state, rest in [_split(text)]}
-    counts = Counter(states[text] for text in texts)
-    return {
-        text
-        for text, state in states.items()
-        if state and state not in _STATES
-        if counts["submitted"] or 2 * counts[state] <= len(texts)
-    }
+def unknown_state(text: str) -> str:
+    """Return the first part of a status if its words are unknown, or else ""."""
+    state, parts = _split(text)
+    return "" if state or not parts else parts[0]
 
 
 def _split(text: str) -> tuple[str, list[str]]:

@@ -31,7 +31,7 @@ BLACKBOARD = re.compile(
     r"(?P<who>.+?)_attempt_(?P<date>\d{4}(?:-\d\d){5})(?:\.txt|_(?P<file>.+))\Z", re.DOTALL
 )
 BRIGHTSPACE = re.compile(
-    r"(?P<place>(?P<number>\d+)-(?P<folder>\d+) - (?P<name>.+?) ?- "
+    r"(?P<place>(?P<number>\d+)-\d+ - (?P<name>.+?) ?- "
     rf"(?P<date>{BRIGHTSPACE_TIME}))(?: - (?P<file>.+))?\Z",
     re.DOTALL,
 )
@@ -74,7 +74,7 @@ class Submission:
     match: Match | None = None
     date: str = ""
     doubts: list[str] = field(default_factory=list)
-    assignment: str = ""  # Brightspace's number for it
+    lacks_date: bool = False  # although the download dates its other submissions
     clone: Path | None = None  # its Git clone, unless that is in a zip
 
     @property
@@ -161,11 +161,11 @@ def _submitters(text: str, location: PathParts) -> Iterator[Submission]:
             elif key == "submitters" and found["name"] in ("name", "sid", "email"):  # in any order
                 who = {} if found["next"] or not owners else owners.pop()
                 owners.append({**who, found["name"]: value})
-        if has_dates and not date:
-            date = f"{METADATA} has no time for it"
         place = first.rstrip(": ")
         sender = " ".join(sorted(who.get("email") or who.get("sid") or place for who in owners))
-        yield Submission(place, location, sender or place, owners, date=date)
+        submission = Submission(place, location, sender or place, owners, date=date)
+        submission.lacks_date = has_dates and not date
+        yield submission
 
 
 def parse_yaml_scalar(text: str) -> str:
@@ -247,7 +247,6 @@ def brightspace(entries: Sequence[Entry]) -> list[Submission]:
             who = {"name": name["name"], "brightspace": name["number"]}
             date = brightspace_date(name["date"])
             new = Submission(name["place"], entry.parts[:at], name["number"], [who], date=date)
-            new.assignment = name["folder"]
             found.add(new).files.append((path, entry))
     return list(found.values())
 

@@ -17,7 +17,7 @@ from autograder.course.lms.platform_times import moodle_date
 from autograder.course.lms.report import Report
 from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.statuses import status_of
-from autograder.course.lms.upload_history import OLD_WORKSHEET, History
+from autograder.course.lms.upload_history import History, TimeProblem, Upload
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.deadlines import hours_late
 from autograder.course.settings.policy import PolicySettings
@@ -25,7 +25,6 @@ from autograder.course.spreadsheets.column_labels import normalize_name
 from autograder.course.submissions.findings import Findings, is_older
 from autograder.course.submissions.receipts import (
     Receipt,
-    Version,
     read_receipt,
     record_entry,
     unchanged,
@@ -47,7 +46,6 @@ _AFTER_DUE = " after --due"
 _UNCHANGED = (
     "A later upload changed no code that is graded, so the earlier time and late flag count"
 )
-_OTHER_WORKSHEET = "the worksheet is for another assignment, because its participant number differs"
 _NO_WORKSHEET = (
     "Moodle's times are only in this assignment's grading worksheet, which was not the --roster."
 )
@@ -114,16 +112,16 @@ class Recorder:
         late = read_receipt(target, self._lab).late if target.is_dir() else ""
         return self._report.late_flag(target.parent.name) if late is None else late
 
-    def has_repair(self, target: Path, upload: Version | None) -> bool:
+    def has_repair(self, target: Path, upload: Upload | None) -> bool:
         """Return whether the instructor has edited a submission, and `upload` has no newer code."""
         versions = read_receipt(target, self._lab).versions
         imported = [each for each in versions if each.source or each.upload]
         if not (target.is_dir() and imported and self.is_complete(target)):
             return False
         last = imported[-1]
-        is_new = upload is not None and (
-            upload.files != last.files
-            or (not upload.files and (upload.date, upload.upload) != (last.date, last.upload))
+        new = upload.to_version() if upload else last
+        is_new = new.files != last.files or (
+            not new.files and (new.date, new.upload) != (last.date, last.upload)
         )
         return not is_new and work_digest(target, self._lab) not in (last.files, "")
 
@@ -133,7 +131,8 @@ class Recorder:
         deadlines = [self._policy.due, self._due, self._policy.extensions.get(student)]
         is_complete = self.is_complete(target)
         versions = receipt.versions if target.is_dir() or not is_complete else []
-        history = History(versions, self._zone, [each for each in deadlines if each])
+        uploads = [Upload.from_version(each) for each in versions]
+        history = History(uploads, self._zone, [each for each in deadlines if each])
         text, time = timestamp_text(target), read_time(target, self._zone)
         is_retimed = is_complete and text not in (None, receipt.timestamp)
         if not (target.is_dir() and (is_retimed or not versions)):
@@ -141,27 +140,29 @@ class Recorder:
         digest = work_digest(target, self._lab)
         if time and versions and versions[-1].files == digest:
             first = -len(unchanged(versions))  # the instructor corrected its time
-            versions[first] = replace(versions[first], date=str(time))
+            uploads[first] = uploads[first].dated(str(time))
         else:
-            date = str(time or text or receipt.unreadable)
-            upload = 0 if text else self._report.last_upload(student)
+            file_id = 0 if text else self._report.last_upload(student)
             late = "" if (flag := self.late_flag(target)).endswith(_AFTER_DUE) else flag
-            history.insert(Version("", digest, date, late if late or upload else None, upload))
+            found = Upload(
+                "", digest, "", late if late or file_id else None, file_id, receipt.unreadable
+            )
+            history.insert(found.dated(str(time or text)) if text else found)
         return history
 
-    def versions(
+    def uploads(
         self, student: str, attempts: Sequence[Submission], merged: Path, is_addition: bool
-    ) -> list[Version]:
+    ) -> list[Upload]:
         """Describe the attempts, from the last one whose code differs from that in `merged`."""
-        versions = [self._with_roster(student, attempts[-1], work_digest(merged, self._lab))]
+        uploads = [self._with_roster(student, attempts[-1], work_digest(merged, self._lab))]
         for end in range(len(attempts) - 1, 0, -1):
-            if is_addition or not versions[0].files or versions[0].files != versions[-1].files:
+            if is_addition or not uploads[0].files or uploads[0].files != uploads[-1].files:
                 break
             with tempfile.TemporaryDirectory() as scratch:
                 (directory := Path(scratch, self._lab.assignment)).mkdir()
                 list(merge(directory, attempts[:end], self._lab))
-                versions.insert(0, _version(attempts[end - 1], work_digest(directory, self._lab)))
-        return versions
+                uploads.insert(0, _upload(attempts[end - 1], work_digest(directory, self._lab)))
+        return uploads
 
     def record(
         self,
@@ -178,8 +179,9 @@ class Recorder:
         student, lab, directory = target.parent.name, self._lab, new or target
         if target.is_dir():
             record_entry(target, lab, self._policy.submitted_at.get(student))
-        old, first = read_receipt(target, lab), unchanged(history.versions)[0]
-        receipt = replace(old, versions=history.versions, unreadable=history.doubt())
+        versions = [each.to_version() for each in history.uploads]
+        old, first = read_receipt(target, lab), unchanged(versions)[0]
+        receipt = replace(old, versions=versions, unreadable=history.time_problem())
         if new and timestamp_text(new) is not None:  # a directory that brings its own time
             receipt = replace(receipt, versions=[], unreadable="")
         target.parent.mkdir(exist_ok=True)
@@ -206,24 +208,25 @@ class Recorder:
             return f"{arrived - self._due}{_AFTER_DUE}" if arrived > self._due else ""
         return old_flag if old_flag and old_flag.endswith(_AFTER_DUE) else ""
 
-    def _with_roster(self, student: str, latest: Submission, files: str) -> Version:
+    def _with_roster(self, student: str, latest: Submission, files: str) -> Upload:
         """Describe a student's latest upload, to which the roster's status and time refer."""
-        version, person = _version(latest, files), self._people.get(student, Person("", "", {}))
-        version = replace(version, late=version.late or person.late or version.late)
+        upload, person = _upload(latest, files), self._people.get(student, Person("", "", {}))
+        upload = replace(upload, late=upload.late or person.late or upload.late)
         if latest.platform != "Moodle" or not (person.modified or "participant" in person.ids):
-            return version
+            return upload
         who = latest.owners[0]
         is_team = normalize_name(who["name"]) in map(normalize_name, person.groups)
         if not is_team and len({who["participant"], person.ids.get("participant", "")} - {""}) > 1:
-            return replace(version, date=_OTHER_WORKSHEET) if self._has_times else version
+            return replace(upload, problem=TimeProblem.OTHER_LAB) if self._has_times else upload
         date = moodle_date(person.modified.strip("'-"))
         lacks_upload = not date and (self._has_times or status_of(person).has_work is False)
         if lacks_upload or is_after(parse_date(date, self._zone), self._times.of(latest)):
-            return replace(version, date=OLD_WORKSHEET)
-        return replace(version, date=date, late=person.late if person.status else version.late)
+            return replace(upload, problem=TimeProblem.MISMATCH)
+        return replace(upload.dated(date), late=person.late if person.status else upload.late)
 
 
-def _version(attempt: Submission, files: str) -> Version:
+def _upload(attempt: Submission, files: str) -> Upload:
     flag = "flagged by Canvas" if attempt.late else ""
     late = flag if attempt.platform == "Canvas" else None
-    return Version(attempt.platform, files, attempt.date, late, attempt.upload)
+    upload = Upload(attempt.platform, files, late=late, file_id=attempt.upload).dated(attempt.date)
+    return replace(upload, problem=TimeProblem.NOT_IN_METADATA) if attempt.lacks_date else upload

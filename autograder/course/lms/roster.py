@@ -13,7 +13,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from autograder.course.lms.moodle_status import late_remark, unusual_statuses
+from autograder.course.lms.moodle_status import late_remark, unknown_state
 from autograder.course.lms.worksheet import time_column
 from autograder.course.spreadsheets.column_labels import (
     IDS,
@@ -31,7 +31,6 @@ from autograder.course.spreadsheets.csv_table import Rows, TableError, read_tabl
 
 CANVAS = {"student", "sisloginid"}  # its gradebook has at least one of these columns
 GRADESCOPE = {"submissionid", "latenesshms"}  # the same for its scores file
-MOODLE = {"identifier", "lastmodifiedsubmission"}  # and for its worksheet in English
 TITLES = 20  # the maximum number of lines above the header
 TEST_STUDENTS = {"student, test", "test student"}  # added by Canvas
 # Matches `Participant 812300` in any language, often without the space: Teilnehmer/in812300,
@@ -65,7 +64,7 @@ class Person:
         is_locked: Whether Moodle ignores a new grade for the student.
         is_english: Whether the roster is Moodle's worksheet in English.
         platform: "Moodle" or "Gradescope" if the roster describes one assignment's submissions.
-        is_unusual: Whether Moodle's status is unknown, and differs from that of most uploads.
+        is_untimed: Whether Moodle lists upload times, but for nobody in this student's state.
     """
 
     key: str
@@ -82,7 +81,7 @@ class Person:
     is_locked: bool = False
     is_english: bool = False
     platform: str = ""
-    is_unusual: bool = False
+    is_untimed: bool = False
 
     @property
     def shown(self) -> str:
@@ -129,14 +128,11 @@ def people_in(rows: Rows) -> dict[int, Person]:
         if n > at and not _is_label_row(row, header, kinds)
     }
     is_numbered = detect_participant_ids([person.ids for person in found.values()])
-    unusual = unusual_statuses([p.status for p in found.values() if p.modified.strip("'-")])
-    for person in found.values():
-        if is_gradescope:
+    if is_gradescope:
+        for person in found.values():
             person.platform = "Gradescope"
-        elif column is not None or is_numbered:
-            person.platform, person.is_english = "Moodle", not MOODLE.isdisjoint(labels)
-            person.is_unusual = person.status in unusual
-            person.late = person.status if late_remark(person.status) else ""
+    elif column is not None or is_numbered:
+        _mark_as_worksheet(found.values())
     identified = {normalize_name(person.name) for person in found.values() if person.ids}
     # Among rows with identifiers, a row with only a name is usually a remark. It is kept if it could be
     # confused with a namesake, or in a GitHub roster, where a student may have no account yet.
@@ -152,6 +148,15 @@ def people_in(rows: Rows) -> dict[int, Person]:
     people = _merge_repeated(people)
     _assign_keys(list(dict.fromkeys(people.values())))
     return people
+
+
+def _mark_as_worksheet(people: Collection[Person]) -> None:
+    is_english = any(person.status.startswith("Submitted") for person in people)
+    timed = {unknown_state(person.status) for person in people if person.modified.strip("'-")}
+    for person in people:
+        person.platform, person.is_english = "Moodle", is_english
+        person.is_untimed = bool(timed) and unknown_state(person.status) not in timed
+        person.late = person.status if late_remark(person.status) else ""
 
 
 def detect_participant_ids(people: Collection[dict[str, str]]) -> bool:

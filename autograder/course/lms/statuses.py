@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import re
+from collections import Counter
+from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
-from autograder.course.lms.moodle_status import parse_status
+from autograder.checkers.labels import counted
+from autograder.course.lms.moodle_status import parse_status, unknown_state
 from autograder.course.lms.platform_times import gradescope_date, moodle_date
 from autograder.course.lms.roster import Person
 from autograder.course.submissions.status import Status
@@ -14,15 +17,23 @@ from autograder.course.submissions.status import Status
 _GRADESCOPE_HAS_WORK = {"graded": True, "ungraded": True, "missing": False}
 
 
-def status_of(person: Person) -> Status:
+def status_of(person: Person, has_files: bool = False) -> Status:
     """Return the facts in a student's row, which are none if the roster is only a class list."""
     if person.platform == "Moodle":
         status = parse_status(person.status, person.modified, person.is_english)
-        if person.is_unusual and not status.doubt:
-            status = replace(status, doubt=f"Moodle's status {person.status!r} is unknown")
+        if status.is_unknown and person.is_untimed and not has_files:
+            status = replace(status, has_work=False)  # in any language, an upload has a time
         extension = status.extension or moodle_date(person.due.strip("'-"))
         return replace(status, extension=extension, participant=person.ids.get("participant", ""))
     return _gradescope(person) if person.platform == "Gradescope" else Status()
+
+
+def unknown_statuses(people: Sequence[Person]) -> Iterator[str]:
+    """Yield one message with the number of students in each unknown state, if there are any."""
+    translated = (each for each in people if each.platform == "Moodle" and not each.is_english)
+    if counts := Counter(filter(None, (unknown_state(each.status) for each in translated))):
+        states = ", ".join(f"{text!r} ({counted(n, 'student')})" for text, n in counts.items())
+        yield f"Unrecognized Moodle statuses: {states}. Any files are graded as usual."
 
 
 def _gradescope(person: Person) -> Status:

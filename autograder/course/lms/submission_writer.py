@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import filecmp
 import os
 import shutil
 import tempfile
@@ -13,16 +14,7 @@ from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.course.lms.download import in_directory
-from autograder.course.lms.findings_writer import short_path
-from autograder.course.lms.merging import (
-    has_copy,
-    ignored_code,
-    lacking,
-    left_out,
-    may_be_code,
-    merge,
-    solved_files,
-)
+from autograder.course.lms.merging import lacking, left_out, may_be_code, merge, solved_files
 from autograder.course.lms.platform_naming import Submission
 from autograder.course.lms.receipt_writer import Recorder
 from autograder.course.lms.report import Level, Outcome
@@ -100,7 +92,7 @@ class Writer:
         history = self.recorder.history(target)
         if is_addition:
             _copy_missing(target, new)
-        uploads = self.recorder.versions(student, attempts, new, is_addition)
+        uploads = self.recorder.uploads(student, attempts, new, is_addition)
         if self.recorder.has_repair(target, None if is_addition else uploads[-1]):
             if not is_addition:  # a note must not give its time to the repaired code
                 history.add(uploads)
@@ -108,10 +100,7 @@ class Writer:
             reason = f"you have edited this submission; remove {target} to import it again"
             return [left_out(each, reason, Level.NOTE) for each in outcomes]
         at = history.add(uploads)
-        is_superseded = (
-            history.has_later(at) or history.versions[-1].files != history.versions[at].files
-        )
-        if is_superseded and self.recorder.is_complete(target):
+        if history.is_superseded(at) and self.recorder.is_complete(target):
             is_old = self.recorder.is_old_download(target, attempts[-1])
             # An earlier time in a newer download may only be in another zone.
             if not is_addition and (is_old or not attempts[-1].moment):
@@ -122,11 +111,7 @@ class Writer:
             if not is_old:
                 reason, level = f"{reason} unless you remove {target} and import again", Level.CHECK
             return [left_out(each, reason, level) for each in outcomes]
-        if target.is_dir() and (ignored := ignored_code(target, new, self.lab)):
-            reason = f"the new upload has other code in {short_path(ignored)}, which is not graded"
-            remedy = f"Keep only the version that counts in {target}"
-            self.doubts[student] = Doubt(reason, remedy, is_lasting=True)
-        del history.versions[at + 1 :]
+        del history.uploads[at + 1 :]
         self.recorder.record(target, history, new, lambda: self._install(student, new, target))
         if is_addition:
             message = f"{student}: the new upload has no code, so the previous code is kept."
@@ -161,7 +146,9 @@ class Writer:
 
 def _is_contained(old: Path, new: Path) -> bool:
     """Return whether `new` has an identical copy of every file in `old`."""
-    return all(not each.skipped and has_copy(each.parts, old, new) for each in in_directory(old))
+    entries = list(in_directory(old))
+    same, _, _ = filecmp.cmpfiles(old, new, [e.path for e in entries if not e.skipped], False)
+    return len(same) == len(entries)
 
 
 def _copy_missing(old: Path, new: Path) -> None:

@@ -29,13 +29,11 @@ class Unowned(msgspec.Struct, frozen=True):
         candidates: The most likely owners.
         problem: The reason why it cannot be imported, or "" if `whose.csv` asks for its owner.
         since: The time of its download.
-        digest: The digest of the contents about which `whose.csv` asks.
     """
 
     candidates: list[str] = []
     problem: str = ""
     since: Moment | None = None
-    digest: str = ""
 
 
 class Dated(msgspec.Struct, frozen=True):

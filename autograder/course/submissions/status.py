@@ -29,7 +29,13 @@ class Status(msgspec.Struct, frozen=True, omit_defaults=True):
     delay: tuple[int, int] | None = None
     participant: str = ""
 
+    @property
+    def is_unknown(self) -> bool:
+        """Whether the platform's words may or may not mean that it has an upload."""
+        return bool(self.text) and self.has_work is None
+
     def adds_to(self, other: Status) -> bool:
-        """Return whether this status shows an upload or an extension that another one lacks."""
+        """Return whether this status may show an upload or an extension that another one lacks."""
         pairs = (self.modified, other.modified), (self.extension, other.extension)
-        return bool(self.has_work and not other.has_work) or any(new > old for new, old in pairs)
+        adds_work = (self.has_work and not other.has_work) or (self.is_unknown and not other.text)
+        return adds_work or any(new > old for new, old in pairs)

@@ -16,7 +16,6 @@ from tests.course.evidence.steps import (
     STUB,
     collect,
     configure,
-    confirmed,
     grade,
     run,
     zipped,
@@ -53,23 +52,6 @@ def test_an_answer_about_an_account_covers_its_resubmission():
     collect(zipped({"who_109_1_lock.py": FLAWED} | BKIM, 10))
     answer({"who_109": "alee"})
     assert (collect(zipped({"who_109_7_lock.py": GOOD} | BKIM, 11)), grade()) == (0, "100")
-
-
-def test_a_dismissal_expires_when_the_unassigned_file_changes():
-    collect(zipped({"lock.py": STUB} | BKIM, 10))
-    assert confirmed() == "0"
-    assert (collect("10.zip"), grade()) == (3, "0")
-    assert (collect(zipped({"lock.py": GOOD} | BKIM, 11)), grade()) == (3, HELD)
-
-
-def test_a_dismissal_expires_when_the_unusable_file_changes():
-    def upload(text, day):
-        first = zipped({"alee/lock.py": FLAWED}, 7)
-        return collect(f"{first} {zipped({'alee/lock.rar': text}, day)}")
-
-    assert upload("old", 8) == 3
-    confirmed()
-    assert (upload("old", 8), upload("newer", 9)) == (0, 3)
 
 
 @pytest.mark.parametrize("middle", ["1", "assignsubmission_file"])

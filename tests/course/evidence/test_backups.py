@@ -20,7 +20,6 @@ from tests.course.evidence.steps import (
     grade,
     marks,
     run,
-    unpacked,
     zipped,
 )
 from tests.course.term import write
@@ -29,30 +28,28 @@ HANDOUT, WORK = handout_text("lock/lock.py").decode(), "class Lock: version = 2"
 CHECKPOINT, NOTEBOOK = (f".ipynb_checkpoints/lock-checkpoint.{end}" for end in ("py", "ipynb"))
 
 
-def submit(route, name, copy, code=HANDOUT):
+def submit(name, copy, code=HANDOUT):
     if name == NOTEBOOK:
         cell = {"cell_type": "code", "metadata": {}, "source": f"%%writefile lock.py\n{copy}"}
         copy = json.dumps({"nbformat": 4, "metadata": {}, "cells": [cell]})
     files = {f"alee/lock/{name}": copy} | ({"alee/lock/lock.py": code} if code else {})
-    collect(route(files, 10)) if route else write(Path("submitted"), files)
+    write(Path("submitted"), files)
 
 
 @pytest.mark.slow_variations
-@pytest.mark.parametrize("route", [zipped, unpacked, None])
 @pytest.mark.parametrize("name", [CHECKPOINT, NOTEBOOK, ".lock.py~", "lock.py.backup-1"])
-def test_work_in_a_backup_holds_a_zero(route, name):
-    submit(route, name, WORK)
+def test_work_in_a_backup_holds_a_zero(name):
+    submit(name, WORK)
     assert f"{name} has code" in marks().output
     assert confirmed() == "0"
 
 
 def test_a_checkpoint_may_be_the_only_file():
-    submit(None, CHECKPOINT, WORK, code="")
+    submit(CHECKPOINT, WORK, code="")
     assert f"{CHECKPOINT} has code" in marks().output
 
 
 @pytest.mark.slow_variations
-@pytest.mark.parametrize("route", [zipped, None])
 @pytest.mark.parametrize(
     ("name", "copy", "code"),
     [
@@ -63,8 +60,8 @@ def test_a_checkpoint_may_be_the_only_file():
     ],
     ids=["cell", "stub", "solved", "library"],
 )
-def test_other_copies_hold_nothing(route, name, copy, code):
-    submit(route, name, copy, code)
+def test_other_copies_hold_nothing(name, copy, code):
+    submit(name, copy, code)
     assert grade() != HELD
 
 

@@ -7,7 +7,10 @@ from pathlib import Path
 
 import pytest
 
+from autograder.catalog import LABS
 from autograder.course.lms.submission_writer import Writer
+from autograder.course.submissions.findings import Doubt
+from autograder.course.submissions.import_log import updating_log
 from tests.course.evidence.steps import (
     ALEE,
     BKIM,
@@ -93,3 +96,13 @@ def test_a_refused_download_holds_the_grades_of_the_older_one():
     Path("12.zip").write_bytes(b"PK")
     assert (collect(date("12.zip", 12)), collect("10.zip"), grade()) == (2, 3, HELD)
     assert (collect(zipped(BKIM, 12)), grade()) == (0, "0")
+
+
+def test_a_doubt_from_an_earlier_release_holds_until_an_import_announces_its_end():
+    reason = "the last fetch into the clone failed"
+    collect(zipped({ALEE: GOOD}, 10))
+    with updating_log(Path("submitted"), LABS["lock"]) as log:
+        log.update("alee", doubts=[Doubt(reason, "Import again", log.of("alee").sighting.files)])
+    assert grade() == HELD
+    done = run("import 10.zip --lab lock --roster roster.csv")
+    assert (done.exit_code, reason in " ".join(done.output.split()), grade()) == (0, True, "100")

@@ -14,10 +14,11 @@ In moodle/moodle, the `col_*` functions are in `mod/assign/gradingtable.php` (at
                            mod/assign/classes/downloader.php
 
 The words are from `assign.php`, `moodle.php`, `grades.php` and `langconfig.php` in
-projectestac/moodle-langpacks, branches upstream_28 to upstream_45. The American, Brazilian and
-traditional Chinese words, and `Abgabetermin`, are from other copies of `assign.php` of unknown versions.
+projectestac/moodle-langpacks, branches upstream_28 to upstream_45. The American, Brazilian,
+Valencian and traditional Chinese words, `Abgabetermin`, `Non remis` and `Ответ не представлен` are from
+other copies of `assign.php` of unknown versions.
 
-Unsourced: the states `Submitted`, `Draft` and `Sin envío`, which the parser also accepts.
+Unsourced: the states `Submitted`, `Draft`, `Rascunho` and `Sin envío`, which the parser also accepts.
 """
 # ruff: noqa: RUF001  (Cyrillic letters are intended)
 
@@ -113,7 +114,7 @@ def test_every_form_of_format_time(text: str, least: int, precision: int) -> Non
     ["Withdrawn", *(f"{SUBMITTED} - {each}" for each in ("Excused", "Attempt 2", "1 day early"))],
 )
 def test_an_unknown_english_status_is_a_doubt(text: str) -> None:
-    found = read(sheet(text))
+    found = read([*sheet(text), ["Participant 8", "bkim", SUBMITTED, "", TIME]])
     assert (found.doubt, found.delay) == (f"Moodle's status {text!r} is unknown", None)
 
 
@@ -183,7 +184,7 @@ def test_translations(words: str) -> None:
         assert (found.doubt, found.extension, found.delay) == ("", ISO, delay)
         assert found.has_work == bool(people_in(rows)[1].late) == bool(delay)
     assert read(row("Other words")) == Status("Other words", True, "", ISO)
-    assert read(row("Other words", time="-")) == Status("Other words", False)
+    assert read(row("Other words", time="-")) == Status("Other words")
 
 
 @pytest.mark.parametrize(
@@ -191,10 +192,14 @@ def test_translations(words: str) -> None:
     [
         "未提交|已经提交|已开启重交",  # zh_cn, up to 3.6
         "Нет ответа на задание|Ответы для оценки|Возобновлено",  # ru, up to 3.6
+        "No s'ha tramés|S'ha tramés per a qualificar|Reoberta",  # ca_valencia
+        "Non remis|Remis pour évaluation|Rouvert",
+        "Ответ не представлен|Отправлено для оценивания|Возобновлено",
         "Nova entrega|Entregado para cualificacións|Reaberto",  # gl, 4.1
         "Ez dago bidalketarik|Kalifikatzeko bidalia|Berrirekita",  # eu, up to 3.11
         "Ez dago bidalketarik|Kalifikatua izan dadin bidalita|Berrirekita",
         "尚未繳交|已經繳交等待評分|已經重新開啟",  # zh_tw
+        "沒有繳交的作業|已繳交，等待評分中|已經重新開啟",
         "未繳交|已繳交，等待評分中|已經重新開啟",
     ],
 )
@@ -305,17 +310,3 @@ def test_a_failed_write_leaves_no_backup(failing: str, monkeypatch: pytest.Monke
     with pytest.raises(OSError, match="disk full"):
         save(Path("book.csv"), b"new")
     assert {path.name: path.read_text() for path in Path().iterdir()} == {"book.csv": "old"}
-
-
-@pytest.mark.parametrize(
-    ("states", "doubts"),
-    [
-        (["Zur Bewertung abgegeben", "Xx", "Xx"], [False, True, True]),
-        (["Xx", "Xx - Zz", "Yy"], [False, False, True]),
-        (["Xx", "Yy"], [True, True]),
-    ],
-)
-def test_an_unknown_translated_state_is_a_doubt_unless_it_is_the_usual_one(states, doubts) -> None:
-    rows = [["Anmeldename", "Status", "Zuletzt geändert (Abgabe)"]]
-    rows += [[f"user{n}", state, TIME] for n, state in enumerate(states)]
-    assert [bool(status_of(person).doubt) for person in people_in(rows).values()] == doubts
