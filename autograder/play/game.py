@@ -15,6 +15,7 @@ from autograder.cluster.message_faults import First
 from autograder.cluster.trace import Event, Message
 from autograder.play.picture import Row
 
+Move = tuple[Any, ...]  # the name of a method of `Game`, and its arguments
 LATENCY = 0.005  # seconds; long enough to make a move while a message is in flight
 _REACTION = 0.001  # seconds for a node to handle a move or a message
 _LONGEST_SILENCE = 1.0  # seconds
@@ -28,6 +29,7 @@ class Game(ABC):
     """
 
     MOVES: ClassVar[tuple[str, ...]]  # besides `wait` and `next_message`
+    EXAMPLE: ClassVar[tuple[Move, ...]]  # the moves behind a static page's picture
     LEGEND: ClassVar[str]
     # While time runs continuously, a frame lasts until a message arrives, within these seconds.
     FRAME: ClassVar[tuple[float, float]] = LATENCY, 0.1

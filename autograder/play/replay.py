@@ -14,8 +14,8 @@ from autograder.catalog import GIVEN, LABS, SUITES
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import Outcome, Runner, Settings
-from autograder.play.game import Game
-from autograder.play.saved_test import Move, format_move, source_of_test
+from autograder.play.game import Game, Move
+from autograder.play.saved_test import format_move, source_of_test
 from autograder.play.screen import Element, Frame, lay_out, render_failure
 from autograder.play.traffic import lines_since
 from autograder.verdict import Verdict
@@ -59,6 +59,12 @@ def playable_labs() -> list[str]:
     return [name for name in LABS if (SUITES / name / "play.py").exists()]
 
 
+def game_of(lab: str) -> type[Game]:
+    """Return the game of a playable lab."""
+    game: type[Game] = importlib.import_module(f"autograder.suites.{lab}.play").Game
+    return game
+
+
 def replay(request: Request, root: Path) -> list[Screen]:
     """Run a game on a solution directory, in this process.
 
@@ -83,9 +89,7 @@ class _Replay:
 
     def __init__(self, request: Request) -> None:
         self._request = request
-        self._class: type[Game] = importlib.import_module(
-            f"autograder.suites.{request.lab}.play"
-        ).Game
+        self._class = game_of(request.lab)
         self._frames: list[tuple[Frame, list[Move]]] = []
         self._moves: list[Move] = []
         self._begun = 0  # moves

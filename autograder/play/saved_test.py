@@ -4,9 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 from itertools import groupby
-from typing import Any
 
-Move = tuple[Any, ...]  # the name of a method of `Game`, and its arguments
+from autograder.play.game import Move
 
 _TEST = '''\
 from autograder.testing import Cluster, {lab}, with_seed

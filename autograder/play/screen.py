@@ -10,8 +10,8 @@ from typing import Literal
 import msgspec
 
 from autograder.cluster.runner.runs import Outcome
+from autograder.play.game import Move
 from autograder.play.picture import Chip, Row
-from autograder.play.saved_test import Move
 from autograder.play.traffic import Line
 from autograder.report.failure_text import split_fields
 from autograder.report.page import render_fields

@@ -17,6 +17,7 @@ class Game(StoreGame):
     """Your server, and two of your clerks, `c1` and `c2`."""
 
     MOVES = "get", "put", "lose_request", "lose_reply"
+    EXAMPLE = ("lose_reply", "c1"), ("put", "c1", "x", "a"), ("wait", 1)
     LEGEND = "The version “auto” is the last one that the client has read or written."
 
     async def _set_up(self) -> None:

@@ -18,6 +18,7 @@ class Game(game.Game):
     """Three clients, `c1` to `c3`, that compete for your lock on the tests' own store."""
 
     MOVES = "acquire", "release", "lose_reply", "crash"
+    EXAMPLE = ("acquire", "c1"), ("acquire", "c2"), ("wait", 1)
     LEGEND = "“Lose reply” drops the reply to the client's next put, so that the put raises Maybe."
 
     async def _set_up(self) -> None:

@@ -25,6 +25,7 @@ class Game(game.Game):
     """Your coordinator and your workers `w1` and `w2`, which count the words of three files."""
 
     MOVES = "add_worker", "pause", "resume", "kill"
+    EXAMPLE = ("wait", 1), ("kill", "w1"), ("wait", 2)
     LEGEND = f"A task gets ✓ once its files exist. Each map takes {_MAP_TIME:g} s."
     FRAME = 0.25, 0.25
 

@@ -24,6 +24,7 @@ class Game(GroupGame):
     """Three servers, `n1` to `n3`, that run your Raft."""
 
     MOVES = "submit", "crash", "restart", "isolate", "heal"
+    EXAMPLE = ("wait", 1), ("submit", "n3", "a"), ("wait", 1), ("crash", "n3"), ("wait", 1)
     LEGEND = (
         "Entries, as inferred from messages, show their term, command (∅: none), and ✓ if applied."
     )

@@ -21,6 +21,13 @@ class Game(StoreGame, GroupGame):
     """Three of your servers, `n1` to `n3`, on the tests' own Raft, and your clerks `c1` and `c2`."""
 
     MOVES = "get", "put", "crash", "restart", "isolate", "heal"
+    EXAMPLE = (
+        ("isolate", "n1"),
+        ("put", "c1", "x", "a"),
+        ("wait", 1),
+        ("get", "c2", "x"),
+        ("wait", 1),
+    )
     LEGEND = "Entries show their index, and ✓ once applied. Clients still reach an isolated server."
 
     async def _set_up(self) -> None:

@@ -22,6 +22,7 @@ class Game(StoreGame):
     """Your groups `A` to `C`, of which `A` has joined, your mover, and your clerks `c1` and `c2`."""
 
     MOVES = "get", "put", "join", "leave", "crash_mover", "restart_mover"
+    EXAMPLE = ("put", "c1", "x", "a"), ("wait", 1), ("join", "B"), ("wait", 0.04)
     LEGEND = "Shards, as inferred from messages, show their number, your keys, and ❄ if frozen."
 
     async def _set_up(self) -> None:
