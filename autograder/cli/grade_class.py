@@ -27,7 +27,7 @@ from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.errors import CourseError
-from autograder.course.files import portable_path
+from autograder.course.files import is_shared, portable_path
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.final_grades import adjusted_students, open_term
 from autograder.course.grades.ledger import Ledger
@@ -229,7 +229,7 @@ def security_warnings(config: GradingConfig) -> Iterator[str]:
             "Create one with `autograder secret new FILE`."
         )
     file = config.secret_path()
-    if file is not None and file.stat().st_mode & 0o077:
+    if file and file.stat().st_mode & (0o007 if is_shared(file.parent) else 0o077):
         yield f"Other users can read the secret. Run: chmod 600 {file}"
 
 

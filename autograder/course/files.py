@@ -6,8 +6,9 @@ import csv
 import hashlib
 import os
 import shutil
+import stat
 import tempfile
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, TextIO, TypeVar
@@ -21,6 +22,19 @@ _MAX_FILE_BYTES = 64 << 20  # the size limit for a file written by the grading s
 TEMP_PREFIX = ".new-"  # marks files that are still being written
 STAMP_START = "<!-- inputs: "  # precedes the digest of a report's inputs
 T = TypeVar("T")
+_SHARED = stat.S_ISGID | stat.S_IRWXG
+
+
+def is_shared(directory: Path) -> bool:
+    """Return whether a directory has the mode `g+rwxs`, with which a group shares its files."""
+    return directory.stat().st_mode & _SHARED == _SHARED
+
+
+def share(path: Path) -> None:
+    """Let the group read and write a file or directory, if it belongs to this account."""
+    status = path.lstat()
+    if status.st_uid == os.getuid() and not path.is_symlink():
+        path.chmod(status.st_mode | (_SHARED if path.is_dir() else stat.S_IRGRP | stat.S_IWGRP))
 
 
 @contextmanager
@@ -40,10 +54,15 @@ def locked_directory(folder: Path, command: str) -> Iterator[None]:
 
 @contextmanager
 def atomic_write(file: Path) -> Iterator[TextIO]:
-    """Open a temporary file that atomically and durably replaces `file` if the block succeeds."""
+    """Open a temporary file that atomically and durably replaces `file` if the block succeeds.
+
+    Grades are confidential, so only the owner can read the file, unless its directory is shared.
+    """
     descriptor, name = tempfile.mkstemp(prefix=TEMP_PREFIX, dir=file.parent)
     try:
         with open(descriptor, "w", encoding="utf-8", newline="") as opened:
+            if is_shared(file.parent):
+                share(Path(name))
             yield opened
             opened.flush()
             flush(opened.fileno())
@@ -64,16 +83,51 @@ def write_json(file: Path, value: object) -> None:
         opened.write(msgspec.json.encode(value).decode())
 
 
-def read_json(file: Path, kind: type[T], remedy: str) -> T:
-    """Decode a file, which is empty if it is absent. Raises `CourseError` if it is damaged."""
+@contextmanager
+def reading(file: Path, remedy: str) -> Iterator[None]:
+    """Raise `CourseError` if the block cannot read a stored file, or cannot decode it.
+
+    Only the second case is damage, and `remedy` then rebuilds the file.
+    """
     try:
-        return msgspec.json.decode(file.read_bytes(), type=kind)
-    except (FileNotFoundError, NotADirectoryError):
-        return kind()
+        yield
     except OSError as error:
-        raise CourseError(f"{file} cannot be read: {error.strerror}.") from None
-    except (ValueError, RecursionError):
+        raise unreadable(file, error) from None
+    except (ValueError, IndexError, RecursionError, csv.Error):
         raise CourseError(f"{file} is damaged: delete it, and {remedy}.") from None
+
+
+def unreadable(file: Path, error: OSError) -> CourseError:
+    """Return the error for a file that cannot be read, although it may be intact."""
+    advice = " Ask its owner for access." if isinstance(error, PermissionError) else ""
+    return CourseError(f"{file} cannot be read: {error.strerror}.{advice}")
+
+
+def read_optional(file: Path, kind: type[T], remedy: str) -> T | None:
+    """Decode a JSON file, or return None if it is absent. See `reading` for the errors."""
+    with reading(file, remedy):
+        try:
+            return msgspec.json.decode(file.read_bytes(), type=kind)
+        except (FileNotFoundError, NotADirectoryError):
+            return None
+
+
+def read_json(file: Path, kind: type[T], remedy: str) -> T:
+    """Decode a JSON file, which is empty if it is absent."""
+    return read_optional(file, kind, remedy) or kind()
+
+
+def read_cached(file: Path, decode: Callable[[bytes], T]) -> T | None:
+    """Decode a file that grading can rebuild, or return None if it is absent or damaged.
+
+    Raises `CourseError` if permission is denied, because the file is then another grader's result.
+    """
+    try:
+        return decode(read_with_size_limit(file))
+    except PermissionError as error:
+        raise unreadable(file, error) from None
+    except (OSError, ValueError):
+        return None
 
 
 @contextmanager

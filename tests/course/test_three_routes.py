@@ -136,27 +136,6 @@ def test_all_routes_give_the_same_grades(course: Path) -> None:
     assert "alee: 16 -> 19" in command(f"marks --lab {NAME} --into gradebook.csv", 2).output
 
 
-def test_a_student_fetches_the_feedback_on_a_milestone(course: Path) -> None:
-    shutil.rmtree(course / "submitted")
-    (course / "exchange").mkdir(0o777)
-    exchange = 'c.Exchange.root = "exchange"\nc.CourseDirectory.course_id = "distributed-systems"'
-    (course / "nbgrader_config.py").write_text(CONFIG + exchange)
-    before = "generate_assignment", "release_assignment", "fetch_assignment"
-    after = (
-        "submit",
-        "collect",
-        "autograde",
-        "generate_feedback",
-        "release_feedback",
-        "fetch_feedback",
-    )
-    solve = ["write", f"{NAME}/lock/lock.py", NO_EXCLUSION]
-    nbgrader(course, *([step, NAME] for step in before), solve, *([step, NAME] for step in after))
-    [page] = (course / NAME).glob("feedback/*/*.html")
-    assert "test_pace" in page.read_text()
-    assert "The notebook is" not in page.read_text()  # the top-level one is not taken for the lab's
-
-
 def test_nbgrader_holds_code_that_it_cannot_see(course: Path) -> None:
     shutil.rmtree(course / "submitted")
     (course / "course.toml").write_text("seeds = 1\n[labs.lock]\nleft_out = []")

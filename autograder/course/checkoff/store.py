@@ -12,7 +12,7 @@ import msgspec
 from autograder.catalog import Lab
 from autograder.course.checkoff.pages import document, render_key, render_sheet
 from autograder.course.checkoff.sheet import Sheet
-from autograder.course.files import atomic_write, read_with_size_limit, write_json
+from autograder.course.files import atomic_write, read_cached, write_json
 from autograder.course.spreadsheets.cells import escape_cell
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
 from autograder.course.submissions.students import Student
@@ -43,11 +43,8 @@ class SheetStore:
             (folder / name).mkdir(parents=True, exist_ok=True)
 
     def read(self, student: Student) -> Record | None:
-        """Return a student's record, or None if it is missing or unreadable."""
-        try:
-            return _decode_record(read_with_size_limit(self._record(student)))
-        except (OSError, ValueError):
-            return None
+        """Return a student's record, or None if it is missing or damaged."""
+        return read_cached(self._record(student), _decode_record)
 
     def write(self, student: Student, record: Record) -> None:
         """Store a record atomically."""

@@ -18,7 +18,6 @@ from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.arrivals import Arrivals
-from autograder.course.grades.doubts import DISMISSAL
 from autograder.course.grades.ledger import Ledger, last_reported
 from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, Scores, read_scores
 from autograder.course.grades.penalty_source import penalties_are_ours
@@ -31,28 +30,17 @@ from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.statuses import status_of
 from autograder.course.settings.course_toml import (
     CourseSettings,
-    SettingsError,
     find_settings,
-    read_settings,
 )
-from autograder.course.settings.nbgrader_dates import query_file
+from autograder.course.settings.nbgrader_dates import query_file, require_one_due_date
 from autograder.course.submissions.batches import batches_of, listed_batches, locate
 from autograder.course.submissions.import_log import read_log
 from autograder.course.submissions.students import file_name
 from autograder.course.submissions.unreadable import UNREADABLE_PREFIX
 from autograder.sanitize import MAX_SENTENCE, line
-from autograder.shell import display_path
 
 GRADE_CLASS, NBGRADER = "grade-class", "nbgrader"
 _MAX_DIFFERENCES = 20
-_COURSE_RULES = (
-    "timezone",
-    "late_penalty",
-    "grace_hours",
-    "grace_hours_per_term",
-    "assume_on_time",
-    "safety_cap",
-)
 
 
 def find_database(results: Path) -> Path | None:
@@ -70,38 +58,6 @@ def settings_of(
         named = results.parent / recorded
     gradebook = partial(query_file, database) if database else None
     return find_settings(named, [results.absolute().parent, Path()], gradebook).settings
-
-
-def ignored_settings(
-    settings: CourseSettings, lab: Lab, results: Path, database: Path | None
-) -> tuple[str, bool]:
-    """Return a notice if the current directory's `course.toml` is ignored, and whether it differs."""
-    here = Path("course.toml")
-    used = display_path(settings.folder / here)
-    recorded = Path(last_reported(results / lab.assignment).settings or here)
-    if recorded.name != here.name or not (here.exists() and used.exists()) or here.samefile(used):
-        return "", False
-    notice = f"Using the settings in {used}. ./{here} was ignored"
-    remedy = (
-        f"Keep only one file and grade again, or confirm with --course {shlex.quote(str(used))}."
-    )
-    try:
-        other = read_settings(here, partial(query_file, database) if database else None)
-        if _rules(other, lab, results) == _rules(settings, lab, results):
-            return f"{notice}.", False
-    except (SettingsError, CourseError):
-        return f"{notice}, and cannot be compared because it has an error. {remedy}", True
-    return f"{notice}, but has different rules for {lab.assignment}. {remedy}", True
-
-
-def _rules(settings: CourseSettings, lab: Lab, results: Path) -> list[object]:
-    """Return the settings that turn an assignment's verdicts into grades."""
-    policy = load_policy(settings, lab.assignment, results)
-    return [
-        settings.of(lab.name),
-        policy and policy.checkoff,
-        *(getattr(settings, name) for name in _COURSE_RULES),
-    ]
 
 
 def open_term(
@@ -138,7 +94,7 @@ def current_grades(term: Term) -> Ledger:
 
     def is_manual(name: str) -> bool:
         was, safety = old.statements[name], term.safety(name)
-        if any(DISMISSAL in remedy for remedy in was.remedies):
+        if was.has_doubt:
             return False
         if (tests := old.origins.get(name, Origin()).test_points) is not None:
             safety = safety._replace(points=tests)
@@ -190,6 +146,8 @@ def final_grades(
     )
     if theirs.scores and theirs.scores.students:
         _require_agreement(rows, theirs.scores, lab)
+        query = partial(query_file, database or Path(DATABASE))
+        require_one_due_date(lab.assignment, theirs.arrivals.policy.rules.due, query)
         grades = list(_entries(theirs, people))
         agreed = f", which agrees with {file} on the tests" if rows else ""
         return grades, f"The grades are from nbgrader's {database}{agreed}."

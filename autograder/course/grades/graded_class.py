@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
@@ -74,9 +73,13 @@ class GradedClass:
             return f"is no longer in {submitted}"
         if record.result.undecided:
             return "has undecided tests"
-        with suppress(OSError, ValueError):
+        try:
             if grade and self._is_current(owner, record, term, grade):
                 return ""
+        except PermissionError as error:
+            return f"the report cannot be read: {error.strerror}"
+        except (OSError, ValueError):
+            pass
         command = "nbgrader generate_feedback" if self.source == NBGRADER else GRADE_CLASS
         return f"the report is missing or out of date: run {command}"
 

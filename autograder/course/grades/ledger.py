@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 
 from autograder.course.errors import CourseError
-from autograder.course.files import write_json
+from autograder.course.files import read_optional, write_json
 from autograder.course.grades.policy import Policy, Statement
 from autograder.course.grades.verdicts import Origin, read_rows
 from autograder.course.submissions.findings import Moment
@@ -30,7 +30,7 @@ class Ledger(msgspec.Struct):
         settings: The path of the settings file, or "".
         suite: The version of the suite that wrote the tables.
         zeros: For each final zero, the time up to which the student's uploads were known.
-        earlier: The earned and final points in former tables, which identify a stale copy of one.
+        earlier: The points in former tables. Only an earlier release wrote and used them.
     """
 
     statements: dict[str, Statement] = {}
@@ -43,14 +43,6 @@ class Ledger(msgspec.Struct):
     suite: str = ""
     zeros: dict[str, Moment] = {}
     earlier: dict[str, list[tuple[float, float]]] = {}
-
-    def remember(self, old: Ledger) -> None:
-        """Fill in `earlier` from the ledger that this one replaces."""
-        self.earlier = dict(old.earlier)
-        for name, new in self.statements.items():
-            was = old.statements.get(name, new)
-            if was.max_points and (was.earned, was.points) != (new.earned, new.points):
-                self.earlier[name] = sorted({*old.earlier.get(name, ()), (was.earned, was.points)})
 
     def batch(self, student: str, course: Path) -> Path:
         """Return the directory in which a student's submission was last found."""
@@ -84,6 +76,8 @@ class Ledger(msgspec.Struct):
                 dropped = " ".join(step for step in was.steps if step not in new.steps)
                 added = [step for step in new.steps if step not in was.steps]
                 reasons += added if added or not dropped else [f"This no longer applies: {dropped}"]
+            if was.has_doubt and not new.pending:
+                reasons.append(f"It was held because {' and '.join(was.pending)}.")
             if not (reasons or was.pending or new.pending):
                 reasons = ["The tests' results or points have changed."]
             changes[name] = " ".join([f"{name}: {_difference(was, new)}.", *reasons])
@@ -107,14 +101,8 @@ def _difference(old: Statement, new: Statement) -> str:
 
 
 def read_ledger(directory: Path) -> Ledger | None:
-    """Return the ledger in an assignment's results, if any. Raises `CourseError` if it is damaged."""
-    file = directory / LEDGER_FILE
-    try:
-        return msgspec.json.decode(file.read_bytes(), type=Ledger)
-    except FileNotFoundError:
-        return None
-    except (OSError, ValueError):
-        raise CourseError(f"{file} is damaged: delete it, and grade the class again.") from None
+    """Return the ledger in an assignment's results, if any. Raises `CourseError` if it is unusable."""
+    return read_optional(directory / LEDGER_FILE, Ledger, "grade the class again")
 
 
 def last_reported(directory: Path) -> Ledger:

@@ -6,8 +6,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.course.errors import CourseError
-from autograder.course.files import write_json
+from autograder.course.files import read_optional, write_json
 from autograder.course.grades.ledger import last_reported
 
 _FILE = "penalties.json"  # next to a lab's verdicts
@@ -19,15 +18,10 @@ class _Source(msgspec.Struct):
 
 def penalties_are_ours(directory: Path) -> bool:
     """Return whether `course.toml` caused a lab's penalties. Raises `CourseError` if that is unknown."""
-    file = directory / _FILE
-    try:
-        return msgspec.json.decode(file.read_bytes(), type=_Source).from_course_toml
-    except FileNotFoundError:  # earlier releases kept only the ledger
-        return last_reported(directory).has_policy
-    except (OSError, ValueError):
-        raise CourseError(
-            f"{file} is damaged: delete it, and run `nbgrader autograde {directory.name} --force`."
-        ) from None
+    remedy = f"run `nbgrader autograde {directory.name} --force`"
+    if source := read_optional(directory / _FILE, _Source, remedy):
+        return source.from_course_toml
+    return last_reported(directory).has_policy  # earlier releases kept only the ledger
 
 
 def record_penalties(directory: Path, are_ours: bool) -> None:

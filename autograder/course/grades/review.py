@@ -75,7 +75,7 @@ def _source_of_absence(term: Term, student: str) -> str:
     evidence = term.arrivals.evidence
     if any(each.confirmed_at for each in evidence.findings(student)):
         return "confirm-time"
-    return evidence.main_platform or "directories"
+    return evidence.main_platform or ("nbgrader" if term.scores else "directories")
 
 
 def _shown(term: Term, time: datetime | None, prefix: str = "") -> str:

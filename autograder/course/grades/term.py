@@ -48,14 +48,12 @@ class Term:
         directory: The directory with the assignment's verdicts.
         scores: nbgrader's scores, if it is the tool that graded.
         is_grading: Whether the caller replaces the reported grades with the result.
-        needs_manual_points: Whether a cell that awaits manual grading holds a grade back.
     """
 
     arrivals: Arrivals
     directory: Path
     scores: Scores | None = None
     is_grading: bool = False
-    needs_manual_points: bool = True
 
     @property
     def lab(self) -> Lab:
@@ -260,7 +258,7 @@ class Term:
                 reason,
                 ". ".join(filter(None, [cause, self.remedies.regrade(name, retry_undecided=True)])),
             )
-        elif score and score.open_cells and self.needs_manual_points:
+        elif score and score.open_cells:
             reason = f"{counted(score.open_cells, 'cell')} to grade in nbgrader's formgrader"
             yield Hold(reason, "Enter the points there")
         if self.scores and score:

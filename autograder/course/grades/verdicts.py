@@ -10,7 +10,7 @@ import msgspec
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import EMPTY_SUBMISSION_HASH
+from autograder.course.files import EMPTY_SUBMISSION_HASH, read_optional
 from autograder.course.grades.grade_migration import as_graded, update_to_current_suite
 from autograder.course.grades.table_rows import TestScore, build_row
 from autograder.course.runner.cached_jobs import hash_inputs
@@ -95,14 +95,8 @@ class _Table(msgspec.Struct):
 def read_rows(directory: Path) -> dict[str, Points]:
     """Read an assignment's `JSON_FILE`, or raise `CourseError` if it is missing or unusable."""
     file = directory / JSON_FILE
-    try:
-        table = msgspec.json.decode(file.read_bytes(), type=_Table)
-    except FileNotFoundError:
-        raise CourseError(f"There is no {file}: grade the class first.") from None
-    except OSError as error:
-        raise CourseError(f"{file} cannot be read: {error.strerror}.") from None
-    except msgspec.DecodeError:
-        raise CourseError(f"{file} is damaged: run grade-class again to rebuild it.") from None
+    if (table := read_optional(file, _Table, "run grade-class again to rebuild it")) is None:
+        raise CourseError(f"There is no {file}: grade the class first.")
     if table.lab not in ("", directory.name):
         raise CourseError(
             f"{file} has the results of {line(table.lab, MAX_SENTENCE)}, not {directory.name}."

@@ -10,8 +10,7 @@ import csv
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from pathlib import Path
 
-from autograder.course.errors import CourseError
-from autograder.course.files import writing_csv
+from autograder.course.files import reading, writing_csv
 from autograder.course.spreadsheets.csv_table import TableError, read_table
 from autograder.course.submissions.batches import batches_of
 from autograder.course.submissions.import_log import log_directory
@@ -66,17 +65,11 @@ def _write(file: Path, rows: Iterable[Row]) -> None:
 
 def _read_record(batch: Path, lab: str) -> list[Row]:
     file = _record(batch, lab)
-    try:
+    with reading(file, "import each download again"):
         with file.open(encoding="utf-8-sig", newline="") as opened:
             header, *lines = csv.reader(opened, strict=True)
         columns = {key: header.index(key) for key in HEADER}
         rows = [{key: line[column] for key, column in columns.items()} for line in lines]
-    except OSError as error:
-        raise CourseError(f"{file} cannot be read: {error.strerror}.") from None
-    except (ValueError, IndexError, csv.Error):
-        raise CourseError(
-            f"{file} is damaged: delete it, and import each download again."
-        ) from None
     for row in rows:
         if row["saved as"].startswith(_IN_BATCH):
             row["saved as"] = str(batch / row["saved as"])

@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import replace
 from fnmatch import fnmatchcase
 from glob import glob
-from logging import Logger, LogRecord
+from logging import Logger
 from pathlib import Path
 from typing import Any
 
@@ -21,9 +21,11 @@ from nbgrader.api import Gradebook, MissingEntry
 from nbgrader.converters import Autograde
 from nbgrader.preprocessors import AssignLatePenalties, OverwriteKernelspec
 
+from autograder.checkers.labels import counted
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.errors import CourseError
+from autograder.course.grades.ledger import Ledger
 from autograder.course.nbgrader.assignments import (
     Labs,
     course_settings,
@@ -74,6 +76,7 @@ from autograder.course.runner.result_store import ResultStore
 from autograder.course.settings.grading_config import GradingConfig
 
 _STAGING_PREFIX = ".autograding-"  # of a temporary directory in the course directory
+_LATE_MESSAGES = "seconds late", "Late submission penalty"  # nbgrader's, which ignore course.toml
 _NO_SANDBOX_MESSAGE = (
     "{name} is not a lab, so its notebooks would run in a kernel, without a sandbox. If that is "
     "acceptable on this machine, set `unconfined = true` in course.toml. Labs remain sandboxed."
@@ -128,13 +131,11 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             self._already_graded = _grade_in_parallel(self.jobs(students), self.log)
             try:
                 self.coursedir.student_id = "*" if outdated else self._student_pattern
-                if has_policy:
-                    self.log.addFilter(_is_not_about_lateness)
-                super().start_lab()
+                with self.hiding_messages(*_LATE_MESSAGES if has_policy else ()):
+                    super().start_lab()
             finally:
-                self.log.removeFilter(_is_not_about_lateness)
                 self.coursedir.student_id = self._student_pattern
-                apply_policy(self.coursedir, self.lab.assignment, self.log)
+                self.log_totals(apply_policy(self.coursedir, self.lab.assignment, self.log))
                 self.log_review_list()
             save_points(self.grading.store, self.grading.points)
 
@@ -143,6 +144,11 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
         require_one_policy(self, self.settings, self.lab.assignment)
         prepare_ledger(self.coursedir, self.lab.assignment, self.log)
         return find_policy(self.coursedir, self.lab.assignment) is not None
+
+    def log_totals(self, ledger: Ledger) -> None:
+        held = sum(bool(grade.pending) for grade in ledger.statements.values())
+        final = counted(len(ledger.statements) - held, "final grade")
+        self.log.info("%s: %s, %d held", self.lab.assignment, final, held)
 
     def log_review_list(self) -> None:
         """List the submissions that need review, at the end of the log where they will be noticed."""
@@ -354,11 +360,6 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
         return resources
 
 
-def _is_not_about_lateness(record: LogRecord) -> bool:
-    """Reject nbgrader's own messages about lateness, which ignore course.toml's other settings."""
-    return not any(text in str(record.msg) for text in ("seconds late", "Late submission penalty"))
-
-
 def _grade_in_parallel(jobs: Iterable[Job], log: Logger) -> frozenset[str]:
     """Run the jobs' suites in parallel, and return the students whose results are now stored.
 
@@ -373,7 +374,7 @@ def _grade_in_parallel(jobs: Iterable[Job], log: Logger) -> frozenset[str]:
     def on_done(job: Job, future: Future[None]) -> None:
         if (error := future.exception()) is None:
             done.add(job.student.name)
-            log.info("%d of %d graded: %s", len(done), len(pending), job.student.shown)
+            log.info("%d of %d graded", len(done), len(pending))
         else:
             log.warning("%s will be retried: %s", job.student.shown, error)
 

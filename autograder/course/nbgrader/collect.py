@@ -24,6 +24,7 @@ from autograder.course.nbgrader.assignments import (
 )
 from autograder.course.nbgrader.due_dates import last_moment, sync_due_date
 from autograder.course.nbgrader.paths import step_directory, student_of
+from autograder.course.nbgrader.sharing import group_access
 from autograder.course.nbgrader.staging import gradebook_time
 from autograder.course.nbgrader.upload_checks import Inbound, Upload
 from autograder.course.settings.deadlines import hours_late
@@ -56,6 +57,13 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
 
     coursedir: CourseDirectory
 
+    def start(self) -> None:
+        try:
+            with group_access(self.coursedir):
+                super().start()
+        except CourseError as error:
+            self.fail(str(error))
+
     def init_src(self) -> None:
         course, name = self.coursedir, self.coursedir.assignment_id
         self._settings = course_settings(course)
@@ -68,6 +76,7 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
             uploads.sort(key=lambda each: each["timestamp"], reverse=True)
         if self.before_duedate and self._rules.due:
             self.src_records = [self._last_on_time(student) for student in self._uploads]
+        self.src_records.sort(key=lambda each: each["username"])
 
     def _path_to_record(self, path: str) -> Upload:
         """Parse `STUDENT+LAB+TIME+RANDOM`. nbgrader's parser fails if the zone has a plus sign."""
@@ -105,10 +114,7 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
             super().copy_files()
             return
         self._inbound = Inbound(Path(self.inbound_path), self._settings.assignment(name))
-        try:
-            self._collect(Path(course.root, course.submitted_directory), self._inbound.lab)
-        except CourseError as error:
-            self.fail(str(error))
+        self._collect(Path(course.root, course.submitted_directory), self._inbound.lab)
 
     def _collect(self, batch: Path, lab: Lab) -> None:
         before = []

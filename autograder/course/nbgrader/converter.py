@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
 from fnmatch import fnmatchcase
 from glob import glob, has_magic
+from logging import DEBUG, LogRecord
 from pathlib import Path
 from typing import Any, ClassVar
 
@@ -23,10 +25,27 @@ from autograder.course.nbgrader.assignments import (
     source_notebooks,
 )
 from autograder.course.nbgrader.paths import step_directory
-from autograder.course.nbgrader.preprocessors import WeighCells
+from autograder.course.nbgrader.sharing import group_access, take_ownership
 from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.outlines import edition_has_outlines, remove_outlines_in
+
+# nbgrader logs these for every student or file, which would bury the warnings.
+_ROUTINE_MESSAGES = (
+    "Autograding %s",
+    "Converting notebook",
+    "Copying %s",
+    "Creating/updating student",
+    "Overwriting files with master",
+    "Removing existing assignment",
+    "Sanitizing %s",
+    "Setting destination file permissions",
+    "Skipping existing assignment",
+    "%s submitted at",
+    "Updating/creating assignment",
+    "Using late submission penalty method",
+    "Writing %i bytes",
+)
 
 
 class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no types
@@ -72,8 +91,11 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
 
     def set_permissions(self, assignment_id: str, student_id: str) -> None:
         """Remove the outlines from a finished directory, if the course leaves them out."""
+        directory = Path(self._format_dest(assignment_id, student_id))
+        for path in list(directory.rglob("*")) if self.coursedir.groupshared else ():
+            take_ownership(path)
         if not self._has_outlines:
-            remove_outlines_in(Path(self._format_dest(assignment_id, student_id)))
+            remove_outlines_in(directory)
         super().set_permissions(assignment_id, student_id)
 
     def find_lab(self) -> Lab:
@@ -107,12 +129,27 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         self.log.error(sentence)
         return NbGraderException(sentence)
 
+    @contextmanager
+    def hiding_messages(self, *phrases: str) -> Iterator[None]:
+        """Drop the log messages that contain one of the phrases, except with `--debug`."""
+        is_debugging = getattr(self.parent, "log_level", None) in (DEBUG, "DEBUG")
+
+        def is_shown(record: LogRecord) -> bool:
+            return is_debugging or not any(phrase in str(record.msg) for phrase in phrases)
+
+        self.log.addFilter(is_shown)
+        try:
+            yield
+        finally:
+            self.log.removeFilter(is_shown)
+
     def _start_assignment(self, name: str) -> None:
         if is_lab(self.coursedir, name):
-            self.settings = WeighCells.settings = course_settings(self.coursedir)
+            self.settings = course_settings(self.coursedir)
             self.lab = self.find_lab()
             self._has_outlines = self.settings.outlines and edition_has_outlines(REPOSITORY)
-            self.start_lab()
+            with group_access(self.coursedir), self.hiding_messages(*_ROUTINE_MESSAGES):
+                self.start_lab()
             return
         # A clone's homework may be based on a lab's notebook, but `./lock` is the lab itself.
         if not Labs(parent=self).require_unconfined or assignment_named(Path(name).name.lower()):

@@ -11,11 +11,12 @@ from datetime import UTC, datetime
 
 from nbgrader.api import Gradebook, MissingEntry
 from nbgrader.coursedir import CourseDirectory
+from sqlalchemy import text
 
 from autograder.course.nbgrader.assignments import (
     course_settings,
 )
-from autograder.course.settings.nbgrader_dates import COPY_MICROSECOND
+from autograder.course.settings.nbgrader_dates import COPY_MICROSECOND, require_one_due_date
 
 
 def last_moment(deadline: datetime) -> datetime:
@@ -24,16 +25,15 @@ def last_moment(deadline: datetime) -> datetime:
 
 
 def sync_due_date(course: CourseDirectory, assignment: str) -> None:
-    """Copy `due` to an assignment that is in the gradebook, or remove the copy of a former `due`."""
+    """Copy `due` to an assignment that is in the gradebook, or remove the copy of a former `due`.
+
+    A date that was entered in nbgrader is never replaced. Raises `CourseError` if `due` contradicts it.
+    """
     rules = course_settings(course).policies().get(assignment)
-    due = last_moment(rules.due) if rules and rules.due else None
+    due = rules.due if rules else None
     with Gradebook(course.db_url, course.course_id) as gradebook, suppress(MissingEntry):
+        require_one_due_date(assignment, due, lambda sql: gradebook.db.execute(text(sql)).all())
         entry = gradebook.find_assignment(assignment)
-        if entry.duedate and entry.duedate.microsecond != COPY_MICROSECOND:
-            if due in (None, last_moment(entry.duedate.replace(tzinfo=UTC))):
-                return
-            course.log.warning(
-                "%s: course.toml replaces nbgrader's due date, %s UTC", assignment, entry.duedate
-            )
-        entry.duedate = due
-        gradebook.db.commit()
+        if not entry.duedate or entry.duedate.microsecond == COPY_MICROSECOND:
+            entry.duedate = due and last_moment(due)
+            gradebook.db.commit()

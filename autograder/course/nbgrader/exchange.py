@@ -18,6 +18,7 @@ from autograder.course.nbgrader.assignments import (
     course_settings,
 )
 from autograder.course.nbgrader.paths import step_directory, student_of
+from autograder.course.nbgrader.sharing import take_ownership
 from autograder.course.nbgrader.staging import SECRET, TIMESTAMP, read_secret, read_timestamp
 
 _INSTRUCTOR_MARKERS = ("BEGIN SOLUTION", "BEGIN HIDDEN TESTS", "BEGIN MARK SCHEME")
@@ -51,6 +52,7 @@ class ReleaseFeedback(ExchangeReleaseFeedback):  # type: ignore[misc]
         for folder in map(Path, sorted(glob(self.src_path))):
             if self.has_entry(folder):
                 self.src_path = escape(str(folder))
+                self._take_over_pages(folder)
                 super().copy_files()
                 self._copy_for_cover_notebook(folder)
             else:
@@ -60,17 +62,20 @@ class ReleaseFeedback(ExchangeReleaseFeedback):  # type: ignore[misc]
                     folder,
                 )
 
+    def _released_page(self, feedback: Path, notebook: str) -> Path:
+        secret = (feedback / SECRET).read_text(encoding="ascii")
+        return Path(self.dest_path, f"{notebook_hash(secret=secret, notebook_id=notebook)}.html")
+
+    def _take_over_pages(self, feedback: Path) -> None:
+        """Prepare to replace the pages that another grader has released."""
+        for name in self.coursedir.assignment_id, *(page.stem for page in feedback.glob("*.html")):
+            take_ownership(self._released_page(feedback, name))
+
     def _copy_for_cover_notebook(self, feedback: Path) -> None:
         """Release a milestone's page also under the name of its top-level notebook."""
         lab = assignment_named(self.coursedir.assignment_id)
-        if lab and lab.milestone:
-            secret = (feedback / SECRET).read_text(encoding="ascii")
-            page, copy = (
-                Path(self.dest_path, f"{notebook_hash(secret=secret, notebook_id=name)}.html")
-                for name in (lab.name, lab.assignment)
-            )
-            if page.exists():
-                shutil.copy(page, copy)
+        if lab and lab.milestone and (page := self._released_page(feedback, lab.name)).exists():
+            shutil.copy(page, self._released_page(feedback, lab.assignment))
 
     def has_entry(self, feedback: Path) -> bool:
         """Return whether the exchange can deliver this feedback.

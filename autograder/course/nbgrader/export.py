@@ -1,12 +1,10 @@
-"""`nbgrader export`, which gives every exporter the labs' current grades and none that is held.
-
-As in nbgrader itself, a cell that awaits manual grading counts as 0 for now.
-"""
+"""`nbgrader export`, which gives every exporter the labs' current grades and none that is held."""
 
 from __future__ import annotations
 
 import re
 import tempfile
+from collections.abc import Iterator
 from dataclasses import replace
 from logging import WARNING, Logger
 from pathlib import Path
@@ -20,9 +18,13 @@ from sqlalchemy.orm import ORMExecuteState, with_loader_criteria
 from autograder.catalog import LABS
 from autograder.course.errors import CourseError
 from autograder.course.grades.ledger import Ledger
+from autograder.course.grades.nbgrader_scores import Score
+from autograder.course.grades.policy import Statement
+from autograder.course.grades.review import review_rows
+from autograder.course.grades.term import Term
 from autograder.course.nbgrader.assignments import CHECK_PREFIX, course_settings, is_lab
-from autograder.course.nbgrader.due_dates import sync_due_date
 from autograder.course.nbgrader.policy import open_term, refresh_policy
+from autograder.course.nbgrader.sharing import group_access
 
 Scores = dict[str, dict[str, float | None]]  # by assignment and student; None if the grade is held
 _Key = tuple[str, str]  # the assignment of an exported row, and the cells that name its student
@@ -57,13 +59,18 @@ class _LabExport(ExportPlugin):  # type: ignore[misc]  # nbgrader has no types
         ]:
             try:
                 if is_lab(course, name):
-                    scores[name] = self._scores(course, name, gradebook)
+                    with group_access(course):
+                        scores[name] = self._scores(course, name, gradebook)
             except CourseError as error:
                 self.log.error("%s: %s", name, error)
                 scores[name] = dict.fromkeys(student.id for student in gradebook.students)
                 failed.append(name)
         gradebook.db.expire_all()
-        self.write(gradebook, scores)
+        try:
+            with group_access(course):
+                self.write(gradebook, scores)
+        except CourseError as error:
+            raise SystemExit(str(error)) from None
         if failed:
             raise SystemExit(
                 f"The export has no scores for {', '.join(failed)}; the rest was written."
@@ -75,12 +82,14 @@ class _LabExport(ExportPlugin):  # type: ignore[misc]  # nbgrader has no types
     def _scores(
         self, course: CourseDirectory, name: str, gradebook: Gradebook
     ) -> dict[str, float | None]:
-        sync_due_date(course, name)
         logged = (refresh_policy(self, course, name) or Ledger()).statements
-        term = replace(open_term(course, name, gradebook), needs_manual_points=False)
+        term = open_term(course, name, gradebook)
         grades = {student.id: term.grade(student.id) for student in gradebook.students}
         for problem in Ledger({id: grades[id] for id in grades if id not in logged}).problems():
             self.log.warning("%s: %s", name, problem)
+        for id in sorted(grades) if logged else ():
+            for row in () if grades[id].pending else _review(term, id, grades[id]):
+                self.log.info("%s: %s", name, row)
         return {id: None if grade.pending else float(grade.points) for id, grade in grades.items()}
 
 
@@ -142,6 +151,16 @@ class _OwnExport(_LabExport):
             gradebook.db.expunge_all()
             event.listen(gradebook.db(), "do_orm_execute", hide)
         self.plugin.export(gradebook)
+
+
+def _review(term: Term, student: str, grade: Statement) -> Iterator[str]:
+    """Describe the zeros, penalties and exceptions in a final grade, as `marks` does."""
+    score = term.scores.students.get(student, Score()) if term.scores else Score()
+    if term.has_our_penalties:
+        score = replace(score, penalty=0)
+    for row in review_rows(term, student, grade, term.reported.times.get(student, {}), score):
+        details = "; ".join(filter(None, [row.time, row.source]))
+        yield f"{student} gets {grade.points:g}: {row.what} ({details})"
 
 
 def _is_homework(assignment: Assignment) -> bool:

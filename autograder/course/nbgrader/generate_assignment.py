@@ -43,6 +43,7 @@ from autograder.course.nbgrader.preprocessors import (
     SaveLabCells,
     WeighCells,
 )
+from autograder.course.nbgrader.source_edits import ignored_edits
 from autograder.course.nbgrader.staging import is_answer
 from autograder.grading.notebook.cell_record import BACKUP_SUFFIX
 from autograder.grading.notebook.file_sync import read_saved_notebook, read_text
@@ -96,8 +97,19 @@ class HandOut(_LabGenerator):
             raise self.failure(f"Students would receive the backup {backup}. Move it elsewhere.")
         with self._keeping_release():
             super().start_lab()
+        for warning in ignored_edits(source, lab, self.settings):
+            self.log.warning("%s", warning)
         if not self.no_database:
             sync_due_date(self.coursedir, lab.assignment)
+
+    def init_destination(self, assignment_id: str, student_id: str) -> bool:
+        should_generate: bool = super().init_destination(assignment_id, student_id)
+        release = Path(self._format_dest(assignment_id, student_id))
+        if should_generate:
+            self.log.info("Writing the students' version to %s", release)
+        else:
+            self.log.warning("%s already exists. To apply your edits, add --force.", release)
+        return should_generate
 
     @contextmanager
     def _keeping_release(self) -> Iterator[None]:

@@ -86,7 +86,10 @@ class GiveBack(LabConverter, LiteralNameConverter, GenerateFeedback):  # type: i
         first = HideTests, HideMarkScheme, ExplainGrade
         others = without(self.preprocessors, *first, NameStudent, ExecutePreprocessor)
         self.preprocessors = [*first, *others, NameStudent]
-        super().start_lab()
+        with self.hiding_messages("Late submission penalty"):  # a warning even if it is 0
+            super().start_lab()
+        pages = self._format_dest(self.lab.assignment, self.coursedir.student_id)
+        self.log.info("The feedback is in %s", pages)
 
     def init_single_notebook_resources(self, notebook_filename: str) -> Resources:
         resources: Resources = super().init_single_notebook_resources(notebook_filename)

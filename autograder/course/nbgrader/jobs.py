@@ -16,7 +16,7 @@ import msgspec
 from nbformat import NotebookNode
 
 from autograder.catalog import Lab
-from autograder.course.files import write_json
+from autograder.course.files import read_cached, write_json
 from autograder.course.nbgrader.points import cell_points
 from autograder.course.nbgrader.staging import answer_ids, read_secret, read_timestamp
 from autograder.course.runner.batch import grade_cached
@@ -82,12 +82,8 @@ def compute_stamp(
 
 def read_stamp(notebook: Path) -> Stamp:
     """Return a graded notebook's stamp, or an empty one if it has none, as in earlier versions."""
-    try:
-        return msgspec.json.decode(
-            notebook.read_bytes(), type=StampedNotebook
-        ).metadata.autograder.graded
-    except (OSError, ValueError):
-        return Stamp()
+    stamped = read_cached(notebook, msgspec.json.Decoder(StampedNotebook).decode)
+    return stamped.metadata.autograder.graded if stamped else Stamp()
 
 
 def write_stamp(notebook: NotebookNode, mark: Stamp) -> None:
@@ -97,10 +93,7 @@ def write_stamp(notebook: NotebookNode, mark: Stamp) -> None:
 
 def read_saved_points(store: ResultStore) -> Mapping[str, int] | None:
     """Return the points that each cell was worth at the last grading, or None if there was none."""
-    try:
-        return msgspec.json.decode((store.folder / _POINTS_FILE).read_bytes(), type=dict[str, int])
-    except (OSError, ValueError):
-        return None
+    return read_cached(store.folder / _POINTS_FILE, msgspec.json.Decoder(dict[str, int]).decode)
 
 
 def save_points(store: ResultStore, worths: Mapping[str, int]) -> None:

@@ -29,6 +29,7 @@ from autograder.course.nbgrader.assignments import (
     course_settings,
     require_one_policy,
 )
+from autograder.course.nbgrader.due_dates import sync_due_date
 from autograder.course.nbgrader.jobs import RESULTS_DIR
 from autograder.course.nbgrader.paths import step_directory, student_of
 from autograder.course.submissions.batches import Located
@@ -133,6 +134,7 @@ def refresh_policy(
     parent: LoggingConfigurable, course: CourseDirectory, assignment: str
 ) -> Ledger | None:
     """Apply the policy to a graded lab, since it or the manual points may have changed."""
+    sync_due_date(course, assignment)
     if not _results(course, assignment).is_dir():
         return None
     require_one_policy(parent, course_settings(course), assignment)

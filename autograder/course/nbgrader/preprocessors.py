@@ -149,11 +149,10 @@ class FlagUndecided(MandatoryPreprocessor):
 class WeighCells(MandatoryPreprocessor):
     """A preprocessor that sets the points of a notebook's graded cells from the course settings."""
 
-    settings = CourseSettings()
-
     def preprocess(self, nb: NotebookNode, resources: Resources) -> Processed:
-        lab = find_assignment(resources["nbgrader"]["assignment"])
-        points = cell_points(lab, self.settings) if lab else {}
+        settings = _settings_of(self)
+        lab = find_assignment(resources["nbgrader"]["assignment"], settings)
+        points = cell_points(lab, settings) if lab else {}
         if lab and INSTRUCTOR_CELL in points:
             add_instructor_cell(nb, lab)
         for cell in nb.cells:
@@ -162,9 +161,16 @@ class WeighCells(MandatoryPreprocessor):
         return nb, resources
 
 
-def find_assignment(name: str) -> Lab | None:
-    """Return the lab or milestone with a name in the current settings, or None for other homework."""
-    settings = WeighCells.settings
+def _settings_of(component: Any) -> CourseSettings:
+    """Return the settings of the converter that a preprocessor belongs to."""
+    while component and not isinstance(getattr(component, "settings", None), CourseSettings):
+        component = component.parent
+    return component.settings if component else CourseSettings()
+
+
+def find_assignment(name: str, settings: CourseSettings | None = None) -> Lab | None:
+    """Return the lab or milestone with a name, or None for other homework."""
+    settings = settings or CourseSettings()
     return settings.assignment(name) if name in LABS or name in settings.policies() else None
 
 
@@ -175,7 +181,7 @@ class ClearOwnSolutions(ClearSolutions):  # type: ignore[misc]  # nbgrader has n
     """
 
     def preprocess_cell(self, cell: NotebookNode, resources: Resources, index: int) -> Processed:
-        lab = find_assignment(resources["nbgrader"]["assignment"])
+        lab = find_assignment(resources["nbgrader"]["assignment"], _settings_of(self))
         marked = self.begin_solution_delimeter in cell.source
         if lab and not marked and file_written_by(cell, lab) is not None:
             return cell, resources
@@ -199,7 +205,8 @@ class SaveLabCells(SaveCells):  # type: ignore[misc]  # nbgrader has no types
     def _create_notebook(self, nb: NotebookNode) -> None:
         with suppress(MissingEntry):
             saved = self.gradebook.find_notebook(self.notebook_id, self.assignment_id)
-            if saved.submissions and (lab := find_assignment(self.assignment_id)):
+            lab = find_assignment(self.assignment_id, _settings_of(self))
+            if saved.submissions and lab:
                 if INSTRUCTOR_CELL in self.new_grade_cells:
                     register_instructor_cell(self.gradebook, lab, {f"{saved.name}.ipynb": nb})
                 elif any(cell.name == INSTRUCTOR_CELL for cell in saved.grade_cells):

@@ -41,7 +41,7 @@ def create_staging_directory(
     for name, source in sources.items():
         nbformat.write(source, staged / name)
     if (timestamp := read_timestamp(submitted, zone)) is not None:
-        (staged / TIMESTAMP).write_text(f"{timestamp.isoformat(' ')} UTC\n", encoding="utf-8")
+        (staged / TIMESTAMP).write_text(f"{timestamp.isoformat(' ')} UTC", encoding="utf-8")
     if (secret := read_secret(submitted)) is not None:
         (staged / SECRET).write_text(secret, encoding="ascii")
 

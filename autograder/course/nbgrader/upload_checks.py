@@ -94,5 +94,6 @@ class Inbound:
 
     @cached_property
     def _has_other_accounts(self) -> bool:
-        """Whether owners are evidence, which they are not if everyone has the instructor's account."""
-        return any(each.lstat().st_uid != os.getuid() for each in self.path.iterdir())
+        """Whether owners are evidence, which they are not if everyone has a grader's account."""
+        staff = os.getuid(), self.path.stat().st_uid
+        return any(each.lstat().st_uid not in staff for each in self.path.iterdir())

@@ -17,8 +17,11 @@ from autograder.course.errors import CourseError
 from autograder.course.files import (
     TEMP_PREFIX,
     hash_files,
+    is_shared,
     locked_directory,
-    read_with_size_limit,
+    read_cached,
+    reading,
+    share,
     write_json,
 )
 from autograder.course.runner.cached_jobs import hash_inputs
@@ -116,6 +119,8 @@ class ResultStore:
         """
         staging = Path(tempfile.mkdtemp(prefix=TEMP_PREFIX, dir=self._students))
         try:
+            if is_shared(self._students):
+                share(staging)
             yield staging
             shutil.rmtree(self.pictures(student), ignore_errors=True)
             staging.rename(self.pictures(student)) if any(staging.iterdir()) else staging.rmdir()
@@ -124,13 +129,14 @@ class ResultStore:
             raise
 
     def read(self, student: RecordOwner) -> Record | None:
-        """Return a student's record, or None if it is missing or unreadable.
+        """Return a student's record, or None if it is missing or damaged.
 
         Raises:
-            CourseError: If a later version wrote the record, because regrading would overwrite it.
+            CourseError: If permission is denied or a later version wrote the record, because
+                regrading would overwrite it.
         """
-        try:
-            data = read_with_size_limit(self.file(student))
+
+        def decode(data: bytes) -> Record:
             format = decode_format(data).format
             if format > FORMAT:
                 raise CourseError(
@@ -138,13 +144,14 @@ class ResultStore:
                     "use the later version of the autograder that wrote it."
                 )
             return decode_record(data)
-        except (OSError, ValueError):
-            return None
+
+        return read_cached(self.file(student), decode)
 
     def others(self, students: Iterable[RecordOwner]) -> list[StoredStudent]:
         """Return the students who have a record but are not in `students`."""
         known = {student.file_name for student in students}
-        files = self._students.glob("*.json")
+        with reading(self._students, "grade again"):  # `glob` would hide a permission error
+            files = [file for file in self._students.iterdir() if file.suffix == ".json"]
         return [StoredStudent(file.stem) for file in files if file.stem not in known]
 
     def write(self, student: RecordOwner, record: Record) -> None:

@@ -77,7 +77,7 @@ class GradingConfig:
         if level == UNCONFINED and not self.unconfined:
             raise CourseError(
                 "Submissions are not graded without a sandbox unless you allow it: "
-                "use --unconfined, or set unconfined = true in course.toml."
+                "set unconfined = true in course.toml."
             )
         file = self.secret_path()
         if level == "uid" and not self.unconfined and file and _is_world_readable(file):
@@ -109,6 +109,10 @@ class GradingConfig:
         """Raise `CourseError` if the course secret cannot be read, or students could read it."""
         try:
             course_secret(self.environment())
+        except PermissionError as error:
+            raise CourseError(
+                f"The course secret cannot be read: {error}. Its owner can share it with `chmod g+r`."
+            ) from None
         except (OSError, ValueError) as error:
             raise CourseError(f"The course secret cannot be read: {error}.") from None
         if file := self.secret_path():
@@ -148,8 +152,8 @@ def _best_sandbox_level(unconfined: bool) -> str:
     if level := probe_sandbox(name for name in SANDBOX_LEVELS if unconfined or name != UNCONFINED):
         return level
     raise CourseError(
-        "No sandbox is available on this machine. Grade on another machine, or use "
-        "--unconfined inside a container or a virtual machine."
+        "No sandbox is available on this machine. Grade on another machine, or set "
+        "unconfined = true in course.toml inside a container or a virtual machine."
     )
 
 

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from autograder.catalog import LABS
+from autograder.course.errors import CourseError
 from autograder.course.settings.policy import PolicySettings, SettingsError
 
 DATABASE = "gradebook.db"
@@ -57,12 +58,29 @@ def add_due_dates(labs: dict[str, Any], has_penalty: bool, query: Query) -> list
         name: table for name, table in _penalized(every_lab, has_penalty) if "due" not in table
     }
     dated = []
-    for name, value in query(_DUE_DATES) if undated else ():
-        if name in undated and (due := _time(value)).microsecond != COPY_MICROSECOND:
+    for name, due in _entered_dates(query).items() if undated else ():
+        if name in undated:
             undated[name]["due"] = due
             dated.append(name)
     labs.update((name, table) for name, table in every_lab.items() if name in dated)
     return dated
+
+
+def require_one_due_date(name: str, due: datetime | None, query: Query) -> None:
+    """Raise `CourseError` if the date that was entered in nbgrader differs from course.toml's."""
+    if due and (entered := _entered_dates(query).get(name)):
+        theirs, ours = (f"{each.astimezone(UTC):%Y-%m-%d %H:%M} UTC" for each in (entered, due))
+        if theirs != ours:
+            raise CourseError(
+                f"{name} has two due dates: {theirs} in nbgrader, and {ours} in course.toml. To use "
+                "nbgrader's, remove `due` from course.toml. To use the other, run "
+                f'`nbgrader db assignment add {name} --duedate="{ours}"`.'
+            )
+
+
+def _entered_dates(query: Query) -> dict[str, datetime]:
+    dates = {name: _time(value) for name, value in query(_DUE_DATES)}
+    return {name: due for name, due in dates.items() if due.microsecond != COPY_MICROSECOND}
 
 
 def add_extensions(policies: Mapping[str, PolicySettings], query: Query) -> None:

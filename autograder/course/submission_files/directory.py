@@ -132,7 +132,7 @@ def read_file(top: Path, parts: PathParts, limit: int) -> bytes:
     try:
         descriptor = _open(top, parts)
     except OSError as error:
-        raise ReadError(_describe_os_error(error)) from None
+        raise ReadError(_describe_os_error(error)) from error
     with os.fdopen(descriptor, "rb") as file:
         status = os.fstat(descriptor)
         if not stat.S_ISREG(status.st_mode):

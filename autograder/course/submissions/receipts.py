@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from autograder.catalog import Lab
 from autograder.course.errors import CourseError
-from autograder.course.files import atomic_write, hash_files
+from autograder.course.files import atomic_write, hash_files, unreadable
 from autograder.course.submission_files import Submission
 from autograder.course.submission_files.directory import ReadError, read_file
 from autograder.course.submissions.findings import Findings, Moment
@@ -165,7 +165,9 @@ def read_receipt(directory: Path, lab: Lab) -> Receipt:
     try:
         data = read_file(file.parent, (file.name,), _MAX_BYTES)
         receipt = msgspec.json.decode(data, type=Receipt)
-    except (ReadError, ValueError, RecursionError):
+    except (ReadError, ValueError, RecursionError) as error:
+        if isinstance(error.__cause__, PermissionError):
+            raise CourseError(str(unreadable(file, error.__cause__)).rstrip(".")) from None
         raise CourseError(f"Delete the damaged {file}, and import the submission again") from None
     if receipt.format > FORMAT:
         raise CourseError(f"Use the later version of the autograder that wrote {file}")
@@ -226,7 +228,8 @@ def marked_late(assignment: str) -> UnknownTime:
 def absent_time(assignment: str) -> UnknownTime:
     """Return the interval for a submission without a recorded time."""
     reason = f"the time of the {assignment} submission is unknown"
-    return UnknownTime(reason, f"{ENTER_TIME} or set assume_on_time", is_absent=True)
+    remedy = "Put `assume_on_time = true` at the top of course.toml, or enter submitted_at"
+    return UnknownTime(reason, remedy, is_absent=True)
 
 
 def read_arrival(

@@ -8,6 +8,7 @@ A step is an nbgrader command, or a function of this module that uses the gradeb
 from __future__ import annotations
 
 import json
+import os
 import sys
 from pathlib import Path
 from typing import Any
@@ -49,6 +50,14 @@ def refused(name: str, *arguments: str) -> None:
         code = 0
     assert code, f"{name} succeeded"
     print("REFUSED", code, file=sys.stderr)
+
+
+def become(user: str, group: str) -> None:
+    """Continue as another account, which has its own primary group and the usual umask."""
+    os.setgroups([int(group)])
+    os.setgid(int(user))
+    os.setuid(int(user))
+    os.umask(0o022)
 
 
 def forget(lab: str) -> None:

@@ -101,18 +101,22 @@ def test_unclear_times_are_not_used(tmp_path):
     assert "has changed" in arrival(tmp_path, DUE + "submitted_at.al = 2026-11-10").reason
 
 
-def test_only_a_copied_due_date_is_removed(tmp_path):
-    course, own = configure(tmp_path, ""), datetime(2026, 1, 1)
-    with Gradebook(course.db_url, "ds") as gradebook:
-        gradebook.add_assignment("lock-a", duedate=own)
-    for lines, expected in [
-        ("", own),
-        (DUE, datetime(2026, 11, 10, 4, 59, 59, 999_999)),
-        ("", None),
-    ]:
+def test_only_a_copied_due_date_is_replaced(tmp_path):
+    def synced(lines):
         sync_due_date(configure(tmp_path, lines), "lock-a")
-        with Gradebook(course.db_url, "ds") as gradebook:
-            assert gradebook.find_assignment("lock-a").duedate == expected
+        gradebook.db.expire_all()
+        return gradebook.find_assignment("lock-a").duedate
+
+    with Gradebook(configure(tmp_path, "").db_url, "ds") as gradebook:
+        gradebook.add_assignment("lock-a")
+        assert synced(DUE) == datetime(2026, 11, 10, 4, 59, 59, 999_999)
+        assert synced("due = 2026-11-10").day == 11
+        assert synced("") is None
+        own = datetime(2026, 11, 10, 4, 59)
+        gradebook.update_or_create_assignment("lock-a", duedate=own)
+        with pytest.raises(ExchangeError, match="two due dates"):
+            collect(tmp_path, lines="due = 2026-11-10")
+        assert synced(DUE) == synced("") == own
 
 
 FIRST, SECOND = "08 12:00:00.000000 UTC", "09 12:00:00.000000 UTC"
@@ -224,10 +228,13 @@ def test_a_format_without_a_zone(tmp_path):
     assert not collect(tmp_path, timezone="America/New_York")
 
 
+@pytest.mark.skipif(os.getuid() != 0, reason="only root can use other accounts")
 def test_owners(tmp_path, monkeypatch):
-    uid = submit(tmp_path, FIRST, 1).stat().st_uid
+    upload = submit(tmp_path, FIRST, 1)
     assert not collect(tmp_path)  # everyone has the instructor's account
-    monkeypatch.setattr(os, "getuid", lambda: uid + 1)
+    monkeypatch.setattr(os, "getuid", lambda: 61001)
+    assert not collect(tmp_path)  # an assistant collects
+    os.chown(upload, 61002, -1)
     assert "another account" in collect(tmp_path)
     assert not collect(tmp_path, check_owner=False)
     monkeypatch.setattr(Path, "owner", lambda _: "al")

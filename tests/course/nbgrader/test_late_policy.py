@@ -52,7 +52,6 @@ def test_every_exporter_sees_the_current_penalty_for_nbgraders_due_date(tmp_path
         "54.0",
     ]
     assert "only those in course.toml count" not in log
-    assert "replaces nbgrader's due date" not in log
     course.run("-m", "autograder", "marks", "--into", "lms.csv", "--lab", "lock")
     assert (tmp_path / "lms.csv").read_text().splitlines()[1] == "A,ada,54"
     (tmp_path / "autograded/.verdicts/lock/policy.json").unlink()
@@ -60,6 +59,9 @@ def test_every_exporter_sees_the_current_penalty_for_nbgraders_due_date(tmp_path
     settings.write_text(settings.read_text().replace(PENALTY, ""))
     (grade,), _ = final_grades(LABS["lock"], tmp_path / "results", tmp_path / "gradebook.db", None)
     assert (grade.points, grade.pending) == (60, "")
+    settings.write_text(settings.read_text() + "due = 2020-11-01T00:00:00Z")
+    marks = course.run("-m", "autograder", "marks", "--into", "lms.csv", "--lab", "lock", code=2)
+    assert "two due dates" in marks
 
 
 def test_a_conflict_or_a_hold_affects_only_its_own_assignment(tmp_path):

@@ -117,7 +117,7 @@ def test_the_csv_export_has_every_student(course: Clone) -> None:
     assert {name: float(row["raw_score"]) for name, row in rows.items()} == {
         student.name: points(student) for student in CLASS
     }
-    assert float(rows["hal"]["score"]) == 0
+    assert {row["score"] for row in rows.values()} == {""}  # the added test cell has no points yet
 
 
 def test_no_kernel_ran(course: Clone) -> None:

@@ -1,0 +1,46 @@
+"""Stored files are private unless their directory is shared, and a denied read is not damage."""
+
+import errno
+import io
+import os
+
+import pytest
+
+from autograder.catalog import LABS
+from autograder.course.errors import CourseError
+from autograder.course.files import write_json
+from autograder.course.grades.ledger import read_ledger
+from autograder.course.grades.penalty_source import penalties_are_ours
+from autograder.course.grades.verdicts import read_rows
+from autograder.course.runner.result_store import ResultStore, StoredStudent
+from autograder.course.submissions.receipts import read_receipt
+
+
+@pytest.mark.parametrize(("directory", "file"), [(0o775, 0o600), (0o2755, 0o600), (0o2775, 0o660)])
+def test_only_a_shared_directory_gives_the_group_access(directory, file, tmp_path):
+    os.chown(tmp_path, -1, os.getgid())
+    tmp_path.chmod(directory)
+    write_json(tmp_path / "grades.json", {})
+    assert (tmp_path / "grades.json").stat().st_mode & 0o777 == file
+
+
+@pytest.mark.parametrize(
+    "read",
+    [
+        read_ledger,
+        read_rows,
+        penalties_are_ours,
+        lambda directory: read_receipt(directory, LABS["lock"]),
+        lambda directory: ResultStore(directory).read(StoredStudent("ada")),
+    ],
+)
+def test_a_permission_error_is_named(read, tmp_path, monkeypatch):
+    def deny(*arguments, **options):  # no mode would stop root
+        raise OSError(errno.EACCES, os.strerror(errno.EACCES))
+
+    (tmp_path / ".lock.receipt.json").touch()
+    with monkeypatch.context() as patch:
+        patch.setattr(io, "open", deny)
+        patch.setattr(os, "open", deny)
+        with pytest.raises(CourseError, match="cannot be read: Permission denied"):
+            read(tmp_path)
