@@ -1556,6 +1556,8 @@ MEMBERS: dict[str, str] = {
     "cluster.scheduler:Scheduler": "absorb=handle_report",
     "cluster.shrinking.search:Search": "go=run",
     "course.runner.dask_workers:_Task": "hand_in=submission terms=config",
+    "course.lms.receipt_writer:Recorder": "versions=uploads",
+    "course.lms.upload_history:History": "doubt=time_problem versions=uploads",
     "course.runner.dask_workers:Workers": "settled=resolved",
     "course.runner.grade_one:GradingResult": "own_loops=infinite_loop_count",
     "course.runner.grade_one:GradingStatus": "FAULT=INTERNAL_ERROR OVERTIME=TIMED_OUT",

@@ -26,6 +26,7 @@ from autograder.course.grades.time_bounds import arrival, platform_deadlines
 from autograder.course.lms.download import DownloadError, Entry, opened
 from autograder.course.lms.findings_writer import record_refusal, short_path
 from autograder.course.lms.importing import Imported, import_downloads
+from autograder.course.lms.platform_times import moodle_date
 from autograder.course.lms.report import IMPORTED, LEFT_OUT, QUESTION, Level
 from autograder.course.lms.roster import Person, folder_name, read_roster
 from autograder.course.lms.statuses import status_of
@@ -42,6 +43,13 @@ UNUSABLE, NEEDS_ATTENTION = 2, 3
 _MAX_LINES = 20  # of one list; the report and whose.csv have the rest
 _MAX_PATH = 160  # characters
 _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in ("", "%z")]
+
+
+class _DisplayedTime(click.DateTime):
+    def convert(
+        self, value: object, param: click.Parameter | None, ctx: click.Context | None
+    ) -> datetime:
+        return super().convert(moodle_date(str(value)), param, ctx)
 
 
 @click.command("import")
@@ -62,7 +70,7 @@ _TIMES = [f"%Y-%m-%d{t}%H:%M{s}{z}" for t in " T" for s in ("", ":%S") for z in 
 )
 @click.option(
     "--due",
-    type=click.DateTime(_TIMES),
+    type=_DisplayedTime(_TIMES),
     metavar="'YYYY-MM-DD HH:MM'",
     help="Report submissions after this time as late, if the download has times.",
 )

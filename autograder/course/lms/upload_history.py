@@ -29,6 +29,9 @@ class TimeProblem(StrEnum):
     NOT_IN_METADATA = "submission_metadata.yml has no time for it"
 
 
+OLD_WORKSHEET = TimeProblem.MISMATCH  # its released name
+
+
 class Upload(Struct, frozen=True):
     """A receipt's `Version`, whose stored date is split into `date` and `problem`."""
 
@@ -89,9 +92,13 @@ class History:
             return self._add_mismatched(new)
         return self._append(new)
 
+    def has_later(self, at: int) -> bool:
+        """Return whether a time or a file ID shows that an upload is not the latest."""
+        return any(self._precedes(self.uploads[at], each) for each in self.uploads[at + 1 :])
+
     def is_superseded(self, at: int) -> bool:
         """Return whether the submission has a later upload or other code than this one."""
-        return self._has_later(at) or self.uploads[at].files != self.uploads[-1].files
+        return self.has_later(at) or self.uploads[at].files != self.uploads[-1].files
 
     def time_problem(self) -> str:
         """Return the reason why the latest code's time cannot be used, or ""."""
@@ -118,7 +125,7 @@ class History:
         if self._has_last_code(new):
             return len(self.uploads) - 1
         same = [at for at, old in enumerate(self.uploads) if old.files == new.files]
-        if same and (new.files or new in self.uploads) and self._has_later(same[-1]):
+        if same and (new.files or new in self.uploads) and self.has_later(same[-1]):
             return same[-1]  # an old download
         new = replace(new, date="", problem=TimeProblem.MISMATCH, late=new.late or None)
         return self._append(new)
@@ -165,9 +172,6 @@ class History:
     def _has_old_time(self, new: Upload) -> bool:
         moment = self._time(new)
         return any(moment and moment <= known for known in map(self._time, self.uploads) if known)
-
-    def _has_later(self, at: int) -> bool:
-        return any(self._precedes(self.uploads[at], each) for each in self.uploads[at + 1 :])
 
     def _contradicts_status(self, upload: Upload) -> bool:
         moment = self._time(upload)

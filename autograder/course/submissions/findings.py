@@ -64,10 +64,8 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
         first: The first download with that code.
         last: The newest download.
         lacked_at: The time of an earlier download that did not have that code yet.
-        was_late: Whether any download marked that code as late. A new due date removes the mark.
         status_at: The time of the worksheet that came with the first download.
         committed: In a Git clone, the date of the last commit that changed the code.
-        teammates: The other students who received the same upload.
     """
 
     platform: str
@@ -76,10 +74,8 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     last: Interval
     upload: int = 0
     lacked_at: Moment | None = None
-    was_late: bool = False
     status_at: Moment | None = None
     committed: Moment | None = None
-    teammates: list[str] = []
 
 
 class Findings(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -174,6 +174,14 @@ def test_students_are_late_by_the_deadline_in_the_settings() -> None:
     assert "alee: 12:01:00 after the deadline" in run_import(*blackboard(A, 12)).output
 
 
+@pytest.mark.parametrize(
+    "due", ["9 Nov 2026 11:30", "Nov 9, 2026 at 11:30am", "2026-11-09T12:30+01:00"]
+)
+def test_due_accepts_a_time_as_a_platform_displays_it(due: str) -> None:
+    configure()
+    assert "0:30:00 after --due" in run_import(*blackboard(A, 9), "--due", due).output
+
+
 def test_an_import_needs_no_access_beside_the_batch(monkeypatch) -> None:
     monkeypatch.setattr(os, "access", lambda path, mode: Path(path) != Path.cwd())
     assert run_import(*canvas(A, 9)).exit_code == 0
