@@ -65,10 +65,11 @@ async def test_values_stand_in_the_order_of_the_inputs(cluster: Cluster) -> None
     inputs = [[("key", str(cluster.random.random()))] * 2 for _ in range(12)]
     files = {f"input-{12 - n}": to_json(pairs) for n, pairs in enumerate(inputs)}
     job = Job(cluster, files, n_reduce=1, lenient=True)
-    job.use_logged_app(str(APPS / "pairs.py:Pairs"), sort=False)
+    # Later map tasks overtake the first one, which still ends before its timeout.
+    job.use_logged_app(str(APPS / "pairs.py:Straggling"), slow=job.inputs[0], seconds=HANDOVER + 1)
     job.pairs = inputs
     await job.start(3)
-    for worker in job.workers:  # so that map tasks finish out of order
+    for worker in job.workers:  # so that the others finish in a random order
         cluster.slow(worker, 0.2)
     await job.finish(expected_pairs_output(pair for pairs in inputs for pair in pairs))
 

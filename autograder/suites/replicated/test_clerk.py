@@ -124,6 +124,18 @@ async def _run_in_one_request(group: FakeGroup, clerk: Session, kind: Kind) -> N
         )
 
 
+async def _idle_under_each_leader(group: FakeGroup, clerk: Session) -> None:
+    """Require that an idle clerk remembers each leader, since a new search may begin at any one."""
+    cluster = group.cluster
+    leaders = {f"idle for {_PAUSE_TIME} s while {id} leads": id for id in group.servers}
+    for leader in cases(cluster, leaders):
+        cluster.allow(cluster.now + 2 * _MAX_OUTAGE)
+        group.leader, group.silent = leader, set()
+        await run(group, clerk, GET, _MAX_OUTAGE)
+        await skip_time(cluster, _PAUSE_TIME, clerk.member)
+        await _run_in_one_request(group, clerk, GET)
+
+
 class _SearchWalk(Walk):
     """Elections, silent servers and idle times, none of which may slow down a later search.
 
@@ -214,6 +226,8 @@ async def test_whoever_leads_is_found(cluster: Cluster) -> None:
         for kind in 5 * [*_KINDS.values()]:
             await _run_in_one_request(group, clerk, kind)
     await _walk_searches(group, clerk, 6, counts_requests=True)
+    if cluster.engine.virtual:
+        await _idle_under_each_leader(group, clerk)
 
 
 @points(3)

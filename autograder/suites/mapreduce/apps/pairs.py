@@ -1,6 +1,7 @@
 """An application whose inputs list the key/value pairs, so that a test controls every character."""
 
 import json
+import time
 from collections.abc import Iterator
 
 
@@ -24,6 +25,20 @@ class Pairs:
         """Join the values, using `len` and indexing because applications may rely on a list."""
         listed = [values[n] for n in range(len(values))]
         return "|".join(sorted(listed) if self._sort else listed)
+
+
+class Straggling(Pairs):
+    """An unsorted `Pairs` whose `map` takes `seconds` for the input named `slow`."""
+
+    def __init__(self, slow: str, seconds: float) -> None:
+        super().__init__(sort=False)
+        self._slow, self._seconds = slow, seconds
+
+    def map(self, filename: str, contents: str) -> Iterator[tuple[str, str]]:
+        """Emit the pairs of the input, after a sleep if it is the slow one."""
+        if filename == self._slow:
+            time.sleep(self._seconds)
+        return super().map(filename, contents)
 
 
 class Traced(Pairs):
