@@ -29,6 +29,8 @@ class Request(NamedTuple):
 class Workload(Protocol):
     """A kind of test load. Each run creates its own instance, which may keep state.
 
+    A subclass inherits a `prepare` and a `last` that send no requests.
+
     Attributes:
         name: The workload's name in Maelstrom.
         reads: The operations without side effects. If one gets no reply, it is recorded as failed
@@ -40,6 +42,7 @@ class Workload(Protocol):
 
     async def prepare(self, clients: Sequence[Client], load: Load) -> None:
         """Send any requests that must precede the load. `clients` has one client per node."""
+        return  # without a statement, type checkers treat the method as abstract
 
     def next(self, client: Client, random: Random) -> Request:
         """Generate the next operation for a client."""
@@ -53,6 +56,7 @@ class Workload(Protocol):
 
     def last(self, client: Client) -> Sequence[Request]:
         """Return a client's final operations, to perform after the recovery time."""
+        return ()
 
     def judge(self, history: History, quiet: int) -> Judgement:
         """Check the history, and compute statistics under Maelstrom's names.

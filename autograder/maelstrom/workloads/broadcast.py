@@ -13,7 +13,7 @@ from autograder.checkers.history import History
 from autograder.maelstrom.load_config import MIN_SETUP_TIMEOUT, Load
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
 from autograder.maelstrom.topology import TOPOLOGIES
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 
 
 class ReadOk(Reply, frozen=True):
@@ -27,7 +27,7 @@ BROADCAST = Rpc("broadcast", EmptyReply, '{"type": "broadcast_ok", "in_reply_to"
 READ = Rpc("read", ReadOk, '{"type": "read_ok", "in_reply_to": 3, "messages": [1, 8]}', "broadcast")
 
 
-class Broadcast:
+class Broadcast(Workload):
     """A `Workload` that broadcasts the integers from 0, each through one node."""
 
     name = "broadcast"

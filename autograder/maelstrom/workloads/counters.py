@@ -9,9 +9,8 @@ from typing import Any
 from autograder.checkers.eventual_counter import judge_counter
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 
 _MAX_DELTA = 4
 _MIN_DELTA = -5
@@ -27,15 +26,12 @@ ADD = Rpc("add", EmptyReply, '{"type": "add_ok", "in_reply_to": 1}', "counters")
 READ = Rpc("read", ReadOk, '{"type": "read_ok", "in_reply_to": 2, "value": 17}', "counters")
 
 
-class Counter:
+class Counter(Workload):
     """A `Workload` in which half of the operations add a number from `least` to 4."""
 
     name = ""
     reads = frozenset({"read"})
     least = 0
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         if random.random() < 0.5:

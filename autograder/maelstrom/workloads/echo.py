@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from random import Random
 from typing import Any
 
@@ -10,9 +9,8 @@ from autograder.checkers.calls import succeeded
 from autograder.checkers.eventual_set import key_of
 from autograder.checkers.finding import Finding, Judgement
 from autograder.checkers.history import History, short
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 from autograder.verdict import Verdict
 
 
@@ -25,23 +23,17 @@ class EchoOk(Reply, frozen=True):
 ECHO = Rpc("echo", EchoOk, '{"type": "echo_ok", "in_reply_to": 1, "echo": "..."}', "echo")
 
 
-class Echo:
+class Echo(Workload):
     """A `Workload` that sends short strings and compares the replies with them."""
 
     name = "echo"
     reads = frozenset({"echo"})
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         return Request("echo", (f"Please echo {random.randrange(128)}",))
 
     async def perform(self, client: Client, request: Request) -> Any:
         return (await client.ask(ECHO, echo=request.args[0])).echo
-
-    def last(self, client: Client) -> Sequence[Request]:
-        return ()
 
     def judge(self, history: History, quiet: int) -> Judgement:
         for op in history:

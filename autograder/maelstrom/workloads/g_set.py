@@ -9,9 +9,8 @@ from typing import Any
 from autograder.checkers.eventual_set import judge_set
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 
 
 class ReadOk(Reply, frozen=True):
@@ -24,7 +23,7 @@ ADD = Rpc("add", EmptyReply, '{"type": "add_ok", "in_reply_to": 1}', "g-set")
 READ = Rpc("read", ReadOk, '{"type": "read_ok", "in_reply_to": 2, "value": [1, 8]}', "g-set")
 
 
-class GSet:
+class GSet(Workload):
     """A `Workload` that adds the integers from 0, each at one node."""
 
     name = "g-set"
@@ -32,9 +31,6 @@ class GSet:
 
     def __init__(self) -> None:
         self._added = 0
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         if random.random() < 0.5:

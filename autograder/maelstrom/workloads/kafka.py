@@ -12,9 +12,8 @@ from msgspec import Meta
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
 from autograder.checkers.kafka_log import judge_offsets
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 
 Offset = Annotated[int, Meta(ge=0)]
 
@@ -59,7 +58,7 @@ LIST_RPC = Rpc(
 )
 
 
-class Kafka:
+class Kafka(Workload):
     """A `Workload` that sends the integers from 1, and replaces each key that is full with a new one.
 
     A client polls its assigned keys from its current offsets. After an assignment it resumes from the
@@ -81,9 +80,6 @@ class Kafka:
         self._sent = 0
         self._taken: dict[str, int] = {}
         self._asked_last: set[str] = set()
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         if random.random() < CRASH:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from dataclasses import replace
 from random import Random
 from typing import Any
@@ -13,9 +12,8 @@ from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History, Operation
 from autograder.checkers.model import REFUSED, Outcome, State
 from autograder.checkers.models import cas_store
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import EmptyReply, Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 from labs.node.errors import KeyDoesNotExist
 
 VALUES = 5  # 0 to 4
@@ -54,7 +52,7 @@ STORE = replace(
 )
 
 
-class LinKV:
+class LinKV(Workload):
     """A `Workload` with 1/2 reads, 1/6 writes and 1/3 compare-and-sets."""
 
     name = "lin-kv"
@@ -66,9 +64,6 @@ class LinKV:
         self._names: list[str] = []  # of the first operations
         # For each group of clients: its key, and the number of operations left for that key.
         self._left: dict[int, list[int]] = {}
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         request = self._draw(self._key(client), random)
@@ -110,9 +105,6 @@ class LinKV:
         else:
             await client.ask(CAS, {"from": values[0], "to": values[1]}, key=key)
         return None
-
-    def last(self, client: Client) -> Sequence[Request]:
-        return ()
 
     def judge(self, history: History, quiet: int) -> Judgement:
         return Judgement(check(history, STORE), {"key-count": self._keys})

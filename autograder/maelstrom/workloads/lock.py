@@ -8,7 +8,6 @@ a request without a reply, the client therefore continues under a new name, and 
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from random import Random
 from typing import Any
 
@@ -16,9 +15,8 @@ from autograder.checkers import Lock as Model
 from autograder.checkers import check
 from autograder.checkers.finding import Finding, Judgement
 from autograder.checkers.history import History
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import EmptyReply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 from autograder.verdict import Verdict
 from labs.node.errors import KeyDoesNotExist, PreconditionFailed, RPCError
 
@@ -32,7 +30,7 @@ ACQUIRE = Rpc("acquire", EmptyReply, '{"type": "acquire_ok", "in_reply_to": 1}',
 RELEASE = Rpc("release", EmptyReply, '{"type": "release_ok", "in_reply_to": 2}', "lock")
 
 
-class Lock:
+class Lock(Workload):
     """A `Workload` in which a client holds at most one lock, and releases it in its next operation.
 
     Sometimes the holder is replaced by a new client instead. Others then keep requesting the abandoned
@@ -46,9 +44,6 @@ class Lock:
         self._made = LOCKS
         self._names = [f"lock {number}" for number in range(LOCKS)]
         self._orphans: dict[str, int] = {}  # the remaining attempts for each abandoned lock
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         held = client.state.get("held")
@@ -81,9 +76,6 @@ class Lock:
         if name in self._names:
             self._names[self._names.index(name)] = f"lock {self._made}"
             self._made += 1
-
-    def last(self, client: Client) -> Sequence[Request]:
-        return ()
 
     def judge(self, history: History, quiet: int) -> Judgement:
         done = [op for op in history if op.returned is not None and op.error is None]

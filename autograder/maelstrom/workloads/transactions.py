@@ -10,9 +10,8 @@ from typing import Any
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
 from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER, judge_transactions
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 from autograder.verdict import Verdict
 
 DEFAULT_MODEL = "strict-serializable"
@@ -47,7 +46,7 @@ class KeyGenerator:
         return self._values
 
 
-class Transactions:
+class Transactions(Workload):
     """A `Workload` of transactions with up to `length` operations. `verb` is the write operation.
 
     The history must satisfy `model`, which may be a comma-separated list of consistency models. With
@@ -80,9 +79,6 @@ class Transactions:
         self.length = length
         self.converging = converging
         self._keys = KeyGenerator(keys, writes)
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         return Request(

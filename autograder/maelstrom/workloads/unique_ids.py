@@ -2,16 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from random import Random
 from typing import Any
 
 from autograder.checkers.finding import Judgement
 from autograder.checkers.history import History
 from autograder.checkers.unique_ids import judge_unique
-from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.rpc import Reply, Rpc
-from autograder.maelstrom.workload import Client, Request
+from autograder.maelstrom.workload import Client, Request, Workload
 
 
 class GenerateOk(Reply, frozen=True):
@@ -25,23 +23,17 @@ GENERATE = Rpc(
 )
 
 
-class UniqueIds:
+class UniqueIds(Workload):
     """A `Workload` that only requests ids."""
 
     name = "unique-ids"
     reads: frozenset[str] = frozenset()
-
-    async def prepare(self, clients: Sequence[Client], load: Load) -> None:
-        pass
 
     def next(self, client: Client, random: Random) -> Request:
         return Request("generate")
 
     async def perform(self, client: Client, request: Request) -> Any:
         return (await client.ask(GENERATE)).id
-
-    def last(self, client: Client) -> Sequence[Request]:
-        return ()
 
     def judge(self, history: History, quiet: int) -> Judgement:
         return judge_unique(history)
