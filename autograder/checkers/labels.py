@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import reprlib
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 import msgspec
@@ -196,6 +196,12 @@ def format_duration(micros: float) -> str:
         if micros >= size:
             return f"{micros / size:.3g} {unit}"
     return f"{micros:.0f} µs"
+
+
+def join_names(names: Sequence[str]) -> str:
+    """Join one or more names as in "a, b and c"."""
+    *others, last = names or [""]
+    return f"{', '.join(others)} and {last}" if others else last
 
 
 def counted(number: int, thing: str) -> str:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-from autograder.checkers.labels import counted
+from autograder.checkers.labels import counted, join_names
 from autograder.cluster.runner.excerpt import PYTEST_HINT
 from autograder.explorer.injector import MAX_POINTS
 from autograder.explorer.scenario import Scenario
@@ -153,9 +153,12 @@ def describe(scenario: Scenario) -> str:
     """Describe a scenario and its faults."""
     faults = [_FAULT_NAMES[kind] for kind in scenario.kinds]
     if DUPLICATE in scenario.kinds and scenario.never_duplicate:
-        faults[scenario.kinds.index(DUPLICATE)] += f" (except {_join(scenario.never_duplicate)})"
+        faults[scenario.kinds.index(DUPLICATE)] += (
+            f" (except {join_names(scenario.never_duplicate)})"
+        )
     description = line(scenario.description, MAX_SENTENCE)
-    return f"Scenario {scenario.name}{': ' if description else '.'}{description} Faults: {_join(faults)}."
+    title = f"Scenario {scenario.name}{': ' if description else '.'}{description}"
+    return f"{title} Faults: {join_names(faults)}."
 
 
 def progress_line(search: Search) -> str:
@@ -256,11 +259,11 @@ def _warnings(search: Search) -> Iterator[str]:
     unused = [_FAULT_NAMES[kind] for kind in search.scenario.kinds if kind not in search.offered]
     if unused and search.exhausted > 0 and search.failure is None:
         yield (
-            f"Warning: {_join(unused)} were never possible, so the search did not try any. Check "
+            f"Warning: {join_names(unused)} were never possible, so the search did not try any. Check "
             "the arguments of @scenario, and which messages are sent outside no_faults."
         )
     if search.stateful_files and search.failure is None:
-        files = _join([Path(file).name for file in search.stateful_files])
+        files = join_names([Path(file).name for file in search.stateful_files])
         yield f"The search was slower than usual, because of module-level state in {files}."
 
 
@@ -268,7 +271,3 @@ def _scenario_traceback(seen: str, filename: str) -> str:
     """Remove the autograder's frames from the start of a traceback."""
     start = seen.find(f'  File "{filename}"')
     return seen if start < 0 else f"Traceback (most recent call last):\n{seen[start:]}".rstrip()
-
-
-def _join(items: Sequence[str]) -> str:
-    return " and ".join(filter(None, [", ".join(items[:-1]), items[-1]]))

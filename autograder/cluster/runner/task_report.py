@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Iterable, Iterator
 
+from autograder.checkers.labels import counted
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.base import Inspectable, RanAhead
 from autograder.cluster.member import Member
@@ -149,7 +150,7 @@ def _node_lines(answer: Tasks | None) -> list[str]:
         more = _stack_lines(tasks)
         if shown == MAX_STACKS or len("\n".join(lines + more)) > MAX_WAITING_CHARS * 2 // 3:
             rest = sum(other.count for other in answer.waiting[shown:])
-            return [*lines, f"    (and {_count(rest)} at other lines)"]
+            return [*lines, f"    (and {counted(rest, 'task')} at other lines)"]
         lines += more
     return lines
 
@@ -157,14 +158,10 @@ def _node_lines(answer: Tasks | None) -> list[str]:
 def _stack_lines(tasks: WaitingTasks) -> list[str]:
     place, *callers = [line(text, _MAX_LINE_CHARS) for text in tasks.stack[:MAX_FRAMES]] or ["?"]
     return [
-        f"    {_count(tasks.count)} at {place}",
+        f"    {counted(tasks.count, 'task')} at {place}",
         *([f"      {line(tasks.source, _MAX_LINE_CHARS)}"] if tasks.source else []),
         *(f"      called from {caller}" for caller in callers),
     ]
-
-
-def _count(tasks: int) -> str:
-    return "1 task" if tasks == 1 else f"{tasks:,} tasks"
 
 
 def _names(nodes: list[str]) -> str:

@@ -10,6 +10,7 @@ from contextlib import asynccontextmanager
 from random import Random
 from typing import Any
 
+from autograder.checkers.labels import join_names
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.causes import find_cause
 from autograder.suites.mapreduce.diagnosis.evidence import (
@@ -29,7 +30,6 @@ from autograder.suites.mapreduce.output import (
     check_outputs_exist,
     check_sorted,
     invalid_names,
-    join_names,
     missing_outputs,
 )
 from autograder.suites.mapreduce.workers import GIVE_UP_LIMIT, HANDOVER, REASSIGN_LIMIT, Workers

@@ -9,6 +9,7 @@ from itertools import pairwise
 from pathlib import Path
 from typing import NamedTuple
 
+from autograder.checkers.labels import join_names
 from autograder.cluster.runner.violation import attach_record
 from autograder.suites.mapreduce import requirements as req
 from autograder.testing import Failure, Requirement
@@ -173,12 +174,6 @@ def _parse_line(place: str, line: str) -> Line:
 def unescape(text: str) -> str:
     """Undo the escapes of `format_line`."""
     return re.sub(r"\\[\\tnr]", lambda escape: _UNESCAPED[escape[0]], text)
-
-
-def join_names(names: list[str]) -> str:
-    """Join one or more names as in "a, b and c"."""
-    *others, last = names or [""]
-    return f"{', '.join(others)} and {last}" if others else last
 
 
 def _name_order(values: list[str], expected: list[str]) -> str:

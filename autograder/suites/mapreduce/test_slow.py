@@ -6,13 +6,13 @@ import asyncio
 import math
 from itertools import count
 
+from autograder.checkers.labels import join_names
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce import sweeps
 from autograder.suites.mapreduce.call_log import check_no_repeats
 from autograder.suites.mapreduce.faults import RENAMING
 from autograder.suites.mapreduce.inputs import many_words, texts
 from autograder.suites.mapreduce.job import Job
-from autograder.suites.mapreduce.output import join_names
 from autograder.suites.mapreduce.recovery import (
     MARGIN,
     OVERDUE,

@@ -117,8 +117,7 @@ def format_command(told: Any) -> str:
 
 def _join_names(names: Sequence[str]) -> str:
     """Join names as in a sentence: `n1, n2 and n3`."""
-    safe = [line(name, _MAX_NAME) for name in names]
-    return " and ".join([", ".join(safe[:-1]), safe[-1]] if len(safe) > 1 else safe)
+    return labels.join_names([line(name, _MAX_NAME) for name in names])
 
 
 @dataclass(frozen=True)
