@@ -72,6 +72,7 @@ sphinx:
       - ["py:.*", '(.+\.)?[A-Z]\w*[a-z]T']
       # Internal types, which some signatures mention, have no entry either.
       - ["py:class", '(autograder\.(cluster|maelstrom|suites|verdict)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|FastPath|State|Exploration|Scenario']
+    copybutton_prompt_text: "$ " # in a block with prompts, copy the commands without their output
     html_math_renderer: mathml
     html_static_path: [static]
     html_css_files: [site.css] # only the front page links front.css

@@ -77,7 +77,7 @@ class _Reader:
             output = output.replace(fingerprint(file.read_text().strip()), fingerprint(SECRET))
             file.write_text(f"{SECRET}\n")
         for level in SANDBOX_LEVELS:  # it depends on the machine
-            output = output.replace(f"{confinement(level)}\n", f"{confinement('namespaces')}\n")
+            output = output.replace(confinement(level), confinement("namespaces"))
         return "".join(f"{line.rstrip()}\n" for line in output.splitlines())
 
 
