@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from autograder.explorer.report import Exploration
     from autograder.explorer.scenario import Scenario
 
-__all__ = ["check", "demo", "explore", "load_ipython_extension", "open_lab"]
+__all__ = ["check", "demo", "explore", "load_ipython_extension", "open_lab", "play"]
 
 
 def open_lab(lab: str) -> None:
@@ -114,6 +114,25 @@ def demo(scenario: Test, *, messages: bool = False, seed: int = 1) -> None:
     from autograder.grading.notebook.demos import show_demo
 
     show_demo(scenario, messages, seed)
+
+
+def play(lab: str, *, seed: int = 1) -> None:
+    """Open a panel in which you send requests, cause faults and move time, and watch your code react.
+
+    A game earns no points, and shows a failure instead of raising it. After you edit a file, the same
+    moves run on the new code. Calling `play` again keeps the lab's moves, until the kernel restarts.
+    Your files run without a sandbox, so use this only on your own code.
+
+    Args:
+        lab: The name of a main lab, such as "raft".
+        seed: The seed of all random choices.
+
+    Raises:
+        CannotCheck: If the lab has no game, or the seed or the working directory is wrong.
+    """
+    from autograder.grading.notebook.live_play import show_game
+
+    show_game(lab, seed)
 
 
 def explore(

@@ -23,9 +23,8 @@ from autograder.grading.notebook.file_sync import read_saved_notebook
 from autograder.project import install_command
 
 # Cells whose output differs between runs: the state of a file, and progress with timings.
-_VARYING_OUTPUT = re.compile(
-    r"^(?:%%(?:lab|write)file |%load_ext |check\(|demo\(|explore\()", re.MULTILINE
-)
+_VARYING_OUTPUT = re.compile(r"(?m)^(?:%%(?:lab|write)file |%load_ext |(?:check|demo|explore)\()")
+_PLAY = re.compile(r"(?m)^play\(.*\)$")
 
 
 def enable_nbval(config: pytest.Config, args: list[str]) -> None:
@@ -69,7 +68,8 @@ class LabNotebooks:
             return
         assert isinstance(notebook, pytest.Collector)
         cell: Any = item  # nbval has no types
-        if _VARYING_OUTPUT.search(cell.cell.source):
+        cell.cell.source, games = _PLAY.subn("", cell.cell.source)  # later cells may need the rest
+        if games or _VARYING_OUTPUT.search(cell.cell.source):
             cell.options["check"] = False
         if notebook not in self._moved:
             copy = tempfile.TemporaryDirectory(prefix="nbval-", ignore_cleanup_errors=True)

@@ -16,7 +16,7 @@ from autograder.grading.notebook.file_sync import find_lab
 from autograder.grading.notebook.kernel import is_validating
 from autograder.grading.notebook.magics import split_header
 
-_SLOW_CALL = re.compile(r"\b(?:check|demo|explore)\(")
+_SLOW_CALL = re.compile(r"\b(?:check|demo|explore|play)\(")
 _OUR_IMPORT = re.compile(r"from autograder\.notebook import [^(;]+")  # later cells may need it
 
 
