@@ -19,7 +19,7 @@ from autograder.course.files import atomic_write
 from autograder.course.grades.final_grades import GRADE_CLASS, NBGRADER, current_grades, settings_of
 from autograder.course.grades.graded_class import GradedClass, open_graded_class
 from autograder.course.grades.term import Term
-from autograder.course.lms.feedback import CANVAS, MOODLE, Report, pack
+from autograder.course.lms.feedback import CANVAS, MOODLE, NOT_ENROLLED, Report, pack
 from autograder.course.lms.report import FILE_NAME, latest_uploads
 from autograder.course.lms.roster import read_roster
 from autograder.sanitize import MAX_SENTENCE, line
@@ -82,13 +82,13 @@ def feedback_command(
         echo(f'Upload it to {packed.platform} with "{action}".')
     if packed.platform == CANVAS and absent:
         echo(f"Canvas delivers no report without a submission: {', '.join(absent)}")
-        packed.withheld = {name: why for name, why in packed.withheld.items() if name not in absent}
-    if packed.withheld:
-        reasons = [
-            f"{student}: {reason}"
-            for student, problem in sorted(packed.withheld.items())
-            for reason in problem.split(_ALSO)
-        ]
+    reasons = [
+        f"{student}: {reason}"
+        for student, problem in sorted(packed.withheld.items())
+        if not (student in absent and (packed.platform == CANVAS or problem == NOT_ENROLLED))
+        for reason in problem.split(_ALSO)
+    ]
+    if reasons:
         echo("", *grouped("Withheld", reasons))
         sys.exit(NEEDS_ATTENTION)
 

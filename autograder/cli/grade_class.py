@@ -113,8 +113,8 @@ def grade_class_command(
     student. If the command is interrupted, run it again to continue. Changed submissions are
     regraded, and every grade that changes is listed with the reason.
 
-    Exit codes: 0 full points for everyone, 1 points lost (0 with --allow-lost-points), 2 invalid
-    arguments, 3 a grade is held, a test is undecided or the settings name an unknown student.
+    Exit codes: 0 full points for everyone in SUBMITTED, 1 points lost (0 with --allow-lost-points),
+    2 invalid arguments, 3 a grade is held, a test is undecided or the settings have a problem.
     """
     console = Console(soft_wrap=True)  # so that a printed command stays on one line
 
@@ -152,7 +152,8 @@ def grade_class_command(
     print_warnings(adjusted, problems, console)
     if summary.undecided_students or summary.unread or problems:
         sys.exit(3)
-    sys.exit(int(summary.full < summary.students and not allow_lost_points))
+    has_lost_points = summary.full < summary.students - summary.only_enrolled
+    sys.exit(int(has_lost_points and not allow_lost_points))
 
 
 def _record_batch(arrivals: Arrivals, students: list[Student], console: Console) -> list[Student]:

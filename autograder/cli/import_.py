@@ -188,8 +188,9 @@ def _missing_setting(arrivals: Arrivals) -> list[str]:
     )
     count = sum(not time or (isinstance(time, UnknownTime) and time.is_absent) for time in times)
     advice = (
-        f"The late penalty needs a time for {counted(count, 'submission')} with no sign of being late. "
-        "To count such work as on time, put `assume_on_time = true` at the top of course.toml."
+        f"There is no time for {counted(count, 'submission')}, which will hold grades back. To count "
+        "work as on time unless it is known to be late, put `assume_on_time = true` at the top of "
+        "course.toml."
     )
     return [advice] if count else []
 

@@ -72,7 +72,7 @@ def test_mixed_class_gets_the_right_points(submitted: Path) -> None:
     assert "5 graded: 1 with all of 100 points" in done.stdout
     for name in ("cyd", "dan"):
         assert f"no readable code in lock.py. Put the code into {submitted / name}" in done.stdout
-    assert "no submission was found for =eve⏎\n" in done.stdout
+    assert "No submission (1): =eve⏎\n" in done.stdout
     assert NO_SECRET in done.stdout
     assert "confined by" in done.stdout
     exported = json.loads((submitted.parent / "results" / "lock" / "class.json").read_text())
@@ -165,9 +165,9 @@ def test_timeouts_are_reported_and_can_be_regraded(submitted: Path) -> None:
     assert {row["status"] for row in found.values()} == {"overtime"}
     assert {row["undecided_points"] for row in found.values()} == {"100"}
     assert "undecided. Grading took longer than 0.05 s and was stopped." in done.stdout
-    assert "This concerns ada, bob." in done.stdout
+    assert "ada, bob: 100 points undecided" in done.stdout
     (submitted.parent / "course.toml").write_text(SEEDS)
-    assert autograder(*command(submitted)).returncode == 3
+    assert autograder(*command(submitted, "--allow-lost-points")).returncode == 3
     assert autograder(*command(submitted, "--retry-undecided")).returncode == 1
     assert {row["status"] for row in rows(submitted).values()} == {"graded"}
 

@@ -64,6 +64,7 @@ class ClassSummary:
     damaged: list[str] = field(default_factory=list)  # unreadable records from earlier runs
     ledger: Ledger | None = None  # the grades
     changes: list[str] = field(default_factory=list)  # since the tables were last written
+    only_enrolled: int = 0  # students without a directory, who do not affect the exit code
 
     def add(self, row: Row) -> None:
         """Add one student's row to the totals."""
@@ -103,7 +104,6 @@ class Tables:
             Arrivals(self.settings, self.lab, folder.parent, batches), folder, is_grading=True
         )
         ledger = term.grades()
-        ledger.remember(term.reported)
         ledger.settings, ledger.suite = self.settings_file, suite_version()
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
         header = header_row(included_tests(self.settings, self.lab), self.policy is not None)
@@ -141,12 +141,10 @@ class Tables:
                     self.settings.of(self.lab.name),
                 )
                 _write_page(self.store.page(student), record, grade, diagrams, remarks, stamp)
-                if not isinstance(student, Student):
-                    continue
-                if row.hand_in != EMPTY_SUBMISSION_HASH or student.folder.exists():
+                if isinstance(student, Student):
                     summary.add(row)
-                else:  # only on the roster, and so not in the totals that decide the exit code
-                    summary.absent.append(row.student)
+                    is_empty = row.hand_in == EMPTY_SUBMISSION_HASH
+                    summary.only_enrolled += is_empty and not student.folder.exists()
             json_file.write("\n]}\n")
         ledger.save(term.arrivals.policy, folder)
         return summary

@@ -22,6 +22,7 @@ from autograder.course.lms.roster_matching import Roster
 from autograder.sanitize import escaped
 
 CANVAS, MOODLE = "Canvas", "Moodle"
+NOT_ENROLLED = "is not in the roster"
 _CANVAS_ACCOUNT = re.compile(rf"{CANVAS}: (?:.*_)?(?P<user>\d+)", re.DOTALL)
 # Canvas shows the attachment under the name of the file that the student submitted.
 _CANVAS_NOTE = (
@@ -115,7 +116,7 @@ def _identify(reports: Sequence[Report], roster: Roster, result: Packed) -> dict
     owners = {}
     for student, people in candidates.items():
         if len(people) != 1:
-            reason = "matches several students in the roster" if people else "is not in the roster"
+            reason = "matches several students in the roster" if people else NOT_ENROLLED
             result.withheld.setdefault(student, reason)
         elif len(rivals := claims[person := people.pop()]) > 1:
             result.withheld.setdefault(student, f"{' and '.join(rivals)} match {person.shown}")

@@ -115,7 +115,7 @@ def test_a_column_with_only_the_name_of_the_lab_is_not_a_guess(title: str) -> No
 
 def test_a_column_is_named_by_whole_words() -> None:
     BOOK.write_text(CANVAS.format("Lab 10 (8),Lab 1 (9)", "10,10", ",", ","))
-    assert "Column 'Lab 1 (9)'" in marks("--column", "lab 1").output
+    assert "column 'Lab 1 (9)'" in marks("--column", "lab 1").output
 
 
 @pytest.mark.parametrize(
@@ -145,7 +145,7 @@ def test_an_unreadable_submission_gets_no_zero() -> None:
     grade_class(alee=0, bkim={"points": 0, "trouble": "Nothing could be read of deep.zip"})
     result = marks("--overwrite")
     assert (result.exit_code, BOOK.read_text()) == (3, canvas("0", ""))
-    assert "Kim, Bo (bkim): there is no readable code in deep.zip" in result.output
+    assert "bkim: there is no readable code in deep.zip" in result.output
 
 
 @pytest.mark.parametrize("other", ["ALee", "101", "Anna Lee", "leeanna 101"])
@@ -166,12 +166,12 @@ def test_a_submission_that_was_imported_after_grading_gets_no_grade() -> None:
     ResultStore(Path("results/lock")).write(student, record)
     output = marks("--dry-run").output
     assert "(alee): empty -> 10" in output
-    assert "(bkim): submitted, but not graded yet" in output
+    assert "bkim: submitted, but not graded yet" in output
     assert "no penalty unless noted above: alee" in output
     run_import({"leeanna_101_3_lock.py": "# second\n"}, canvas())
     marked = marks()
     assert (marked.exit_code, BOOK.read_text()) == (3, canvas())
-    assert "(alee): the submission has changed since it was graded" in marked.output
+    assert "alee: the submission has changed since it was graded" in marked.output
 
 
 def test_an_open_question_keeps_a_zero_pending_even_after_another_import() -> None:
@@ -194,7 +194,7 @@ def test_a_grade_for_files_that_import_withdrew_is_not_written() -> None:
         run_import(download, canvas())
     result = marks()
     assert (result.exit_code, BOOK.read_text()) == (3, canvas("9", ""))
-    assert "(bkim): import has moved the graded files" in result.output
+    assert "bkim: import has moved the graded files" in result.output
 
 
 def test_blackboard_states_are_not_grades() -> None:
