@@ -119,7 +119,6 @@ class _Replay:
     async def play(self, cluster: Cluster) -> None:
         """Make the moves, and take a frame at the end, even if the run fails."""
         game = await self._class.start(cluster)
-        self._since = cluster.engine.now
         try:
             for name, *arguments in self._moves:
                 if self._limit(cluster.now):

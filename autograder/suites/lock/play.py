@@ -65,13 +65,16 @@ class Game(game.Game):
         yield from (self._client_row(each, color(n)) for n, each in enumerate(clients, 1))
 
     def _client_row(self, client: Client, look: str) -> Row:
-        holds, is_up = self._sections.holder(_NAME) is client, client.member.running
+        # The history also shows a second holder, whom the critical section has refused.
+        calls = [each for each in self.cluster.history if each.client == client.id][-1:]
+        holds = any(c.name == "acquire" and c.returned and c.error is None for c in calls)
+        is_up = client.member.running
         is_ready = is_up and self._is_idle(client.id)
         status, look = ("holds the lock", f"{look} leader") if holds else ("idle", look)
         if not is_up:
             status, look = "crashed with the lock" if holds else "crashed", "down"
-        elif not is_ready:
-            status = f"waiting in {self.cluster.history.last(client.id).name}…"
+        elif calls and calls[0].returned is None:
+            status = f"waiting in {calls[0].name}…"
         will_lose = self._will_lose(f"reply to a put of {client.id}")
         buttons = (
             Button("Acquire", "acquire", is_ready and not holds),

@@ -71,6 +71,7 @@ class Job(Workers):
         self.inputs = list(files)  # the names that the coordinator receives
         self.n_reduce = n_reduce
         self._lenient = lenient
+        self.may_stall = False  # whether a lack of progress is no failure
         if lenient:
             self.time_limit += (len(files) + n_reduce) * REASSIGN_LIMIT
         self.pairs: list[list[Pair]] = []  # emitted by `app` for each input; only for diagnoses
@@ -118,7 +119,8 @@ class Job(Workers):
         if event.node in self._ids:
             self._snapshots(event)
             self.invariants(event)
-            self._livelocks(event)
+            if not self.may_stall:
+                self._livelocks(event)
 
     async def close(self) -> None:
         """Let late workers finish, check the files once more, and stop the remaining nodes."""

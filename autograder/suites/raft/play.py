@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
 
@@ -36,6 +37,7 @@ class Game(GroupGame):
         self._status = {server.id: ServerStatus(0, False) for server in self._group.servers}
         self._may_have_changed = {server: asyncio.Event() for server in self._status}
         self._candidacy: dict[str, int] = {}  # the term in which a server is asking for votes
+        self._applied: dict[str, int] = {}  # each server's last index, even if the checks reject it
         self._commands = 0
         self._refusal = "", 0.0  # the last server whose `submit` returned None, and when
         for event in self.cluster.trace.events:
@@ -62,6 +64,10 @@ class Game(GroupGame):
         """Follow the logs, and ask a server for its status after anything but routine replication."""
         self._reader.read(event)
         server, sends = event.node, event.kind == "send"
+        if event.kind == "told":
+            self._applied[server] = json.loads(event.detail)[1]
+        elif event.kind == "crash":
+            self._applied[server] = 0
         if server not in self._status or event.kind not in ("start", "send", "deliver"):
             return
         body = self._history.bodies.get(event.message.number) if event.message else None
@@ -98,14 +104,14 @@ class Game(GroupGame):
                 status += ": submit returned None"
             log = [each for each in entries if each.server == server.id]
             shown = sum(each.index > hidden for each in log)
-            chips = latest([self._chip(server, each) for each in log], shown)
+            chips = latest([self._chip(each) for each in log], shown)
             look = f"{color(term) if term else ''} {'leader' if leads else ''}"
             submit = Button("Submit", "submit", server.running, [command])
             yield self._with_faults(Row(server.id, status, chips, [submit], look))
 
-    def _chip(self, server: Member, copy: LogEntry) -> Chip:
+    def _chip(self, copy: LogEntry) -> Chip:
         term, command = copy.entry.term, copy.entry.command
-        is_applied = server.running and copy.index <= self._group.index_of(server)
+        is_applied = copy.index <= self._applied.get(copy.server, 0)
         look = "" if command is None else "done" if is_applied else "open"
         text = "?" if copy.doubtful else "∅" if command is None else line(str(command), 8)
         return Chip(text, f"{color(term)} {look} entry", f"t{term}")
