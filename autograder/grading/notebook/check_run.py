@@ -10,6 +10,7 @@ import tempfile
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
+from typing import Self
 
 import msgspec
 
@@ -21,7 +22,7 @@ from autograder.grading.notebook.kernel import NoTraceback, is_validating
 from autograder.report.diagram_files import figures_in
 from autograder.sanitize import block
 
-_STDERR_TAIL_BYTES = 4_000  # shown if the runner crashes
+_STDERR_TAIL_BYTES = 20_000  # kept if the process crashes; enough for faulthandler's stacks
 _TIME_LIMIT_ADVICE = """
 They reached nbgrader's time limit, which does not apply to your grade.
 Use Run All Cells, or add --Execute.timeout=1800 to `nbgrader validate`."""
@@ -124,13 +125,12 @@ class RunnerCrashed(Exception):
     """The runner exited early, which is an internal error. The message is the end of its output."""
 
 
-class RunnerProcess:
-    """The subprocess that runs the tests. Leaving the `with` block kills it and its descendants."""
+class ChildProcess:
+    """A subprocess that runs a module. Leaving the `with` block kills it and its descendants."""
 
-    def __init__(self, checks: Checks) -> None:
+    def __init__(self, module: str, *arguments: str) -> None:
         # -P keeps a student's file, such as `random.py`, from shadowing a standard module.
-        command = [sys.executable, "-P", "-m", "autograder.grading.notebook.runner"]
-        command.append(msgspec.json.encode(checks).decode())
+        command = [sys.executable, "-P", "-m", module, *arguments]
         paths = [str(REPOSITORY), *filter(None, [os.environ.get("PYTHONPATH")])]
         self._errors = tempfile.TemporaryFile()  # noqa: SIM115 (closed by `close`)
         self._process = subprocess.Popen(
@@ -147,23 +147,25 @@ class RunnerProcess:
         """The process ID, which is also the ID of its process group."""
         return self._process.pid
 
-    def __enter__(self) -> RunnerProcess:
+    def __enter__(self) -> Self:
         return self
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
-    def events(self) -> Iterator[Event]:
-        """Yield events as they arrive, up to `Ended` or `Refused`. Raise `RunnerCrashed` otherwise."""
-        decode = msgspec.json.Decoder(Event).decode
+    def send(self, line: bytes) -> None:
+        """Write a line to the standard input."""
+        assert self._process.stdin is not None
+        self._process.stdin.write(line + b"\n")
+        self._process.stdin.flush()
+
+    def lines(self) -> Iterator[bytes]:
+        """Yield the lines of the standard output, and raise `RunnerCrashed` at its end."""
         assert self._process.stdout is not None
         for line in self._process.stdout:
             if not line.endswith(b"\n"):  # it was killed while writing
                 break
-            event = decode(line)
-            yield event
-            if isinstance(event, Ended | Refused):
-                return
+            yield line
         self._process.wait()
         self._errors.seek(0, os.SEEK_END)
         self._errors.seek(max(0, self._errors.tell() - _STDERR_TAIL_BYTES))
@@ -183,4 +185,19 @@ class RunnerProcess:
         self._process.wait()
         for stream in (self._process.stdin, self._process.stdout, self._errors):
             if stream is not None:
-                stream.close()
+                with suppress(OSError):  # input that the process never received
+                    stream.close()
+
+
+class RunnerProcess(ChildProcess):
+    """The subprocess that runs the tests."""
+
+    def __init__(self, checks: Checks) -> None:
+        super().__init__("autograder.grading.notebook.runner", msgspec.json.encode(checks).decode())
+
+    def events(self) -> Iterator[Event]:
+        """Yield events as they arrive, up to `Ended` or `Refused`. Raise `RunnerCrashed` otherwise."""
+        for event in map(msgspec.json.Decoder(Event).decode, self.lines()):
+            yield event
+            if isinstance(event, Ended | Refused):
+                return

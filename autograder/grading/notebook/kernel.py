@@ -42,15 +42,21 @@ def is_validating() -> bool:
     return "NBGRADER_VALIDATING" in os.environ
 
 
+def is_attended() -> bool:
+    """Return whether a person is running the cell. Programs such as nbclient allow no input."""
+    request = current_shell().kernel.get_parent() if in_notebook() else {}
+    return bool(request.get("content", {}).get("allow_stdin"))
+
+
 def fail_quietly(error: type[Exception]) -> None:
     """Let an exception stop Run All without an error output, if a person is running the cell.
 
-    Programs such as nbclient and nbval allow no input, and report only that output.
+    Programs such as nbclient and nbval report only that output.
     """
     if in_notebook():
-        shell = current_shell()
-        is_attended = shell.kernel.get_parent().get("content", {}).get("allow_stdin")
-        shell.set_custom_exc((error,) if is_attended else (), lambda *_, **options: None)
+        current_shell().set_custom_exc(
+            (error,) if is_attended() else (), lambda *_, **options: None
+        )
 
 
 def display(value: object, **options: Any) -> Any:

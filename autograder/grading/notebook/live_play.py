@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 from autograder.catalog import REPOSITORY
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CannotCheck
@@ -10,10 +12,15 @@ from autograder.grading.notebook.lab_directory import (
     lab_directory,
     require_lab,
 )
+from autograder.grading.notebook.play_panel import PlayPanel
+from autograder.grading.notebook.play_process import ReplayProcess
 from autograder.play.replay import Request, Screen, game_of, playable_labs, replay
 from autograder.play.screen import STYLE, static_html
 
 _HOW_TO_PLAY = "To play, use the workspace's Play tab, or run this cell in Jupyter with ipywidgets."
+_RUN_AGAIN = "The game needs a running kernel. To play, run the setup cell and then this cell."
+
+_panels: dict[str, PlayPanel] = {}  # by lab
 
 
 def show_game(lab: str, seed: int) -> None:
@@ -31,7 +38,21 @@ def show_game(lab: str, seed: int) -> None:
         _show_picture(replay(example, REPOSITORY / "solutions")[0], "the reference solution")
     else:
         root = find_solution_directory(lab_directory(), require_lab(lab))
-        _show_picture(replay(example, root)[0], "your code")
+        if kernel.widgets() and kernel.is_attended():
+            _show_panel(Request(lab, seed=seed), root)
+        else:
+            with ReplayProcess() as process:
+                _show_picture(process.replay(example, root)[0], "your code")
+
+
+def _show_panel(request: Request, root: Path) -> None:
+    if earlier := _panels.pop(request.lab, None):
+        earlier.close()
+        request.moves = earlier.request.moves
+    panel = _panels[request.lab] = PlayPanel(request, root)
+    html = f'{kernel.HIDE_DEAD_CONTROLS}<p class="play-saved">{_RUN_AGAIN}</p>'
+    kernel.display({"text/html": html, "text/plain": _RUN_AGAIN}, raw=True)
+    kernel.display_controls(panel.view.box)
 
 
 def _show_picture(screen: Screen, code: str) -> None:
