@@ -14,6 +14,8 @@ from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.verdicts import read_rows
 from autograder.course.runner.result_store import ResultStore, StoredStudent
 from autograder.course.submissions.receipts import read_receipt
+from tests.course.lms.imports import bring_in, pack
+from tests.helpers import write_root
 
 
 @pytest.mark.parametrize(("directory", "file"), [(0o775, 0o600), (0o2755, 0o600), (0o2775, 0o660)])
@@ -44,3 +46,17 @@ def test_a_permission_error_is_named(read, tmp_path, monkeypatch):
         patch.setattr(os, "open", deny)
         with pytest.raises(CourseError, match="cannot be read: Permission denied"):
             read(tmp_path)
+
+
+@pytest.mark.parametrize(("download", "file"), [("all.zip", "all.zip"), ("all", "all/ada/lock.py")])
+def test_import_names_a_permission_error(download, file, tmp_path, monkeypatch):
+    def guarded(path, *arguments, **options):
+        if str(path).endswith(file):
+            raise OSError(errno.EACCES, os.strerror(errno.EACCES))
+        return open(path, *arguments, **options)
+
+    monkeypatch.chdir(tmp_path)
+    write_root(tmp_path, {"all/ada/lock.py": "x = 1"})
+    pack({"ada/lock.py": "x = 1"}, "all.zip")
+    monkeypatch.setattr(io, "open", guarded)
+    assert "cannot be read: Permission denied" in " ".join(bring_in(download).output.split())

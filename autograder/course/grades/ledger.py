@@ -56,7 +56,7 @@ class Ledger(msgspec.Struct):
             for hold in statement.holds():
                 by_hold.setdefault(hold, []).append(student)
         for hold, students in by_hold.items():
-            yield f"Held ({len(students)}): {hold} This concerns {', '.join(students)}."
+            yield f"Held ({len(students)}): {', '.join(students)}: {hold}"
 
     def changes(self, old: Ledger) -> dict[str, str]:
         """Describe each grade that has changed or become final since `old`, by student."""

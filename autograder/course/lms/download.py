@@ -151,6 +151,8 @@ def _reason_to_skip(parts: PathParts, mode: int) -> str:
 def _in_zip(file: Path, stack: ExitStack) -> Iterator[Entry]:
     try:
         archive = stack.enter_context(zipfile.ZipFile(file))
+    except PermissionError as error:
+        raise DownloadError(f"{file} cannot be read: {error.strerror}.") from None
     except ZIP_ERRORS:
         raise DownloadError(
             f"{file} is not a readable zip: download it again, or pass the unpacked directory."

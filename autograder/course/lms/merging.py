@@ -185,8 +185,8 @@ def _copy(directory: Path, parts: PathParts, entry: Entry, submission: Submissio
         with (directory / path).open("xb") as target:
             for chunk in _chunks(entry):
                 target.write(chunk)
-    except _DamagedError:
-        return left_out(outcome, "it cannot be unpacked; download it again", Level.DAMAGED)
+    except _DamagedError as error:
+        return left_out(outcome, str(error), Level.DAMAGED)
     except OSError as error:
         if error.errno not in _NAME_ERRORS | _TAKEN_ERRORS:
             raise
@@ -207,5 +207,7 @@ def _chunks(entry: Entry) -> Iterator[bytes]:
         with entry.open() as source:
             while chunk := source.read(1 << 16):
                 yield chunk
+    except PermissionError as error:
+        raise _DamagedError(f"it cannot be read: {error.strerror}") from None
     except ZIP_ERRORS:
-        raise _DamagedError from None
+        raise _DamagedError("it cannot be unpacked; download it again") from None

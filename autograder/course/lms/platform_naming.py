@@ -295,6 +295,8 @@ def read_metadata(entry: Entry) -> str:
     try:
         with entry.open() as opened:
             data = opened.read(min(entry.size, _MAX_METADATA_BYTES))
+    except PermissionError as error:
+        raise DownloadError(f"{entry.path} cannot be read: {error.strerror}.") from None
     except ZIP_ERRORS:
         raise DownloadError(f"{entry.path} cannot be unpacked: download it again.") from None
     return data.decode("utf-8", "replace").removeprefix("\ufeff")

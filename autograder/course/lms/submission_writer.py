@@ -54,7 +54,7 @@ class Writer:
             new.mkdir()
             outcomes = list(merge(new, attempts, self.lab))
             if any(each.level is Level.DAMAGED for each in outcomes):
-                reason = "another file of the submission is damaged"
+                reason = "another file of the submission cannot be read"
                 outcomes = [left_out(each, reason) if each.saved_as else each for each in outcomes]
             elif any(each.saved_as for each in outcomes):
                 outcomes = self._accept(student, attempts, new, outcomes)

@@ -217,7 +217,7 @@ def test_unreadable_times(tmp_path):
         gradebook.add_assignment("lock-a", duedate="2026-11-09")
     assert "may be late" in collect(tmp_path, lines="")
     submit(tmp_path, FIRST, 1)
-    assert "was skipped" in collect(tmp_path, update=True)
+    assert "was skipped" in collect(tmp_path, lines="", update=True)
 
 
 def test_a_format_without_a_zone(tmp_path):

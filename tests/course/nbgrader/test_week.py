@@ -4,11 +4,12 @@ from datetime import UTC
 
 import pytest
 
+from autograder.course.files import write_json
 from tests.course import guide
 from tests.course.classes import use_tiny_lock_suite
 from tests.course.clone import Clone
 from tests.course.nbgrader.courses import append, scores
-from tests.course.week.downloads import REAL_TESTS, STUDENTS
+from tests.course.week.downloads import DOWNLOADED, REAL_TESTS, STUDENTS
 from tests.helpers import write_root
 
 SHARED_CONFIG = """
@@ -49,6 +50,8 @@ def test_the_ordinary_week(tmp_path, monkeypatch, request):
         if command.startswith("nbgrader collect"):
             students.steps(*submissions())
             append(directory / "course.toml", "seeds = 1")
+        if command.startswith("nbgrader autograde"):  # the page cannot show today's date
+            write_json(directory / ".submitted.collected.json", {"lock": DOWNLOADED})
         result = run(command, directory)
         result.stdout = result.stdout.replace(f"{tmp_path}/srv", "/srv")
         return result
@@ -61,7 +64,7 @@ def test_the_ordinary_week(tmp_path, monkeypatch, request):
         ("lock", each.login): f"{BELOW_100.get(each.login, 100)}.0" for each in STUDENTS
     }
     students.steps(["fetch_feedback", "lock", "--student=dwu"])
-    [page] = students.folder.glob("lock/feedback/*/lock.html")
+    page = students.folder / "lock/feedback/2026-11-10 13:15:00 UTC/lock.html"
     assert "90 of 100 points" in page.read_text()
     assert "set weights" in edit.stdout
     assert (conflict.returncode, "two due dates" in conflict.stdout) == (1, True)
