@@ -14,12 +14,15 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
 
 from autograder.course.distribution.manifest import read_manifest
 from autograder.course.distribution.update import LAB_MANIFEST
+from autograder.course.errors import CourseError
+from autograder.course.grades.final_grades import final_grades, find_database
 from autograder.course.grades.last_seen import read_last_seen
 from autograder.course.grades.ledger import read_ledger
 from autograder.course.grades.penalty_source import penalties_are_ours
@@ -116,3 +119,23 @@ def test_an_added_lab_keeps_its_edits_grades_and_penalty(
         ["export", "--to=regraded.csv"],
     )
     assert scores(course, "stored.csv") == scores(course, "regraded.csv") == scores(course)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("results", ["class/results/lock", VERDICTS])
+def test_the_end_of_a_stored_doubt_is_announced(data: Path, results: str) -> None:
+    course, file = data / Path(results).parts[0], data / results / "policy.json"
+    ledger = json.loads(file.read_bytes())
+    ledger["statements"]["ben"] |= {  # a doubt that only this release raised, in its own words
+        "pending": ["the late upload changed no code that the tests run"],
+        "remedies": [
+            (
+                "Enter the earlier upload's time as submitted_at. To instead accept the files and time "
+                "as they are, including any late penalty or zero, run "
+                "`autograder confirm-time --lab lock STUDENT`"
+            )
+        ],
+    }
+    file.write_text(json.dumps(ledger), "utf-8")
+    with pytest.raises(CourseError, match=r"ben: held -> .* because the late upload changed"):
+        final_grades(LOCK, course / "results", find_database(course / "results"), None)

@@ -24,7 +24,7 @@ from autograder.course.grades.misplaced_work import (
     shared_uploads,
     work_in_backups,
 )
-from autograder.course.grades.policy import Hold
+from autograder.course.grades.policy import DISMISSAL, Hold
 from autograder.course.lms.download import Entry
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
@@ -39,7 +39,6 @@ from autograder.course.submissions.status import Status
 from autograder.course.submissions.timestamps import parse_date
 
 UNASSIGNED = "the student may own a file that import has not assigned"
-DISMISSAL = "accept the files and time as they are"  # identifies a doubt in a stored ledger
 
 
 @dataclass(frozen=True)

@@ -37,6 +37,7 @@ from autograder.course.settings.unnamed_tables import unnamed_tables
 from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST
 from autograder.course.submissions.receipts import Times, UnknownTime, absent_time, marked_late
 
+DISMISSAL = "accept the files and time as they are"  # identifies a doubt in a stored `Statement`
 _MAX_UNKNOWN = 20  # names to list; finding a similar name compares it with every student's
 
 
@@ -64,6 +65,11 @@ class Statement(msgspec.Struct, frozen=True):
     steps: list[str] = []
     pending: list[str] = []
     remedies: list[str] = []
+
+    @property
+    def has_doubt(self) -> bool:
+        """Whether the grade is held for a doubt that the instructor may dismiss."""
+        return any(DISMISSAL in remedy for remedy in self.remedies)
 
     def holds(self) -> list[str]:
         """Return each reason to hold the grade back with its remedy, for the instructor."""
@@ -356,8 +362,8 @@ class Policy:
 def collect_again(assignment: str) -> str:
     """Return the remedy for a grade that an upload before the student's deadline could change."""
     return (
-        "After that time, collect the whole class again. If nothing else has arrived, you can "
-        f"instead run `autograder confirm-time --lab {assignment} STUDENT`"
+        "Collect the whole class again after that time. If nothing else has arrived, "
+        f"run `autograder confirm-time --lab {assignment} STUDENT`"
     )
 
 

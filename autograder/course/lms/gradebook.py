@@ -212,6 +212,10 @@ def _match(
             remedy = f": if this is no student, delete {grade.leftovers}, and grade again"
             result.unknown.append(grade.student + (remedy if grade.leftovers else ""))
     for person, own in found.items():
+        # Two rosters may list a student under two names, only one of which has the work.
+        own[:] = [each for each in own if each.points or each.pending or not each.is_absent] or own[
+            :1
+        ]
         if len(own) > 1:
             names = " and ".join(grade.student for grade in own)
             result.ambiguous.append(f"{person.shown} was graded as {names}")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 from pathlib import Path
 
@@ -42,7 +43,7 @@ def test_a_zero_needs_a_download_after_the_extension(form, own):
     for day, cell in (12, HELD), (13, "0"):
         collect(form(BKIM | own, day))
         assert grade() == cell
-    assert "Zeros (1):\n  Anna Lee" in marks().output
+    assert re.search("alee +0 +no ", marks().output)
 
 
 @pytest.mark.parametrize("later", [BKIM, {"cdiaz/lock.py": GOOD}], ids=["partial", "emailed"])
@@ -176,7 +177,7 @@ def test_a_copy_of_the_results_keeps_its_zeros(day, lab, code, is_old_release, m
         ledger.write_text(ledger.read_text().replace('"zeros"', '"unknown"'))
     configure(lab)
     done = run("marks --lab lock --into roster.csv")
-    assert (done.exit_code, "Zeros (1)" in done.output) == (code, not code)
+    assert (done.exit_code, "alee,A,0" in Path("roster.csv").read_text()) == (code, not code)
 
 
 @pytest.mark.slow_variations
@@ -204,3 +205,12 @@ def test_a_skipped_link_is_not_an_absent_student():
     Path("submitted/cdiaz").symlink_to("bkim")
     marks()
     assert not Path("results/lock/students/cdiaz.json").exists()
+
+
+@pytest.mark.slow
+def test_a_name_from_another_roster_does_not_compete_with_a_submission():
+    Path("roster.csv").write_text("Student,ID,Section\nAnna Lee,101,A\nBo Kim,102,A\n")
+    collect(zipped(BKIM, 10))
+    Path("roster.csv").write_text(CANVAS)
+    collect(zipped(BKIM | {ALEE: GOOD}, 11))
+    assert grade() == "100"

@@ -156,6 +156,8 @@ def test_push_after_the_deadline_is_not_on_time(term: Instructor) -> None:
 
 
 def test_new_code_is_held_until_it_is_graded(term: Instructor) -> None:
+    for absent in "bkim", "cdiaz":  # if their zeros became final, `marks` would stop for that
+        term.extend(absent, "lock", DAY)
     term.upload("alee", "lock", -30, version=1)
     term.upload("alee", "lock", -1)
     term.collect("lock", -20)
