@@ -139,7 +139,7 @@ def _describe_grades(ledger: Ledger, config: GradingConfig) -> Iterator[str]:
     ]
     if adjusted:
         grades = line(", ".join(adjusted), MAX_SENTENCE)
-        yield f"course.toml adjusts {counted(len(adjusted), 'grade')}: {grades}"
+        yield f"course.toml adjusts final_points in {CSV_FILE}: {grades}"
 
 
 def _describe_other_records(summary: ClassSummary) -> Iterator[str]:
