@@ -66,10 +66,6 @@ class Answers:
     def _find(self, place: str, lab: str) -> list[_Row]:
         return [row for row in self._by_place.get(_cell(place), ()) if row["lab"] == lab]
 
-    def entered(self) -> dict[str, str]:
-        """Return the owners in the rows that name this lab, by place."""
-        return {place: owner for place in self._by_place if (owner := self.for_this_lab(place))}
-
     def for_this_lab(self, place: str) -> str:
         """Return the owner entered for the submission `place` in this lab, or an empty string."""
         return next(filter(None, (row["student"] for row in self._find(place, self._lab))), "")

@@ -58,8 +58,6 @@ class ImportLog(msgspec.Struct):
         downloads: Each download's time, by the digest of its files' names and sizes.
         unfinished: The students whose import began, but has not ended.
         refused: The time of the newest download, if its import failed.
-        answers: The owners in `whose.csv` at the last import, by place.
-        answers_file: The path of that table, from the batch's parent.
     """
 
     students: dict[str, Findings] = {}
@@ -67,8 +65,6 @@ class ImportLog(msgspec.Struct):
     downloads: dict[str, Dated] = {}
     unfinished: list[str] = []
     refused: Moment | None = None
-    answers: dict[str, str] = {}
-    answers_file: str = ""
 
     def of(self, student: str) -> Findings:
         """Return a student's findings, which may be empty."""
