@@ -47,7 +47,7 @@ _UNCHANGED = (
     "A later upload changed no code that is graded, so the earlier time and late flag count"
 )
 _NO_WORKSHEET = (
-    "Moodle's times are only in this assignment's grading worksheet, which was not the --roster."
+    "No times were found. Moodle has them only in the grading worksheet, so use that as --roster."
 )
 _ASSUMED = " Submissions without a time count as on time, because assume_on_time is set."
 

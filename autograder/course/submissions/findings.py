@@ -74,8 +74,10 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     last: Interval
     upload: int = 0
     lacked_at: Moment | None = None
+    was_late: bool = False  # only earlier releases used it
     status_at: Moment | None = None
     committed: Moment | None = None
+    teammates: list[str] = []  # only earlier releases used it
 
 
 class Findings(msgspec.Struct, frozen=True, omit_defaults=True):

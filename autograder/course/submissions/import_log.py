@@ -34,6 +34,7 @@ class Unowned(msgspec.Struct, frozen=True):
     candidates: list[str] = []
     problem: str = ""
     since: Moment | None = None
+    digest: str = ""  # only earlier releases used it
 
 
 class Dated(msgspec.Struct, frozen=True):
@@ -65,6 +66,8 @@ class ImportLog(msgspec.Struct):
     downloads: dict[str, Dated] = {}
     unfinished: list[str] = []
     refused: Moment | None = None
+    answers: dict[str, str] = {}  # only earlier releases used it
+    answers_file: str = ""  # likewise
 
     def of(self, student: str) -> Findings:
         """Return a student's findings, which may be empty."""
