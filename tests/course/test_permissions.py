@@ -56,7 +56,7 @@ def test_import_names_a_permission_error(download, file, tmp_path, monkeypatch):
         return open(path, *arguments, **options)
 
     monkeypatch.chdir(tmp_path)
-    write_root(tmp_path, {"all/ada/lock.py": "x = 1"})
+    write_root(tmp_path, {"all/ada/lock.py": "x = 1", "all/bob/lock.py": "x = 2"})
     pack({"ada/lock.py": "x = 1"}, "all.zip")
     monkeypatch.setattr(io, "open", guarded)
     assert "cannot be read: Permission denied" in " ".join(bring_in(download).output.split())
