@@ -44,8 +44,13 @@ REMOVED_MODULES = (
 CODE_PAGES = re.compile(
     r"(?:cp(?!437)|mac_|iso|koi|big5|gb|euc|shift|johab|hz|kz|ptcp|tis|hp_|palmos).*"
 )
-# pytest depends on Pygments but uses only two of its five hundred lexers.
-LEXERS = ("__init__", "_mapping", "diff", "python")
+# pytest uses only these modules of some packages, such as two of Pygments' five hundred lexers.
+USED_MODULES = {
+    "formatters": ("_mapping", "terminal"),
+    "lexers": ("_mapping", "diff", "python"),
+    "styles": ("_mapping",),
+    "packaging": ("_structures", "version"),
+}
 # Jedi's type stubs for standard modules that no lab needs, or that the browser's Python lacks.
 REMOVED_STUBS = (
     *REMOVED_MODULES, "_curses", "_tkinter", "_winapi", "ctypes", "curses", "dbm", "distutils",
@@ -180,11 +185,10 @@ def archive(name: str, directory: Path, paths: Iterable[Path]) -> None:
 
 def is_needed(path: Path) -> bool:
     """Return whether a package's file can be imported at run time."""
-    if path.suffix not in (".py", ".pyc", ".so") or {"tests", "bin"} & {*path.parts}:
+    if path.suffix not in (".py", ".pyc", ".so") or {"tests", "bin", "licenses"} & {*path.parts}:
         return False
-    if path.parent.name == "styles" and path.stem not in ("__init__", "_mapping"):
-        return False
-    return path.parent.name != "lexers" or path.stem in LEXERS
+    used = USED_MODULES.get(path.parent.name)
+    return used is None or path.stem in ("__init__", *used)
 
 
 def collect_licenses(directory: Path) -> str:
