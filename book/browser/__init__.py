@@ -27,7 +27,7 @@ In a web worker, which the page can terminate:
 
 worker.js      loads Python; unpack.js unpacks its archives
 bytecode.py    caches the course's compiled code, which bytecode.js keeps between visits
-runner.py      runs cells and tests
+runner.py      runs cells, games and tests
 testing.py     runs the suites on the inline host and reports their results
 analysis.py    finds completions, signatures and syntax errors, in that second worker
 

@@ -1,4 +1,4 @@
-// The links from a lab's pages to its workspace: below the title, each stub and each check.
+// The links from a lab's pages to its workspace: below the title, each stub, each check and each game.
 import { element, link, note } from "./dom.js";
 import { progressOf } from "./passes.js";
 import { isStarted, keepRendered, meter } from "./progress.js";
@@ -19,6 +19,11 @@ export function setUpLabs() {
   });
   for (const [file, block] of stubBlocks) block.after(element("div", "live-bar", buttonLink("Write it in the workspace", editors[file])));
   for (const [cell, check] of checks) setUpCheck(cell, check, workspace);
+  for (const cell of document.querySelectorAll(".cell.tag_play")) {
+    const step = cell.closest("#finish-the-lab") ?? cell.closest("section");
+    const bar = element("div", "live-bar", buttonLink("Play in the workspace", `${workspace.address}?play#${step.id}`, "live-button live-primary"));
+    cell.querySelector(".cell_input").after(bar);
+  }
 }
 
 const stepAddress = (workspace, cell) => `${workspace.address}#${cell.closest("section").id}`;

@@ -16,7 +16,7 @@ const NEEDS_OMITTED_LAB = "This code runs the solution to a lab that is not part
 const NEEDS_FILE = "To try this, install the course, edit the file, and open this chapter in JupyterLab.";
 const PROGRAM_FILE = /\bprograms\/[\w/]+\.py/;
 
-const visibleCells = executed.filter(codeOf);
+const visibleCells = executed.filter((cell) => codeOf(cell) && !cell.matches(".tag_play"));
 
 // Return the nodes of a phrase such as "the raft lab and the shards lab", with links to the editors.
 function labLinks(labs, files) {

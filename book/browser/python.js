@@ -73,7 +73,7 @@ function terminate() {
   finish(false);
 }
 
-function restart(reason) {
+export function restart(reason) {
   terminate();
   idleStatus = reason;
   startPython(`${reason} Restarting Python…`);

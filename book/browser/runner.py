@@ -18,6 +18,8 @@ from pathlib import Path
 from types import CodeType
 from typing import Any
 
+import msgspec
+
 from autograder.cluster.hosts.inline import InlineHost
 from autograder.cluster.hosts.loop_guard import LoopGuard
 from book.browser import testing
@@ -78,6 +80,32 @@ def run_exploration(
     send("html", result.html())
     if diagram := result.diagram(words=False):
         send("diagram", diagram)
+
+
+def run_game(request: str, files: Mapping[str, str], is_typing: bool, send: Send) -> bool | None:
+    """Replay a game on the reader's files, and send its "screens". Return None if it has stopped.
+
+    While the reader `is_typing`, code with a syntax error gets no screens instead of a report.
+    """
+    from autograder.play.replay import Request, replay
+
+    game = msgspec.json.decode(request, type=Request)
+    sources = (text for name, text in files.items() if name.startswith(f"{game.lab}/"))
+    if is_typing and not all(map(_parses, sources)):
+        return True
+    _write_solutions(files)
+    testing.forbid_debugger()
+    screens = replay(game, SOLUTIONS)
+    send("screens", msgspec.json.encode(screens).decode())
+    return None if screens[-1].is_over else True
+
+
+def _parses(source: str) -> bool:
+    try:
+        ast.parse(source)
+    except (SyntaxError, ValueError):
+        return False
+    return True
 
 
 def run_cell(source: str, files: Mapping[str, str], send: Send) -> bool:

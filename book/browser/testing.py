@@ -80,8 +80,7 @@ def run_tests(request_json: str, solutions: Path, send: Send) -> None:
     """
     request = msgspec.json.decode(request_json, type=Request)
     seed = None if request.seed is None else int(request.seed)
-    # Replays replace `sys.breakpointhook`, and would then differ from the run.
-    builtins.breakpoint = bdb.Bdb.set_trace = forbidden(_NO_DEBUGGER)  # type: ignore[method-assign]
+    forbid_debugger()
     if request.log and seed is not None:
         _send_log(request, seed, solutions, send)
         return
@@ -95,6 +94,12 @@ def run_tests(request_json: str, solutions: Path, send: Send) -> None:
         )  # fmt: skip
         reporter = _Reporter(request, Path(figures), send)
         runner.run(checks, reporter, plugins=[reporter])
+
+
+def forbid_debugger() -> None:
+    """Make `breakpoint()` fail with an explanation."""
+    # Replays replace `sys.breakpointhook`, and would then differ from the run.
+    builtins.breakpoint = bdb.Bdb.set_trace = forbidden(_NO_DEBUGGER)  # type: ignore[method-assign]
 
 
 def _send_log(request: Request, seed: int, solutions: Path, send: Send) -> None:

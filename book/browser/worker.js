@@ -92,7 +92,7 @@ self.onmessage = async ({ data: { name, args } }) => {
     const runner = python.pyimport(isAnalysis ? "book.browser.analysis" : "book.browser.runner");
     const result = runner[name](...args.map((arg) => python.toPy(arg)), send);
     postMessage({ kind: "ended", ok: result !== false });
-    tidyUp(python, !isAnalysis && result !== true); // only a successful cell returns true
+    tidyUp(python, !isAnalysis && result !== true); // only a successful cell or game returns true
   } catch (error) {
     send("crashed", String(error));
   }

@@ -36,7 +36,7 @@ _HEADING = re.compile(r"^# (.+)$", re.MULTILINE)
 _LABEL = re.compile(r"^\(([\w-]+)\)=\n#+ (.+)$", re.MULTILINE)
 _MENUS = {"course-map", "ways-in"}  # the classes of the front page's lists of links
 _HTML_LINK = re.compile(
-    r'<a\s[^>]*?\bhref="(?P<page>[\w-]+)\.html(?:#[^"]*)?"[^>]*>(?P<text>.*?)</a>', re.DOTALL
+    r'<a\s[^>]*?\bhref="(?P<page>[\w-]+)\.html(?:[#?][^"]*)?"[^>]*>(?P<text>.*?)</a>', re.DOTALL
 )
 _OUTLINE = re.compile(
     r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *\{dropdown\} +(?:Hint|Answer): an outline *\n"
@@ -121,7 +121,7 @@ def _configure(app: Sphinx, config: Config) -> None:
         for page in sorted(book.glob("*.md"))
         if page.stem not in included
         for target, title in _link_targets(page).items()
-    }
+    } | {f"workspace-{lab}": lab for lab in LABS if lab not in (config.book_labs or LABS)}
     config.html_theme_options.setdefault("logo", {})["text"] = config.html_title
 
 

@@ -62,6 +62,7 @@ BENCHMARKS: dict[str, Callable[[bool], list[Row]]] = {
     "costs": costs.measure,
     "broadcast": broadcast.measure,
     "browser": browser.measure,
+    "browser-play": browser.measure_play,
     "browser-start": browser_start.measure,
     "kv": kv.measure,
     "store": store.measure,

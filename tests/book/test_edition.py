@@ -23,6 +23,8 @@ Read [](kv.md), [](raft.md), [the **log**](raft_log.md) and [](commit-rule).
 
 <p id="raw"><a href="kv.html">Get</a> and <a class="x" href="raft_log.html#a"><b>commit</b></a>.</p>
 
+<p id="games"><a href="workspace-kv.html?play">Put</a> or <a href="workspace-raft.html?play">crash</a>.</p>
+
 ```{main-labs}
 ```
 
@@ -98,6 +100,7 @@ def test_edition_has_its_title_and_only_its_labs(tmp_path: Path) -> None:
     assert front.select_one("#raw").decode_contents() == (
         '<a href="kv.html">Get</a> and <b>commit</b>.'
     )
+    assert [link.get_text() for link in front.select("#games a")] == ["Put"]
     assert front.select_one(".ways-in").get_text().strip() == "Read one chapter."
     assert front.select_one(".course-map").get_text().split() == ["One", "server", "Store"]
     assert store.select_one("a.right-next")["href"] == "kv_lab.html"

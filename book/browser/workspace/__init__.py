@@ -18,6 +18,7 @@ problems.js    groups the failed tests, with one line for each problem
 details.js     shows the selected test; log.js shows its log, and source.js its source
 advice.js      shows advice about the code, even on a pass
 banner.js      announces a finished step or lab
+play.js        the Play tab; play_screen.js displays its screens, and saved_test.js its test
 results.js     saves each test's latest result
 layout.js      resizes the columns, switches between the tabs, and sets the theme
 versions.js    keeps and restores earlier versions of a file
@@ -34,7 +35,8 @@ course reaches the others months later. A step is a section that directly contai
 - It opens the section's stub, preferably one that its text names, or else the first file that it names.
 - It selects the first unfinished method that its text names. In a newly opened file, failing that, it
   selects the first unfinished one. After a reload, the cursor returns to its place instead.
-- Its cells with the tag `demo` get a button. Other cells are left out.
+- Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens
+  the Play tab, as `?play` in the address does. Other cells are left out.
 
 The section "Finish the lab" is the ending. It follows the steps in the checklist, and has all their tests.
 

@@ -1,6 +1,6 @@
 // The window's layout: two resizable columns, or one on a phone, the menu, and the theme.
 import { loadRecord, saveRecord } from "../storage.js";
-import { byId } from "./lab.js";
+import { byId, lab } from "./lab.js";
 
 const NARROWEST = 15, KEY_STEP = 2; // percent of the window's width
 const RELEASED_DEFAULT = 26; // released pages saved this width even if the reader had not chosen it
@@ -8,7 +8,7 @@ const phone = matchMedia("(max-width: 860px)");
 const root = document.documentElement, prefersDark = matchMedia("(prefers-color-scheme: dark)");
 const paneTabs = [...byId("pane-tabs").querySelectorAll("[data-pane]")];
 
-// Bring "step", "code" or "tests" into view. A wide window always shows the code.
+// Bring "step", "code", "tests" or "play" into view. A wide window always shows the code.
 export function showPane(name) {
   if (name === "code" && !phone.matches) return;
   const focused = document.activeElement.closest("main > section");
@@ -70,7 +70,7 @@ export function setUpLayout() {
   setUpDivider(document.querySelector(".divider"));
   phone.addEventListener("change", () => document.body.dataset.pane === "code" && showPane("step"));
   for (const tab of paneTabs) tab.addEventListener("click", () => showPane(tab.dataset.pane));
-  showPane("step");
+  showPane(lab.play && new URLSearchParams(location.search).has("play") ? "play" : "step");
   const menu = byId("menu");
   addEventListener("click", ({ target }) => menu.setAttribute("aria-expanded", target === menu && menu.getAttribute("aria-expanded") === "false"));
   applyTheme(savedMode());

@@ -8,6 +8,7 @@ import { openDialog } from "./dialog.js";
 import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
 import { byId, handout, lab, required, stepsAndEnding } from "./lab.js";
 import { setUpLayout, showPane } from "./layout.js";
+import { isPlaying, pause, replay, setUpPlay } from "./play.js";
 import { unsolved } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
@@ -18,11 +19,13 @@ const LAST_STEP = `step/${lab.name}`;
 let step;
 
 const stepWithId = (id) => stepsAndEnding.find((each) => each.id === id);
-const runStep = () => exclusively(() => runTests(step.tests));
+const runAfterGame = (names) => pause().then(() => exclusively(() => runTests(names)));
+const runStep = () => runAfterGame(step.tests);
+const runShortcut = () => (isPlaying() ? replay() : runStep());
 
 function open(next) {
   step = next;
-  history.replaceState(null, "", `#${step.id}`);
+  history.replaceState(null, "", `${location.pathname}#${step.id}`);
   saveRecord(LAST_STEP, step.id);
   showStep(step, runTests);
   showTestsOf(step);
@@ -44,7 +47,7 @@ function showSaved() {
 function setUpCommands() {
   const commands = {
     run: runStep,
-    "run-all": () => exclusively(() => runTests(Object.keys(lab.tests))),
+    "run-all": () => runAfterGame(Object.keys(lab.tests)),
     "show-handout": () => openDialog("Handout", [handout.cloneNode(true)]).classList.add("handout"),
     "show-versions": () => showVersions(currentOwnFile()),
     export: exportWork,
@@ -57,7 +60,7 @@ function setUpCommands() {
   }
   addEventListener("keydown", (event) => {
     if (event.defaultPrevented || !(event.ctrlKey || event.metaKey)) return;
-    if (event.key === "Enter") runStep();
+    if (event.key === "Enter") runShortcut();
     if (event.key === "s") event.preventDefault(); // files are already saved, and the browser would save the page
   });
   // Without this, the editor would insert a dropped file, or the browser would leave the page to show it.
@@ -74,8 +77,9 @@ setUpLayout();
 startPython();
 if (await loadEditor()) {
   setUpChecklist();
-  setUpFiles(runStep);
+  setUpFiles(runShortcut);
   setUpTests();
+  if (lab.play) setUpPlay();
   setUpCommands();
   setUpBackup();
   open(initialStep());

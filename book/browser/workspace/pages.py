@@ -19,6 +19,8 @@ from autograder.catalog import LABS, SUITES, own_files
 from autograder.cluster.runner.decorators import Citation, citations_of, fallback_of
 from autograder.grading.tests import all_tests
 from autograder.main_path import MAIN_LABS, WARM_UP_PAGE, lab_label
+from autograder.play.replay import playable_labs
+from autograder.play.screen import STYLE, Frame, lay_out
 from autograder.sanitize import script_json
 from book.browser.pack import SITE_DIRECTORY
 from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
@@ -158,7 +160,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
     """Write the pages and their scripts into the site at `html`."""
     directory = html / SITE_DIRECTORY / HERE.name
     directory.mkdir(parents=True, exist_ok=True)
-    for file in SCRIPTS:
+    for file in (*SCRIPTS, STYLE):
         shutil.copyfile(file, directory / file.name)
     template = Template((HERE / "page.html").read_text(encoding="utf-8"))
     for workspace in workspaces:
@@ -172,6 +174,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
                 for page, title in _REFERENCES.items()
                 if (html / page).exists()  # an edition may omit it
             ),
+            play_tab="" if workspace.lab in playable_labs() else "hidden",
             handout=render(labs, workspace.lab),
             data=script_json(_describe(workspace, labs)),
         )
@@ -209,6 +212,7 @@ def _describe(workspace: Workspace, labs: Path) -> dict[str, object]:
         "provided": {file: (labs / file).read_text("utf-8") for file in _provided(workspace, labs)},
         "steps": msgspec.to_builtins(workspace.steps),
         "ending": msgspec.to_builtins(workspace.ending),
+        "play": msgspec.to_builtins(lay_out(Frame())) if lab.name in playable_labs() else None,
         "tests": tests,
         "rules": {
             rule.key: anchors(Citation(rule.section, (rule.number,) if rule.number else ()))[0]

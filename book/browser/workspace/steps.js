@@ -5,6 +5,7 @@ import { runButton } from "../python.js";
 import { onChange } from "../storage.js";
 import { terminalNote } from "../terminal.js";
 import { setUpDemo } from "./demos.js";
+import { primaryButton } from "./dialog.js";
 import { byId, handout, lab, scored, stepsAndEnding } from "./lab.js";
 import { showPane } from "./layout.js";
 import { inState, tallyOf } from "./results.js";
@@ -79,6 +80,7 @@ export function showStep(step, run) {
   const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : rulesOf(step, text);
   text.querySelectorAll(".check").forEach((box, index) => fillCheck(box, step.checks[index], run));
   text.querySelectorAll(".demo").forEach(setUpDemo);
+  text.querySelector(".play-offer")?.append(primaryButton("Play on my code", () => showPane("play")));
   const chapter = Object.assign(link(step.chapter, `${step.page}#${step.id}`), { target: "_blank" });
   const titled = (title, parts) => (parts.length ? [element("h3", "", title), ...parts] : []);
   pane.replaceChildren(

@@ -119,6 +119,8 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
         demo = soup.new_tag("div", attrs={"class": "demo"})
         demo.extend(cell.select(".cell_input .highlight"))
         cell.replace_with(demo)
+    for cell in text.select(".cell.tag_play"):
+        cell.replace_with(soup.new_tag("p", attrs={"class": "play-offer"}))
     for cell in text.select(".cell:has(.cell_output)"):
         link = soup.new_tag(
             "a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter."
