@@ -113,14 +113,7 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
         for part in section.find_all(recursive=False):
             if part.name not in ("section", *_HEADINGS) and part not in lessons:
                 text.append(copy.copy(part))
-    for cell in text.select(".lab-check + *"):
-        cell.replace_with(soup.new_tag("div", attrs={"class": "check"}))
-    for cell in text.select(".cell.tag_demo"):  # its output in the book is the reference's
-        demo = soup.new_tag("div", attrs={"class": "demo"})
-        demo.extend(cell.select(".cell_input .highlight"))
-        cell.replace_with(demo)
-    for cell in text.select(".cell.tag_play"):
-        cell.replace_with(soup.new_tag("p", attrs={"class": "play-offer"}))
+    _replace_runnable_cells(text, soup)
     for cell in text.select(".cell:has(.cell_output)"):
         link = soup.new_tag(
             "a", href=f"#{sections[-1]['id']}", string="See the figure in the chapter."
@@ -136,6 +129,18 @@ def _text(page: str, lessons: list[Tag], sections: list[Tag]) -> Tag:
     for link in text.select("a[href]"):  # in a new tab, so that Python stays loaded
         link.attrs |= {"href": urljoin(page, str(link["href"])), "target": "_blank"}
     return text
+
+
+def _replace_runnable_cells(text: Tag, soup: BeautifulSoup) -> None:
+    """Replace checks, demos and games with the elements to which `steps.js` adds buttons."""
+    for cell in text.select(".lab-check + *"):
+        cell.replace_with(soup.new_tag("div", attrs={"class": "check"}))
+    for cell in text.select(".cell.tag_demo"):  # its output in the book is the reference's
+        demo = soup.new_tag("div", attrs={"class": "demo"})
+        demo.extend(cell.select(".cell_input .highlight"))
+        cell.replace_with(demo)
+    for cell in text.select(".cell.tag_play"):
+        cell.replace_with(soup.new_tag("p", attrs={"class": "play-offer"}))
 
 
 def _simplify_dropdown(dropdown: Tag) -> None:
