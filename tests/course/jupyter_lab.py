@@ -137,7 +137,8 @@ def opened(browser: Browser, port: int, path: str) -> Iterator[OpenNotebook]:
     context.set_default_timeout(TIMEOUT)
     try:
         page = context.new_page()
-        page.goto(f"http://127.0.0.1:{port}/lab/tree/{path}")
+        # In the default workspace, JupyterLab would also restore an earlier test's tabs.
+        page.goto(f"http://127.0.0.1:{port}/lab/workspaces/{Path(path).stem}/tree/{path}")
         page.wait_for_selector(".jp-Notebook .jp-CodeCell")
         page.get_by_text("| Idle").wait_for()  # the kernel's state in the status bar
         yield OpenNotebook(page)

@@ -1,14 +1,16 @@
-"""A student does a step of the lock lab in JupyterLab, first in the cell and then in the editor."""
+"""A student in JupyterLab does a step of the lock lab, and finds a bug in the game of `kv`."""
 
 import re
 import shutil
 
 import nbformat
 import pytest
+from nbformat.v4 import new_code_cell
 
-from autograder.catalog import GIVEN
+from autograder.catalog import GIVEN, REPOSITORY
 from tests.course.jupyter_lab import TIMEOUT, jupyter_lab, opened
 from tests.course.nbgrader.courses import contents
+from tests.mutants import mutants
 
 CELL, CHECK = "%%labfile lock.py", 'check("lock", "acquire_was")'
 LAPTOP_PANE = 647  # pixels of a notebook in a window of 1366 by 768
@@ -38,10 +40,21 @@ class Lock:
                 return print("<b>unsure")"""
 
 
+@pytest.fixture(scope="module")
+def served(tmp_path_factory):
+    return tmp_path_factory.mktemp("served")
+
+
+@pytest.fixture(scope="module")
+def port(served, tmp_path_factory):
+    with jupyter_lab(served, tmp_path_factory.mktemp("home")) as port:
+        yield port
+
+
 @pytest.fixture
-def lab(tmp_path):
+def lab(served):
     """The lab's directory. To save time, its notebook has only part of one check."""
-    directory = shutil.copytree(GIVEN / "lock", tmp_path / "labs/lock")
+    directory = shutil.copytree(GIVEN / "lock", served / "labs/lock")
     notebook = nbformat.read(directory / "lock.ipynb", 4)
     next(cell for cell in notebook.cells if cell.id == "check-test_maybe").source = CHECK
     notebook.cells = [
@@ -83,11 +96,8 @@ def press(output, label):
     return output.get_by_role("status")
 
 
-def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, tmp_path):
-    with (
-        jupyter_lab(lab.parent, tmp_path) as port,
-        opened(browser, port, "lock/lock.ipynb") as notebook,
-    ):
+def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, port):
+    with opened(browser, port, "labs/lock/lock.ipynb") as notebook:
         page = notebook.page
         expect(notebook.run(CELL)).to_contain_text("`%%labfile` not found")
         notebook.run("%load_ext")
@@ -137,3 +147,36 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, tmp_path):
         page.locator(".jp-DirListing").get_by_text("lock.ipynb").dblclick()
         expect(output.get_by_text("2 of 2 tests passed")).to_be_visible()
         expect(output.get_by_text("widget")).to_be_hidden()
+
+
+def test_a_game_exposes_a_bug_and_replays_after_the_fix(browser, served, expect, port):
+    solutions, cell = REPOSITORY / "solutions", "%%labfile clerk.py"
+    mutant = mutants.read(mutants.HERE / "kv/retry_without_maybe.toml")
+    wrong = mutants.edited_files(mutant, solutions)["kv/clerk.py"]
+    lab = shutil.copytree(GIVEN / "kv", served / "game/kv")
+    shutil.copy(solutions / "kv/server.py", lab)
+    saved = nbformat.read(lab / "kv.ipynb", 4)
+    setup = "%load_ext autograder.notebook\nfrom autograder.notebook import play"
+    saved.cells = [*map(new_code_cell, [setup, 'play("kv")', f"{cell}\n{wrong}"])]
+    nbformat.write(saved, lab / "kv.ipynb")
+    with opened(browser, port, "game/kv/kv.ipynb") as notebook:
+        notebook.menu("Run", "Run All Cells")
+        output, keyboard = notebook.cell("play(").locator(".jp-OutputArea"), notebook.page.keyboard
+        expect(notebook.cell(cell).locator(".jp-InputPrompt")).to_contain_text("3")
+        expect(output).to_contain_text("Time is paused")
+        output.get_by_title("Lose next reply c1").click()
+        expect(output).to_contain_text("will lose a reply")
+        output.get_by_label("c1 value").click()
+        for key in (*"<b>", "Tab", "Tab", "Enter"):
+            keyboard.press(key)
+        expect(output).to_contain_text('Move 2: put("c1", "x", "<b>")')
+        expect(output.get_by_title("Put c1")).to_be_focused()
+        press(output, "+1 s")
+        expect(output.get_by_role("alert")).to_contain_text("Stopped at move 3 of 3")
+        expect(press(output, "Save as a test")).to_contain_text("Saved test_my_game.py")
+
+        notebook.type(cell, f"{cell}\n{(solutions / 'kv/clerk.py').read_text()}")
+        expect(output).to_contain_text("Done: make a put end in Maybe")
+        expect(output.get_by_label("c1 value")).to_have_value("<b>")
+        expect(output.get_by_text("needs a running kernel")).to_be_hidden()
+        assert output.bounding_box()["height"] < LAPTOP_PANE

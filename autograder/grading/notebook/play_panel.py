@@ -162,7 +162,8 @@ def _save_test(folder: Path, source: str) -> str:
     files = (folder / f"test_my_game{f'_{n}' if n > 1 else ''}.py" for n in count(1))
     try:
         file = next(f for f in files if not f.exists() or f.read_bytes() == source.encode())
-        file.write_bytes(source.encode())
+        if not file.exists():
+            file.write_bytes(source.encode())
         command = escaped(f"pytest {quote_path(file)}")
         result = f"<b>Saved {file.name}.</b> Run it in a terminal: <code>{command}</code>"
     except OSError as error:

@@ -55,10 +55,10 @@ def graded(source, id):
 
 @pytest.mark.parametrize(
     ("folder", "id", "skipped"),
-    [("lock", "check-test_a", 3), ("lock", "own", 2), ("ps1", "own", 0)],
+    [("lock", "check-test_a", 4), ("lock", "own", 3), ("ps1", "own", 0)],
 )
 def test_only_a_labs_needless_cells_are_skipped(folder, id, skipped, tmp_path, monkeypatch):
-    sources = ['check("lock")', 'explore("lock")', "x = 1", 'check("lock", "a")']
+    sources = ['check("lock")', 'explore("lock")', 'play("lock")', "x = 1", 'check("lock", "a")']
     sources += ["from autograder.notebook import check", "%%labfile helper.py\ncheck()"]
     cells = [*map(new_code_cell, sources), graded('check("lock", "a")', id)]
     (tmp_path / folder).mkdir()

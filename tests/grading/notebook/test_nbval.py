@@ -28,6 +28,7 @@ def test_a_saved_notebook_passes_and_no_file_changes(tmp_path: Path) -> None:
     notebook["cells"] = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"][:4]
     solution = (REPOSITORY / "solutions" / "lock" / "lock.py").read_text("utf-8")
     notebook["cells"][1]["source"] = f"%%labfile lock.py\n{solution}"
+    notebook["cells"][-1]["source"] += ['\nplay("a call that would fail")']
     for cell in notebook["cells"]:
         output = {"output_type": "stream", "name": "stdout", "text": "From an earlier run.\n"}
         cell |= {"execution_count": 1, "outputs": [output]}
