@@ -57,6 +57,8 @@ def test_import_names_a_permission_error(download, file, tmp_path, monkeypatch):
 
     monkeypatch.chdir(tmp_path)
     write_root(tmp_path, {"all/ada/lock.py": "x = 1", "all/bob/lock.py": "x = 2"})
+    write_root(tmp_path, {"roster.csv": "Name,Username\nAda L,ada\nBob K,bob\n"})
     pack({"ada/lock.py": "x = 1"}, "all.zip")
     monkeypatch.setattr(io, "open", guarded)
-    assert "cannot be read: Permission denied" in " ".join(bring_in(download).output.split())
+    output = bring_in(download, "--roster", "roster.csv").output
+    assert "cannot be read: Permission denied" in " ".join(output.split())
