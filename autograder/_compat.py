@@ -132,6 +132,7 @@ MODULES: dict[str, str] = {
     "course.ledger": "course.grades.ledger",
     "course.lms.column_labels": "course.spreadsheets.column_labels",
     "course.lms.csv_table": "course.spreadsheets.csv_table",
+    "course.lms.platform_times": "course.settings.platform_times",
     "course.lms.workbook": "course.spreadsheets.xlsx_reader",
     "course.manifest": "course.distribution.manifest",
     "course.nbgrader_scores": "course.grades.nbgrader_scores",
@@ -633,7 +634,7 @@ NAMES: dict[str, str] = {
     "course.ledger": """
         load_policy=autograder.course.grades.policy:load_policy
         require_current=autograder.course._released:require_current""",
-    "course.lms.platform_naming": "MONTHS=autograder.course.lms.platform_times:MONTHS",
+    "course.lms.platform_naming": "MONTHS=autograder.course.settings.platform_times:MONTHS",
     "course.nbgrader.config": """
         ASSIGNMENT_PREPROCESSORS=autograder.course.nbgrader._released:HAND_OUT""",
     "course.nbgrader.jobs": "read_answers=autograder.course._released:read_answers",

@@ -26,12 +26,12 @@ from autograder.course.grades.time_bounds import arrival, platform_deadlines
 from autograder.course.lms.download import DownloadError, Entry, opened
 from autograder.course.lms.findings_writer import record_refusal, short_path
 from autograder.course.lms.importing import Imported, import_downloads
-from autograder.course.lms.platform_times import moodle_date
 from autograder.course.lms.report import IMPORTED, LEFT_OUT, QUESTION, Level
 from autograder.course.lms.roster import Person, folder_name, read_roster
 from autograder.course.lms.statuses import status_of
 from autograder.course.lms.whose_csv import Answers
 from autograder.course.settings.course_toml import SettingsError, find_settings
+from autograder.course.settings.platform_times import moodle_date
 from autograder.course.spreadsheets.csv_table import TableError
 from autograder.course.submissions.batches import batches_of
 from autograder.course.submissions.receipts import UnknownTime

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import re
 
-from autograder.course.lms.platform_times import moodle_date
+from autograder.course.settings.platform_times import moodle_date
 from autograder.course.spreadsheets.column_labels import LATE
 from autograder.course.submissions.status import Status
 

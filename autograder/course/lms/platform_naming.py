@@ -10,8 +10,12 @@ from datetime import datetime
 from pathlib import Path
 
 from autograder.course.lms.download import DownloadError, Entry
-from autograder.course.lms.platform_times import BRIGHTSPACE_TIME, brightspace_date, gradescope_date
 from autograder.course.lms.roster_matching import Match, Who
+from autograder.course.settings.platform_times import (
+    BRIGHTSPACE_TIME,
+    brightspace_date,
+    gradescope_date,
+)
 from autograder.course.submission_files.archives import ZIP_ERRORS
 from autograder.course.submission_files.directory import PathParts
 from autograder.course.submissions.timestamps import parse_date

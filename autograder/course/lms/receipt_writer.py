@@ -13,13 +13,13 @@ from autograder.catalog import Lab
 from autograder.course.lms.download_times import DownloadTimes, is_after
 from autograder.course.lms.merging import merge
 from autograder.course.lms.platform_naming import Submission
-from autograder.course.lms.platform_times import moodle_date
 from autograder.course.lms.report import Report
 from autograder.course.lms.roster import Person, folder_name
 from autograder.course.lms.statuses import status_of
 from autograder.course.lms.upload_history import History, TimeProblem, Upload
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.settings.deadlines import hours_late
+from autograder.course.settings.platform_times import moodle_date
 from autograder.course.settings.policy import PolicySettings
 from autograder.course.spreadsheets.column_labels import normalize_name
 from autograder.course.submissions.findings import Findings, is_older

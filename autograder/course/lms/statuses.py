@@ -10,8 +10,8 @@ from msgspec.structs import replace
 
 from autograder.checkers.labels import counted
 from autograder.course.lms.moodle_status import parse_status, unknown_state
-from autograder.course.lms.platform_times import gradescope_date, moodle_date
 from autograder.course.lms.roster import Person
+from autograder.course.settings.platform_times import gradescope_date, moodle_date
 from autograder.course.submissions.status import Status
 
 _GRADESCOPE_HAS_WORK = {"graded": True, "ungraded": True, "missing": False}

@@ -14,7 +14,7 @@ import nbformat
 import pytest
 
 from autograder.catalog import LABS
-from autograder.course.lms.platform_times import (
+from autograder.course.settings.platform_times import (
     brightspace_date,
     gradescope_date,
     moodle_date,
