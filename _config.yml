@@ -73,6 +73,7 @@ sphinx:
       # Internal types, which some signatures mention, have no entry either.
       - ["py:class", '(autograder\.(cluster|maelstrom|suites|verdict)|autograder\.checkers\.\w+|labs\.node\.hosts|msgspec)\..+|FastPath|State|Exploration|Scenario']
     copybutton_prompt_text: "$ " # in a block with prompts, copy the commands without their output
+    numfig: false # no text refers to a caption by its number
     html_math_renderer: mathml
     html_static_path: [static]
     html_css_files: [site.css] # only the front page links front.css

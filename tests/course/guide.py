@@ -70,8 +70,10 @@ class _Reader:
 
     def _output_of(self, command: str) -> str:
         result = _run(command, self.directory)
+        assert "Traceback" not in result.stdout, result.stdout
         self.results.append(Result(command, result.returncode, result.stdout, ""))
         output = PROGRESS.sub("", result.stdout).replace(f"{self.directory}/", "")
+        output = re.sub(r"\d+ files for", "… files for", output)  # any new module would change it
         if command.startswith("autograder secret new"):
             file = self.directory / command.split()[-1]
             output = output.replace(fingerprint(file.read_text().strip()), fingerprint(SECRET))

@@ -1,14 +1,11 @@
-"""The commands in the guide for instructors are run verbatim in a copy of the project."""
+"""The guide's first page and its two references agree with the program. `week/` tests the other pages."""
 
 from __future__ import annotations
 
+import ast
 import csv
-import os
 import re
-import shutil
-import subprocess
-import sys
-import zipfile
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -22,131 +19,60 @@ from autograder.course.settings.course_toml import (
 )
 from autograder.course.settings.grading_config import TIME_LIMIT
 from autograder.suites.seeds import SEEDS
-from tests.course.classes import LOCK, SOLVED, environment
-from tests.helpers import STARTUP
+from tests.course.classes import LOCK
+from tests.course.guide import follow
+from tests.course.screenshots import check_screenshot
 
 
 def read_page(name: str) -> str:
     return (REPOSITORY / "book" / f"{name}.md").read_text(encoding="utf-8")
 
 
-def commands_in(page: str) -> list[str]:
-    blocks = re.findall(r"^```sh\n(.*?)^```", page, re.MULTILINE | re.DOTALL)
-    return [command for block in blocks for command in block.splitlines()]
-
-
-TOPICS = ("settings", "handout", "collect", "grading", "nbgrader", "grades", "gradescope")
-TOPICS += ("feedback", "similarity", "checkoff")
-COMMANDS = [
-    command for topic in TOPICS for command in commands_in(read_page(f"instructors_{topic}"))
-]
 PAGE = read_page("instructors_settings")
-SETTINGS, OPTIONAL_WEIGHTS = re.findall(r"^```toml\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
-# The guide's settings with one seed per test, and without the slowest tests.
-QUICK = SETTINGS.replace("seeds = 3", "seeds = 1").replace(
-    '["test_waiting_costs_little"]',
-    '["test_waiting_costs_little", "test_many_clients", "test_long_hold", "test_killed_holder"]',
-)
-GRADEBOOK = """Student,ID,SIS Login ID,Section,Lock (77)
-    Points Possible,,,,10
-"Lovelace, Ada",101,ada,A,
-Bob,102,bob,A,
-"""
-COPIED = (
-    "LICENSE", "autograder", "book", "labs", "nbgrader_config.py", "pyproject.toml",
-    "pytest_distributed_systems_course.py", "requirements.txt", "solutions",
-)  # fmt: skip
-IGNORED = shutil.ignore_patterns(".*")
+SETTINGS, _, OPTIONAL_WEIGHTS = re.findall(r"^```toml\n(.*?)^```", PAGE, re.MULTILINE | re.DOTALL)
 
 
-@pytest.fixture
-def clone(tmp_path: Path) -> Path:
-    """An instructor's copy of the project, with two submissions."""
-    folder = tmp_path
-    for name in COPIED:
-        source = REPOSITORY / name
-        if source.is_dir():
-            shutil.copytree(source, folder / name, ignore=IGNORED)
-        else:
-            shutil.copy(source, folder / name)
-    with zipfile.ZipFile(folder / "submissions.zip", "w") as download:  # in Canvas's format
-        download.writestr("lovelaceada_101_5001_lock.py", SOLVED)
-        download.writestr("bob_LATE_102_5002_lock-1.py", "import lock\n")
-    (folder / "gradebook.csv").write_text(GRADEBOOK)
-    shutil.copytree(REPOSITORY / "solutions" / "kv", folder / "submitted" / "ada" / "kv")
-    return folder
-
-
-def run_shell(clone: Path, command: str) -> subprocess.CompletedProcess[str]:
-    """Run a shell command in the clone, with the virtual environment active."""
-    path = os.pathsep.join([str(Path(sys.executable).parent), os.environ["PATH"]])
-    modules = os.pathsep.join(map(str, (clone, STARTUP)))
-    more = {"PATH": path, "PYTHONPATH": modules, "HOME": str(clone / "home"), "COLUMNS": "200"}
-    return subprocess.run(
-        ["bash", "-c", command],
-        cwd=clone,
-        env=environment(**more, PYTHONWARNINGS="ignore"),
-        capture_output=True,
-        text=True,
-        timeout=500,
-    )
-
-
-def test_guide_covers_every_course_command() -> None:
-    for verb in (
-        "secret new",
-        "secret show",
-        "handout",
-        "import",
-        "grade-class",
-        "marks",
-        "gradescope",
-    ):
-        assert any(command.startswith(f"autograder {verb}") for command in COMMANDS)
-    for verb in ("autograde", "generate_feedback", "export"):
-        assert any(command.startswith(f"nbgrader {verb}") for command in COMMANDS)
-
-
-def test_first_page_needs_no_clone(tmp_path: Path) -> None:
-    for command in commands_in(read_page("instructors")):
-        grades = "grade-class" in command
-        if grades:
-            with (tmp_path / "course.toml").open("a") as settings:
-                settings.write("seeds = 1\n")
-        done = run_shell(tmp_path, command)
-        assert done.returncode == int(grades), f"{command}\n{done.stdout}{done.stderr}"
+@pytest.mark.snapshot
+@pytest.mark.usefixtures("browser")
+def test_first_page_needs_no_clone(tmp_path: Path, request: pytest.FixtureRequest) -> None:
+    results = follow("instructors", tmp_path, request.config)
+    assert [each.returncode for each in results if each.returncode] == [1]
     with (tmp_path / "results" / "lock" / "class.csv").open(newline="") as table:
         points = {row["student"]: row["points"] for row in csv.DictReader(table)}
     assert int(points["bob"]) == 0 < int(points["ada"]) < 100
-    assert (tmp_path / "results" / "lock" / "students" / "ada.html").is_file()
+    check_screenshot("trial_report", tmp_path / "results/lock/students/ada.html", "main", request)
 
 
-@pytest.mark.usefixtures("tiny_lock_suite")
-def test_commands_in_the_guide_work(clone: Path) -> None:
-    for command in COMMANDS:
-        done = run_shell(clone, command)
-        expected = 1 if "grade-class" in command else 0  # points were lost
-        assert done.returncode == expected, f"{command}\n{done.stdout}{done.stderr}"
-        if command.startswith("autograder secret new"):
-            (clone / "course.toml").write_text(QUICK)
-    with (clone / "results" / "lock" / "class.csv").open(newline="") as table:
-        rows = {row["student"]: row for row in csv.DictReader(table)}
-    max_points = rows["ada"]["max_points"]
-    assert (rows["ada"]["points"], rows["bob"]["points"]) == (max_points, "0")
-    assert (
-        rows["ada"]["secret"]
-        == run_shell(clone, "autograder secret show secret-of-autumn").stdout.strip()
+@pytest.mark.snapshot
+def test_secret_commands(tmp_path: Path, pytestconfig: pytest.Config) -> None:
+    results = follow("instructors_settings", tmp_path, pytestconfig)
+    assert [each.returncode for each in results] == [0, 0]
+
+
+def strings_in(node: ast.AST) -> Iterator[str]:
+    """Yield the strings in some code, except for docstrings, with `…` for each formatted value."""
+    match node:
+        case ast.Expr(value=ast.Constant()):
+            return
+        case ast.Constant(value=str(text)):
+            yield text
+        case ast.JoinedStr(values=parts):
+            yield "".join(e.value if isinstance(e, ast.Constant) else "…" for e in parts)
+    for child in ast.iter_child_nodes(node):
+        yield from strings_in(child)
+
+
+def test_reference_quotes_messages_of_the_program() -> None:
+    terms = re.findall(r"^(`.*`)\n: ", read_page("instructors_messages"), re.MULTILINE)
+    messages = re.findall(r"`(.*?)`", " ".join(terms))
+    program = "\n".join(
+        text
+        for package in ("cli", "cluster", "course")
+        for file in (REPOSITORY / "autograder" / package).rglob("*.py")
+        for text in strings_in(ast.parse(file.read_bytes()))
     )
-    marked = (clone / "gradebook.csv").read_text().splitlines()
-    assert marked[2:] == ['"Lovelace, Ada",101,ada,A,10', "Bob,102,bob,A,0"]
-    assert {"labs", "autograder"} <= {path.name for path in (clone / "to-students").iterdir()}
-    with zipfile.ZipFile(clone / "lock.zip") as package:
-        assert package.read("secret").decode() == (clone / "secret-of-autumn").read_text()
-    with (clone / "grades.csv").open(newline="") as table:
-        exported = {row["student_id"]: row for row in csv.DictReader(table)}
-    assert float(exported["bob"]["score"]) == 0
-    assert float(exported["ada"]["score"]) > 0
-    assert (clone / "feedback" / "ada" / "lock" / "lock.html").is_file()
+    assert len(messages) > 50
+    assert [each for each in messages if each not in program] == []
 
 
 def test_example_settings_are_valid(tmp_path: Path) -> None:

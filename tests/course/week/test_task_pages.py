@@ -1,0 +1,65 @@
+"""The guide's pages about single tasks show what happens in the class that the Canvas recipe graded."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+from zipfile import ZipFile
+
+import pytest
+
+from tests.course.guide import follow
+from tests.course.screenshots import check_screenshot
+from tests.course.week.test_week import GRADES, column
+
+pytestmark = [pytest.mark.slow, pytest.mark.snapshot]
+
+
+@pytest.fixture
+def course(canvas: Path, tmp_path: Path) -> Path:
+    return shutil.copytree(canvas, tmp_path / "course")
+
+
+def exit_codes(topic: str, directory: Path, config: pytest.Config) -> list[int]:
+    return [each.returncode for each in follow(f"instructors_{topic}", directory, config)]
+
+
+def grades(course: Path) -> dict[str, str]:
+    return column(course / "gradebook.csv", "SIS Login ID", "Lock (90177)")
+
+
+def test_repeating_the_routine_changes_no_grade(course: Path, pytestconfig: pytest.Config) -> None:
+    (course / "gradebook.csv.1.bak").replace(course / "gradebook.csv")
+    for topic, code in ("collect", 0), ("grading", 1), ("grades", 0):
+        assert exit_codes(topic, course, pytestconfig) == [code]
+    assert grades(course) == GRADES
+
+
+def test_regrade_and_hold(course: Path, pytestconfig: pytest.Config) -> None:
+    assert [code for code in exit_codes("weekly", course, pytestconfig) if code] == [1, 3, 1]
+    assert grades(course) == GRADES | {"cdiaz": "99"}
+
+
+def test_other_commands(course: Path, pytestconfig: pytest.Config) -> None:
+    for topic in "handout", "gradescope", "similarity":
+        assert exit_codes(topic, course, pytestconfig) == [0]
+    assert {"labs", "autograder"} <= {path.name for path in (course / "to-students").iterdir()}
+    with ZipFile(course / "lock.zip") as package:
+        assert package.read("secret") == (course / "secret-of-autumn").read_bytes()
+
+
+def test_checkoff(canvas: Path, tmp_path: Path, pytestconfig: pytest.Config) -> None:
+    shutil.copytree(canvas / "submitted/alee", tmp_path / "submitted/alee")
+    shutil.copy(canvas / "secret-of-autumn", tmp_path)
+    (tmp_path / "course.toml").write_text('secret_file = "secret-of-autumn"\n')
+    assert exit_codes("checkoff", tmp_path, pytestconfig) == [0]
+
+
+@pytest.mark.usefixtures("browser")
+def test_reports_match_their_pictures(course: Path, request: pytest.FixtureRequest) -> None:
+    assert exit_codes("feedback", course, request.config) == [0, 0]
+    results = course / "results" / "lock"
+    check_screenshot("student_report", results / "students/cdiaz.html", "main", request)
+    for name, screen in ("class_ranking", 2), ("class_rule", 3):
+        part = f"section:nth-of-type({screen})"
+        check_screenshot(name, results / "class-report.html", part, request)
