@@ -26,9 +26,7 @@ from tests.helpers import write_root
 from tests.warm import UNUSED, run_module
 
 KV = LABS["kv"].files
-UNGRADED = re.compile(
-    r'^(?:demo\(|play\(|check\("lock"(?:\)|, part=))', re.MULTILINE
-)  # only cost time
+UNGRADED = re.compile(r'(?m)^(?:demo\(|play\(|check\("lock"(?:\)|, part=))')  # only cost time
 # A script that runs nbgrader's validation on each notebook in its arguments.
 VALIDATE = """
 import sys
