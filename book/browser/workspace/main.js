@@ -61,7 +61,8 @@ function setUpCommands() {
   addEventListener("keydown", (event) => {
     if (event.defaultPrevented || !(event.ctrlKey || event.metaKey)) return;
     if (event.key === "Enter") runShortcut();
-    if (event.key === "s") event.preventDefault(); // files are already saved, and the browser would save the page
+    // Files are already saved. The browser would save the page, or press the focused button.
+    if (event.key === "s" || (event.key === "Enter" && isPlaying())) event.preventDefault();
   });
   // Without this, the editor would insert a dropped file, or the browser would leave the page to show it.
   addEventListener("dragover", (event) => event.dataTransfer.types.includes("Files") && event.preventDefault());

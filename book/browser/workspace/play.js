@@ -53,7 +53,9 @@ async function fetchScreens(isTyping) {
   let screens = "[]";
   const request = JSON.stringify({ lab: lab.lab, moves, runs: isRunning });
   /** @type {(kind: string, text: string) => void} */
-  const onMessage = (kind, text) => (screens = text);
+  const onMessage = (kind, text) => {
+    screens = text;
+  };
   await (replaying = exclusively(async () => {
     if (await callPython("run_game", [request, allFiles(), isTyping], "Replaying your moves…", onMessage)) {
       setStatus(screens === "[]" ? "The game shows your earlier code until the new code parses." : "Ready.");
