@@ -58,6 +58,8 @@ def test_moves_expose_a_bug_and_run_again_after_the_fix(player, tmp_path):
     assert "Maybe" in player.text(".play-failure")
     report = player.page.locator(".play-failure").bounding_box()
     assert report["y"] + report["height"] <= LAPTOP["height"]
+    player.click(f"{CLERK}:")
+    assert player.text("#file-tabs [aria-current=true]") == "clerk.py"
     assert player.accessibility_violations() == []
 
     player.edit(CLERK, "def half_typed(")
@@ -112,7 +114,9 @@ def test_quick_clicks_all_count_and_time_runs_until_it_is_paused(player):
     player.see(".play-log b", "Move 3")
     player.button("Undo").evaluate("(button) => [1, 2].forEach(() => button.click())")
     player.see(".play-log b", "Move 1")
-    player.move("Run", "Crash n3")
+    player.move("Run")
+    player.see(".play-log b", "Move 3")  # the second batch of frames
+    player.move("Crash n3")
     player.see(".play-goals", "Done: crash")
     player.move("Pause")
     paused = player.text(".play-clock")

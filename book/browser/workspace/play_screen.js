@@ -31,7 +31,8 @@ function valueOf(key) {
 function setHtml(node, html) {
   const hadFocus = node.contains(document.activeElement);
   node.innerHTML = html;
-  for (const text of node.querySelectorAll(":is(dd, dd *):not(:has(*))")) text.replaceChildren(...withLinks(text.textContent));
+  const inReport = [...node.querySelectorAll("dd, dd *")].flatMap((each) => [...each.childNodes]);
+  for (const text of inReport) if (text instanceof Text) text.replaceWith(...withLinks(text.data));
   if (hadFocus) /** @type {HTMLElement?} */ (node.querySelector("[tabindex], summary"))?.focus();
 }
 
