@@ -50,11 +50,8 @@ def _explain(errors: str, root: Path) -> str:
 
 def main() -> None:
     """Answer requests, on descriptors that the student's code neither reads nor prints to."""
-    source, out, requests = (
-        os.fdopen(os.dup(0), "rb"),
-        os.fdopen(os.dup(1), "wb"),
-        SimpleQueue[bytes](),
-    )
+    source, out = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "wb")
+    requests = SimpleQueue[bytes]()
     os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
     os.dup2(2, 1)
 

@@ -72,9 +72,8 @@ class View:
             button = self._library.Button()
             button.on_click(lambda _: self._click(self._elements[element.key]))
             return button
-        if (
-            element.kind == "field"
-        ):  # continuous updates are throttled, so a click could overtake one
+        if element.kind == "field":
+            # Continuous updates are throttled, so a click could overtake one.
             return self._library.Text(continuous_update=False)
         return self._library.Box() if element.kind == "box" else self._library.HTML()
 
