@@ -22,7 +22,6 @@ from autograder.course.grades.misplaced_work import (
     lost_batch,
     misdirected_uploads,
     shared_uploads,
-    work_in_backups,
 )
 from autograder.course.grades.policy import DISMISSAL, Hold
 from autograder.course.lms.download import Entry
@@ -67,7 +66,6 @@ class Doubts:
         else:
             holds += self._about_absence(student, loses_points)
         if loses_points:
-            holds += work_in_backups(evidence, student)
             holds += misdirected_uploads(evidence, student)
             if not found or evidence.main_platform:
                 holds += self._loose_files

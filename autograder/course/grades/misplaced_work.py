@@ -1,4 +1,4 @@
-"""The holds for work that is empty, in a backup, under another assignment or in a lost batch."""
+"""The holds for work that is empty, under another assignment or in a lost batch."""
 
 from __future__ import annotations
 
@@ -11,8 +11,6 @@ from autograder.catalog import Lab
 from autograder.course.errors import CourseError
 from autograder.course.grades.evidence import Evidence
 from autograder.course.grades.policy import Hold
-from autograder.course.submission_files.backups import find_backups, unwritten_files
-from autograder.course.submission_files.contents import Contents
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.findings import DISTANT_PAST
 from autograder.course.submissions.receipts import (
@@ -22,7 +20,7 @@ from autograder.course.submissions.receipts import (
     unchanged,
     work_digest,
 )
-from autograder.course.submissions.students import collect_own, is_real_directory, other_uploads
+from autograder.course.submissions.students import collect_own, is_real_directory
 from autograder.course.submissions.timestamps import parse_date
 
 
@@ -82,18 +80,6 @@ def empty_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
             if name in evidence.lab.files and not text.strip(b" \n\0"):
                 reason = f"{name} is empty, so the upload may have failed"
                 yield Hold(reason, "Restore the code, and enter submitted_at")
-
-
-def work_in_backups(evidence: Evidence, student: str) -> Iterator[Hold]:
-    """Yield a doubt for each required file whose code is only in a copy that is never graded."""
-    lab, found = evidence.lab, evidence.located.get(student)
-    usual = [batch / student / lab.assignment for batch in evidence.logs]
-    for top in filter(is_real_directory, [found.directory] if found else usual):
-        if files := unwritten_files(collect_own(top, lab).files, lab):
-            others = () if top.name == lab.assignment else other_uploads(top, lab)
-            contents = Contents(top, (), others, hidden=True)
-            for file, reason in find_backups(contents.files, contents.read, files, lab).items():
-                yield Hold(reason, f"If that code should count, save it as {top / Path(file).name}")
 
 
 def _other_assignments(evidence: Evidence, student: Path) -> Iterator[tuple[Path, Lab, Receipt]]:

@@ -134,8 +134,7 @@ def _known_labels(text: str) -> int:
 def read_tables(file: Path, formatted: bool = False) -> Iterator[tuple[str, Rows]]:
     """Yield the name and the non-empty rows of each sheet. A text table is one sheet without a name.
 
-    With `formatted`, a workbook's dates become ISO text, and its percentages end in `%`. See
-    `read_sheets` for its hidden and struck rows.
+    With `formatted`, a workbook's dates become ISO text, and its percentages end in `%`.
 
     Raises:
         TableError: The file cannot be read, or exceeds a limit.

@@ -8,7 +8,6 @@ from itertools import pairwise
 from pathlib import Path
 
 from autograder.course.spreadsheets.csv_table import TableError, read_tables
-from autograder.course.spreadsheets.xlsx_reader import HiddenRow, StruckRow
 
 Record = dict[str, str]  # a row's cells, by the name of the column
 
@@ -24,14 +23,13 @@ def read_records(
     optional: Sequence[str] | None = None,
     is_extra: Callable[[str], bool] = lambda name: False,
 ) -> Iterator[Record]:
-    """Yield the rows below the header of every sheet that has the required columns.
+    """Yield the rows below the header of every visible sheet that has the required columns.
 
     With `optional`, no entry may be overlooked: any other column is an error unless it `is_extra`,
     as is an entry that has no header above it.
 
     Raises:
-        TableError: If the file is unreadable, its header or the shape of a row is wrong, or a row
-            looks withdrawn.
+        TableError: If the file is unreadable, or its header or the shape of a row is wrong.
     """
     needs, found = f"one column each for {', '.join(required)}", False
     for sheet, rows in read_tables(file, formatted=True):
@@ -42,7 +40,6 @@ def read_records(
             place += f" on the sheet {sheet!r:.40}" if sheet else ""
             if all(labels.count(name) == 1 for name in required):
                 header, found = labels, True
-                _check_not_struck(place, row)
                 if optional:
                     _check_labels(place, labels, [*required, *optional], is_extra)
             elif header:
@@ -54,37 +51,11 @@ def read_records(
                 )
                 if is_split or any(row[len(header) :]) or (optional and any(unnamed)):
                     raise TableError(f"{place} has more cells than the header.")
-                record = dict.fromkeys(header, "") | dict(zip(header, row, strict=False))
-                if all(record[name] for name in required):
-                    # A comment sign in a required column gives an unknown name, which is reported.
-                    _check_not_withdrawn(place, row, not sheet and header[0] not in required)
-                yield record
-            elif (
-                optional and not isinstance(row, HiddenRow) and sum(map(bool, row)) > len(required)
-            ):
+                yield dict.fromkeys(header, "") | dict(zip(header, row, strict=False))
+            elif optional and sum(map(bool, row)) > len(required):
                 raise TableError(f"{place} needs to be, or to follow, a header with {needs}.")
     if not found:
         raise TableError(f"{file} needs {needs}.")
-
-
-def _check_not_struck(place: str, row: list[str]) -> None:
-    if isinstance(row, StruckRow):
-        raise TableError(
-            f"{place} has struck-through text. Delete the row or text if it is withdrawn, "
-            "or else remove the strikethrough."
-        )
-
-
-def _check_not_withdrawn(place: str, row: list[str], may_be_comment: bool) -> None:
-    _check_not_struck(place, row)
-    if isinstance(row, HiddenRow):
-        raise TableError(
-            f"{place} is hidden. Unhide the row or its sheet, and delete it if it is withdrawn."
-        )
-    if may_be_comment and (sign := re.match("#|//", row[0])):
-        raise TableError(
-            f"{place} looks commented out. Delete it if it is withdrawn, or else remove the {sign[0]}."
-        )
 
 
 def _check_labels(

@@ -25,28 +25,14 @@ MAX_CHARACTERS = 16 << 20  # in one sheet, counting a shared string at every use
 _MAX_DEPTH = 32
 _MAX_TEXT = 1_000  # characters kept of one cell
 _MAX_FORMAT = 255  # characters, as in Excel
-_TRUE = ("1", "true")
 _CHUNK = 1 << 16
 _MAX_TAG_BYTES = 1 << 20
-_FILTERS = ("filterColumn", "tablePart")  # a table keeps its filter in another part
 _COLUMN = re.compile(r"[A-Z]{1,3}")
 _ESCAPE = re.compile(r"_x(00[0-9A-Fa-f]{2})_")  # such as `_x000D_` for a carriage return
 
 
 class WorkbookError(Exception):
     """A workbook is damaged or exceeds a limit. The message follows the file's name."""
-
-
-class StruckRow(list[str]):
-    """A row in which some text is struck through."""
-
-    __slots__ = ()
-
-
-class HiddenRow(list[str]):
-    """A row of a hidden sheet, or a hidden row that no filter or collapsed group explains."""
-
-    __slots__ = ()
 
 
 class _Element(NamedTuple):
@@ -59,128 +45,84 @@ class _Element(NamedTuple):
 def read_sheets(data: bytes, formatted: bool = False) -> Iterator[tuple[str, list[list[str]]]]:
     """Yield the name and the rows of each visible sheet, without empty rows and columns.
 
-    With `formatted`, hidden sheets are included, and a row may be a `StruckRow` or a `HiddenRow`.
-
     Raises:
         WorkbookError: The workbook is damaged or exceeds a limit.
     """
     try:
         with zipfile.ZipFile(BytesIO(data)) as archive:
-            yield from _Workbook(archive, formatted).sheets()
+            yield from _Workbook(archive).sheets(formatted)
     except (*ZIP_ERRORS, LookupError, expat.ExpatError):
         raise WorkbookError("is not a readable .xlsx workbook") from None
 
 
 class _Workbook:
-    def __init__(self, archive: zipfile.ZipFile, formatted: bool) -> None:
+    def __init__(self, archive: zipfile.ZipFile) -> None:
         self._archive = archive
         self._bytes_left = MAX_XML_BYTES
         self._elements_left = MAX_ELEMENTS
         self._formats: list[str] = []  # by the number of a cell's style
         self._epoch = EPOCH
-        self._struck_styles = bytearray()  # one flag for each style
-        self._struck_strings = bytearray()  # one flag for each shared string
-        self._formatted = formatted
 
-    def sheets(self) -> Iterator[tuple[str, list[list[str]]]]:
+    def sheets(self, formatted: bool) -> Iterator[tuple[str, list[list[str]]]]:
         paths, strings = {}, []
         for link in self._parse("xl/_rels/workbook.xml.rels", "Relationship"):
             path = posixpath.normpath(posixpath.join("/xl", link.attributes["Target"]))[1:]
             paths[link.attributes["Id"]] = path
             if link.attributes["Type"].endswith("/sharedStrings"):
                 strings = list(self._strings(path))
-            elif self._formatted and link.attributes["Type"].endswith("/styles"):
+            elif formatted and link.attributes["Type"].endswith("/styles"):
                 self._read_formats(path)
         for sheet in self._parse("xl/workbook.xml", "sheet"):
-            is_visible = sheet.attributes.get("state", "visible") == "visible"
-            if is_visible or self._formatted:
+            if sheet.attributes.get("state", "visible") == "visible":
                 ids = [value for key, value in sheet.attributes.items() if key.endswith(":id")]
-                yield sheet.attributes["name"], self._rows(paths[ids[0]], strings, is_visible)
+                yield sheet.attributes["name"], self._rows(paths[ids[0]], strings)
 
     def _read_formats(self, path: str) -> None:
-        codes, struck_fonts, is_struck = dict(BUILT_IN), bytearray(), False
-        for tag, attributes, _, parent in self._parse(path, "numFmt", "xf", "font", "strike"):
-            if tag == "strike":
-                is_struck = _is_on(attributes)
-            elif parent == "fonts":
-                struck_fonts.append(is_struck)
-                is_struck = False
-            elif parent == "numFmts":
+        codes = dict(BUILT_IN)
+        for _, attributes, _, parent in self._parse(path, "numFmt", "xf"):
+            if parent == "numFmts":
                 codes[attributes["numFmtId"]] = attributes["formatCode"][:_MAX_FORMAT]
             elif parent == "cellXfs":
                 self._formats.append(codes.get(attributes.get("numFmtId", ""), ""))
-                font = int(attributes.get("fontId", 0))
-                self._struck_styles.append(font < len(struck_fonts) and struck_fonts[font])
         for properties in self._parse("xl/workbook.xml", "workbookPr"):
-            if properties.attributes.get("date1904") in _TRUE:
+            if properties.attributes.get("date1904") in ("1", "true"):
                 self._epoch = EPOCH_1904
 
     def _strings(self, path: str) -> Iterator[str]:
-        text, is_struck = "", False
-        for element in self._parse(path, "si", "t", "strike"):
+        text = ""
+        for element in self._parse(path, "si", "t"):
             if element.tag == "si":
                 yield text
-                self._struck_strings.append(is_struck)
-                text, is_struck = "", False
-            elif element.tag == "strike":
-                is_struck |= _is_on(element.attributes)
+                text = ""
             elif element.parent != "rPh":  # a Japanese reading aid, not part of the text
                 text = (text + element.text)[:_MAX_TEXT]
 
-    def _rows(self, path: str, strings: list[str], is_visible: bool) -> list[list[str]]:
+    def _rows(self, path: str, strings: list[str]) -> list[list[str]]:
         rows: list[dict[int, str]] = [{}]
-        types: list[type[list[str]]] = []  # of the finished rows
         columns: set[int] = set()
-        column, characters, is_struck, may_be_filtered = 0, 0, False, False
-        for element, has_strike in self._cells(path, strings):
-            is_struck |= has_strike
-            may_be_filtered |= element.tag in _FILTERS
+        text, column, characters = "", 0, 0
+        for element in self._parse(path, "row", "c", "v", "t"):
             if element.tag == "row":
-                if rows[-1]:
-                    is_hidden = _is_hidden(element.attributes)
-                    types.append(StruckRow if is_struck else HiddenRow if is_hidden else list)
-                    rows.append({})
-                column, is_struck = 0, False
+                column = 0
+                rows += [{}] if rows[-1] else []
             elif element.tag == "c":
                 column = _column_number(element.attributes.get("r", "")) or column + 1
-                if text := element.text:
+                kind = element.attributes.get("t", "n")
+                if text := text and _value(text, kind, strings):
+                    if self._formats and kind in ("n", "d"):
+                        code = self._formats[int(element.attributes.get("s", 0))]
+                        text = apply_format(text, code, self._epoch)
                     rows[-1][column] = text
                     columns.add(column)
                     if len(rows) * len(columns) > MAX_CELLS:
                         raise WorkbookError(f"has a sheet with more than {MAX_CELLS:,} cells")
                     if (characters := characters + len(text)) > MAX_CHARACTERS:
                         raise WorkbookError(f"has more than {MAX_CHARACTERS:,} characters")
-        order = sorted(columns)
-        cells = ([row.get(column, "") for column in order] for row in rows if row)
-        if not self._formatted:
-            return list(cells)
-        if not is_visible:
-            return [HiddenRow(row) for row in cells]
-        return [
-            row if may_be_filtered and row_type is HiddenRow else row_type(row)
-            for row_type, row in zip(types, cells, strict=True)
-        ]
-
-    def _cells(self, path: str, strings: list[str]) -> Iterator[tuple[_Element, bool]]:
-        """Yield a sheet's decoded cells, rows and filters, each with whether it has struck text."""
-        text, is_struck = "", False
-        for element in self._parse(path, "row", "c", "v", "t", "strike", *_FILTERS):
-            if element.tag == "c":
-                kind = element.attributes.get("t", "n")
-                is_struck |= bool(text and kind == "s" and self._struck_strings[int(text)])
-                if (text := text and _value(text, kind, strings)) and self._formats:
-                    style = int(element.attributes.get("s", 0))
-                    is_struck |= bool(self._struck_styles[style])
-                    if kind in ("n", "d"):
-                        text = apply_format(text, self._formats[style], self._epoch)
-                yield element._replace(text=text), is_struck and bool(text)
-                text, is_struck = "", False
-            elif element.tag == "strike":
-                is_struck |= _is_on(element.attributes)
-            elif element.tag not in ("v", "t"):
-                yield element, False
+                text = ""
             elif element.parent in ("c", "is", "r"):
                 text = (text + element.text)[:_MAX_TEXT]
+        order = sorted(columns)
+        return [[row.get(column, "") for column in order] for row in rows if row]
 
     def _parse(self, path: str, *tags: str) -> Iterator[_Element]:
         """Yield the elements with these tags from one part of the workbook, as each one ends."""
@@ -239,14 +181,6 @@ class _Stream:
 
     def _reject_doctype(self, *_: object) -> None:
         raise ValueError("entities could expand without bound")
-
-
-def _is_on(font_property: dict[str, str]) -> bool:
-    return font_property.get("val", "1") in _TRUE
-
-
-def _is_hidden(row: dict[str, str]) -> bool:
-    return row.get("hidden") in _TRUE and row.get("outlineLevel", "0") == "0"
 
 
 def _value(text: str, kind: str, strings: list[str]) -> str:

@@ -34,14 +34,9 @@ class Contents:
     """
 
     def __init__(
-        self,
-        path: Path,
-        expected: Collection[str],
-        excluded: Collection[str] = (),
-        hidden: bool = False,
+        self, path: Path, expected: Collection[str], excluded: Collection[str] = ()
     ) -> None:
-        self._hidden = hidden
-        self._directory = Directory(path, expected, excluded, hidden)
+        self._directory = Directory(path, expected, excluded)
         self.files = [path for path in self._directory.files if "\\" not in path[-1]]
         self.warnings = self._directory.warnings
         self._members: dict[PathParts, Member] = {}
@@ -88,10 +83,7 @@ class Contents:
             path = (*archive, *member.path)
             if member.is_link or not member.path:
                 rejected.append((*archive, member.name))
-            elif (
-                not any(is_skipped(name, self._hidden) for name in member.path)
-                and len(member.path) <= MAX_DEPTH + 1
-            ):
+            elif not any(map(is_skipped, member.path)) and len(member.path) <= MAX_DEPTH + 1:
                 self._members[path] = member
                 self.files.append(path)
         if rejected:

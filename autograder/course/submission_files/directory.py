@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import os
-import re
 import stat
 from collections import deque
 from collections.abc import Collection, Iterable
@@ -18,7 +17,6 @@ MAX_DEPTH = 8  # nested directories
 MAX_DIRECTORY_ENTRIES, MAX_ENTRIES = 2_000, 20_000  # entries that are examined
 _MAX_LISTED_PATHS = 5  # in one warning
 SKIPPED_DIRECTORIES = frozenset({"__pycache__", "__MACOSX", "node_modules"})
-_WITHOUT_BACKUPS = re.compile(r"\.git|\.?venv|site-packages|\.\w*cache")
 
 PathParts = tuple[str, ...]  # a path relative to the submission
 
@@ -31,21 +29,16 @@ class Directory:
     """A listing of a submitted directory.
 
     Files and directories whose names are in `expected` are found even if the entry limits are exceeded.
-    Top-level directories in `excluded` are not searched, and hidden entries only with `hidden`.
+    Top-level directories in `excluded` are not searched.
 
     Attributes:
-        files: The regular files, in breadth-first order.
+        files: The regular files that are not hidden, in breadth-first order.
         warnings: Messages for the student about entries that were skipped.
     """
 
     def __init__(
-        self,
-        path: Path,
-        expected: Collection[str],
-        excluded: Collection[str] = (),
-        hidden: bool = False,
+        self, path: Path, expected: Collection[str], excluded: Collection[str] = ()
     ) -> None:
-        self._hidden = hidden
         self.path = path
         self.files: list[PathParts] = []
         self.warnings: list[str] = []
@@ -71,11 +64,7 @@ class Directory:
             directory = queue.popleft()
             for name in self._list(directory):
                 path = (*directory, name)
-                if (
-                    self._classify(path)
-                    and not is_skipped(name, self._hidden)
-                    and path not in self._excluded
-                ):
+                if self._classify(path) and not is_skipped(name) and path not in self._excluded:
                     queue.append(path)
 
     def _list(self, directory: PathParts) -> Iterable[str]:
@@ -104,7 +93,7 @@ class Directory:
             return len(path) <= MAX_DEPTH
         if stat.S_ISLNK(mode):
             self._links.append(path)
-        elif path[-1].startswith(".") and not self._hidden:
+        elif path[-1].startswith("."):
             return False
         elif stat.S_ISREG(mode):
             self.files.append(path)
@@ -159,12 +148,9 @@ def _open(top: Path, parts: PathParts) -> int:
         os.close(current)
 
 
-def is_skipped(name: str, hidden: bool = False) -> bool:
-    """Return whether a name is a tool's directory, or is hidden and `hidden` is not set."""
-    return (
-        bool(_WITHOUT_BACKUPS.fullmatch(name) if hidden else name.startswith("."))
-        or name in SKIPPED_DIRECTORIES
-    )
+def is_skipped(name: str) -> bool:
+    """Return whether a name is hidden or belongs to a tool's directory, such as a cache."""
+    return name.startswith(".") or name in SKIPPED_DIRECTORIES
 
 
 def _describe_os_error(error: OSError) -> str:

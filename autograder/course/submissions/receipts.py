@@ -7,7 +7,6 @@ deletion of `results/`, and an upload cannot replace it.
 from __future__ import annotations
 
 import os
-import re
 from collections.abc import Callable, Iterable, Sequence
 from datetime import datetime, tzinfo
 from pathlib import Path
@@ -273,14 +272,7 @@ def read_arrival(
         reason = f"the time of {name} is unusable ({receipt.unreadable:.100})"
         date = unchanged(receipt.versions)[0].date if receipt.versions else ""
         is_ambiguous = date and not exact_time(date, zone)
-        fix = "correct the cause"
-        if (
-            is_ambiguous
-            and receipt.versions[-1].source == "Moodle"
-            and re.match(r"\d+[/.]\d", date)
-        ):
-            fix = "download the worksheet again without re-saving it in a spreadsheet"
-        remedy = f"{ENTER_TIME}, or {fix}, remove {directory} and import again"
+        remedy = f"{ENTER_TIME}, or correct the cause, remove {directory} and import again"
         return UnknownTime(
             reason, remedy, False, *possible_times(date if is_ambiguous else "", zone)
         )

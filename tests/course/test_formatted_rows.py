@@ -1,13 +1,11 @@
-"""A row that looks withdrawn never decides a grade."""
+"""Every row of a workbook's visible sheets counts, whatever its formatting."""
 
 import random
 from contextlib import suppress
 
 import pytest
 
-from autograder.course.errors import CourseError
 from autograder.course.settings.checkoff_scores import read_checkoff_scores
-from autograder.course.spreadsheets.csv_table import read_tables
 from autograder.course.spreadsheets.xlsx_reader import WorkbookError, read_sheets
 from tests.course.lms.test_workbook import LINKS, packed
 
@@ -15,7 +13,7 @@ RUN = "<r><t>7</t></r><r><rPr><strike/></rPr><t>0</t></r>"
 SCORE = "<c><v>70</v></c>"
 
 
-def parts(score=SCORE, row="", after="", state="visible"):
+def parts(score=SCORE, row="", state="visible"):
     """Return a workbook whose second sheet has one score."""
     cell = '<c t="str"><v>{}</v></c>'.format
     header = f"<row>{cell('student')}{cell('lab')}{cell('score')}</row>"
@@ -28,38 +26,22 @@ def parts(score=SCORE, row="", after="", state="visible"):
         '<cellXfs><xf/><xf fontId="1"/><xf fontId="2"/></cellXfs></s>',
         "xl/strings.xml": f"<sst><si>{RUN}</si><si><t>70</t></si></sst>",
         "xl/sheet.xml": f"<w>{header}</w>",
-        "xl/second.xml": f"<w>{header}<row {row}>{cell('al')}{cell('lock')}{score}</row>{after}</w>",
+        "xl/second.xml": f"<w>{header}<row {row}>{cell('al')}{cell('lock')}{score}</row></w>",
     }
 
 
 @pytest.mark.parametrize(
-    ("options", "problem"),
+    ("options", "scores"),
     [
-        ({"score": '<c s="1"><v>70</v></c>'}, "has struck"),
-        ({"score": '<c t="s"><v>0</v></c>'}, "has struck"),
-        ({"score": f'<c t="inlineStr"><is>{RUN}</is></c>'}, "has struck"),
-        ({"row": 'hidden="1"', "after": "<autoFilter/>"}, "is hidden"),
-        ({"state": "hidden"}, "is hidden"),
-        ({"score": '<c s="2" t="s"><v>1</v></c><c s="1"/>'}, ""),
-        ({"row": 'hidden="1"', "after": "<autoFilter><filterColumn/></autoFilter>"}, ""),
-        ({"row": 'hidden="1" outlineLevel="1"'}, ""),
+        ({"score": '<c s="1"><v>70</v></c>'}, {"al": 70}),
+        ({"row": 'hidden="1"'}, {"al": 70}),
+        ({"state": "hidden"}, {}),
     ],
+    ids=["struck", "hidden-row", "hidden-sheet"],
 )
-def test_workbook(tmp_path, options, problem):
+def test_workbook(tmp_path, options, scores):
     (file := tmp_path / "table").write_bytes(packed(parts(**options)))
-    if problem:
-        with pytest.raises(CourseError, match=f"al,lock,70 on the sheet 'B' {problem}"):
-            read_checkoff_scores(file, "lock")
-    else:
-        assert read_checkoff_scores(file, "lock") == {"al": 70}
-    as_roster = [row for _, rows in read_tables(file) for row in rows]
-    assert (["al", "lock", "70"] in as_roster) == ("state" not in options)
-
-
-def test_commented_row(tmp_path):
-    (file := tmp_path / "table").write_text("name,student,lab,score\n# Monday\n#Al,al,lock,70")
-    with pytest.raises(CourseError, match="al,lock,70 looks commented out"):
-        read_checkoff_scores(file, "lock")
+    assert read_checkoff_scores(file, "lock") == scores
 
 
 def test_damaged_formatting_raises_only_a_workbook_error():
