@@ -80,6 +80,9 @@ def _undated(evidence: Evidence, student: str) -> UnknownTime:
     deadline = evidence.rules.extensions.get(student, evidence.rules.due)
     uploads = unchanged(evidence.receipt(student).versions)
     is_on_time_on_platform = any(each.late is not None for each in uploads)
+    was_late = seen and seen.was_late and uploads and seen.upload == uploads[0].upload
+    if was_late and is_on_time_on_platform and deadline and deadline == evidence.rules.due:
+        return UnknownTime(f"only an earlier download marked the {name} submission as late")
     if not deadline or is_on_time_on_platform:
         return absent_time(name)
     if seen and seen.committed and evidence.is_late(student, seen.committed):

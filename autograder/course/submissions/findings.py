@@ -74,7 +74,7 @@ class Sighting(msgspec.Struct, frozen=True, omit_defaults=True):
     last: Interval
     upload: int = 0
     lacked_at: Moment | None = None
-    was_late: bool = False  # only earlier releases used it
+    was_late: bool = False  # a late flag in any download; only earlier releases set it
     status_at: Moment | None = None
     committed: Moment | None = None
     teammates: list[str] = []  # only earlier releases used it

@@ -6,6 +6,7 @@ import shutil
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from autograder.catalog import LABS
 from autograder.course.lms.submission_writer import Writer
@@ -106,3 +107,23 @@ def test_a_doubt_from_an_earlier_release_holds_until_an_import_announces_its_end
     assert grade() == HELD
     done = run("import 10.zip --lab lock --roster roster.csv")
     assert (done.exit_code, reason in " ".join(done.output.split()), grade()) == (0, True, "100")
+
+
+def test_a_late_flag_from_an_earlier_release_holds_until_the_extension_is_entered():
+    collect(zipped({LATE: GOOD}, 10))
+    with updating_log(Path("submitted"), LABS["lock"]) as log:  # as ba1f809d stored the flag
+        log.update("alee", sighting=replace(log.of("alee").sighting, was_late=True))
+    collect(zipped({LATE.replace("_LATE", ""): GOOD}, 12))
+    assert grade() == HELD
+    configure(EXTENDED)
+    assert grade() == "100"
+
+
+def test_a_removed_student_gets_a_remedy_that_works():
+    collect(zipped({ALEE: GOOD}, 3))
+    collect(zipped(BKIM, 10))
+    assert grade() == HELD
+    shutil.rmtree("submitted/alee")
+    assert "use confirm-time" in run("import 10.zip --lab lock --roster roster.csv").output
+    run("confirm-time alee --lab lock")
+    assert collect("10.zip") == 0
