@@ -70,7 +70,7 @@ def _progress_callback(bar: Bars, task: TaskID) -> Progress:
         if bar.disable:
             status = "already graded" if cached else "graded"
             print(f"{line(student.shown, MAX_SENTENCE)}: {status}", flush=True)
-            if (number := next(finished)) % _PROGRESS_STEP == 0:
+            if (number := next(finished)) % _PROGRESS_STEP == 0 or number == bar.tasks[0].total:
                 print(f"{number} of {bar.tasks[0].total:.0f} done", flush=True)
         elif cached:
             bar.update(task, total=(bar.tasks[0].total or 1) - 1)
@@ -104,7 +104,7 @@ def print_summary(
         print_lines(console, [f"The code ran {confinement(config.sandbox)}."], "dim")
     mean = summary.points / summary.students if summary.students else 0.0
     full = f"{summary.full} with all of {summary.max_points} points"
-    lines = [f"{summary.students} graded: {full}, mean {mean:.1f}."]
+    lines = [f"{summary.students} graded: {full}, mean {mean:.1f}, before any penalty."]
     if summary.absent:
         lines.append(f"No submission ({len(summary.absent)}): {', '.join(summary.absent)}")
     lines += _describe_grades(summary.ledger, config) if summary.ledger else ()

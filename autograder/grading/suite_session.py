@@ -66,6 +66,7 @@ class SuiteSession:
         if str(item.path.parent) in lab_options(item.config).hidden_tests:
             return ""  # students cannot run it
         options: dict[str, object] = {}
+        is_nearby = root.is_relative_to(Path.cwd()) or Path.cwd().parent == root
         if is_students_test(item):
             target = quote_test(relative_path(item.path), item.nodeid.partition("::")[2])
             options = {} if solution_dir_for(item.path) == root else {"--root": quote_path(root)}
@@ -73,7 +74,7 @@ class SuiteSession:
             target = quote_test(f"{self.display_name}/{lab}", item.name)
         elif root.is_relative_to(REPOSITORY):
             target = quote_test(root.relative_to(REPOSITORY) / lab, item.name)
-        elif is_package() or root.is_relative_to(Path.cwd()) or not is_course_file(item.path):
+        elif is_package() or is_nearby or not is_course_file(item.path):
             target = quote_test(relative_path(root / lab), item.name)
         else:
             target = quote_test(item.path.relative_to(REPOSITORY), item.name)

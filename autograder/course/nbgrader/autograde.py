@@ -148,7 +148,12 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
     def log_totals(self, ledger: Ledger) -> None:
         held = sum(bool(grade.pending) for grade in ledger.statements.values())
         final = counted(len(ledger.statements) - held, "final grade")
-        self.log.info("%s: %s, %d held", self.lab.assignment, final, held)
+        self.log.info(
+            "%s: %s, %d held. `export` adds the rest of the class list.",
+            self.lab.assignment,
+            final,
+            held,
+        )
 
     def log_review_list(self) -> None:
         """List the submissions that need review, at the end of the log where they will be noticed."""

@@ -33,7 +33,7 @@ from autograder.course.submissions.timestamps import (
 from autograder.grading.fingerprints import is_handout_version
 
 FORMAT = 1
-ENTER_TIME = "Enter the time as submitted_at"
+ENTER_TIME = "Enter the time as submitted_at in your table of exceptions"
 _MAX_BYTES = 1 << 22
 T = TypeVar("T")
 

@@ -1,0 +1,18 @@
+"""A printed repeat command works in the directory in which it was printed."""
+
+import re
+import shlex
+import subprocess
+import sys
+
+from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+
+
+def test_command_works_inside_a_lab_outside_the_clone(tmp_path):
+    root = apply(read(HERE / "lock/maybe_taken_for_acquired.toml"), SOLUTIONS, tmp_path / "work")
+    command = "pytest lock::test_acquire_was_refused --seed 1 --host inline"
+    for _ in range(2):
+        words = [sys.executable, "-m", *shlex.split(command)]
+        run = subprocess.run(words, cwd=root / "lock", capture_output=True, text=True, check=False)
+        assert run.returncode == 1, run.stdout + run.stderr
+        [command] = re.findall(r"^repeat +(.*)", run.stdout, re.MULTILINE)
