@@ -24,6 +24,7 @@ MAX_MOVES = 200
 MAX_SECONDS = 90
 MAX_TEXT = 40  # characters that a player types into one field
 _MAX_EVENTS = 200_000
+_EARLIER_LINES = 12
 _FRAMES = 30  # of continuous time per replay
 
 
@@ -158,6 +159,9 @@ class _Replay:
         move = self._moves[self._begun - 1] if self._begun else None
         title = f"Move {self._begun}: {format_move(move)}" if move else "Start"
         frame = Frame(game.cluster.now, rows, lines, game.goals(), game.LEGEND, title)
+        for previous, _ in self._frames[-1:]:
+            ended = (each for each in previous.lines if each.fate != "in flight")
+            frame.earlier = [*previous.earlier, *ended][-_EARLIER_LINES:]
         self._frames.append((frame, self._moves))
 
     def screens(self, outcome: Outcome) -> Iterator[Screen]:

@@ -55,7 +55,10 @@ class Element(msgspec.Struct, omit_defaults=True):
 
 @dataclass
 class Frame:
-    """A game's state at one moment. `title` names the last move, and `failure` is HTML."""
+    """A game's state at one moment. `title` names the last move, and `failure` is HTML.
+
+    `earlier` has the last lines of previous frames, which pass too quickly to be read.
+    """
 
     now: float = 0.0
     rows: Sequence[Row] = ()
@@ -65,6 +68,7 @@ class Frame:
     title: str = ""
     failure: str = ""
     is_over: bool = False
+    earlier: Sequence[Line] = ()
 
 
 def lay_out(frame: Frame, notice: str = "", is_running: bool = False) -> Element:
@@ -179,7 +183,7 @@ def _goals(goals: dict[str, bool]) -> str:
 
 def _log(frame: Frame, is_running: bool) -> str:
     rows = []
-    for each in frame.lines:
+    for each in (*frame.earlier, *frame.lines):
         route = f"{each.src} → {each.dest}" if each.dest else each.src and f"{each.src} prints"
         notes = [each.fate] if each.fate in ("lost", "in flight") else []
         notes += [f"{each.times} times"] if each.times > 1 else []
@@ -188,7 +192,8 @@ def _log(frame: Frame, is_running: bool) -> str:
         rows.append(f"<div{look}>{''.join(_tag('span', cell) for cell in cells)}</div>")
     hint = "" if is_running or frame.is_over else _STANDS_STILL
     title = _tag("b", frame.title) + _tag("span", hint)
-    region = attributes(class_="play-lines", role="group", aria_label="Messages", tabindex=0)
+    look = "play-lines is-running" if is_running else "play-lines"
+    region = attributes(class_=look, role="group", aria_label="Messages", tabindex=0)
     return f"{title}<div{region}>{''.join(rows) or '<div>No messages.</div>'}</div>"
 
 

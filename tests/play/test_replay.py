@@ -26,6 +26,11 @@ def test_time_moves_only_on_request():
     assert "c1 → n1" not in text_of(ended, "log")
 
 
+def test_messages_stay_readable_while_time_runs():
+    log = text_of(replay(Request("kv", [PUT], runs=True), SOLUTIONS)[-1], "log")
+    assert (log.count("c1 → n1"), log.count("n1 → c1")) == (1, 1)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("lab", playable_labs())
 def test_pausing_at_any_frame_keeps_the_picture(lab):

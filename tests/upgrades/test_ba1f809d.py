@@ -139,3 +139,18 @@ def test_the_end_of_a_stored_doubt_is_announced(data: Path, results: str) -> Non
     file.write_text(json.dumps(ledger), "utf-8")
     with pytest.raises(CourseError, match=r"ben: held -> .* because the late upload changed"):
         final_grades(LOCK, course / "results", find_database(course / "results"), None)
+
+
+@pytest.mark.slow
+def test_the_end_of_a_hold_for_a_time_is_announced_under_nbgrader(data: Path) -> None:
+    results, file = data / Path(VERDICTS).parts[0] / "results", data / VERDICTS / "policy.json"
+    ledger = json.loads(file.read_bytes())
+    ledger["statements"]["ben"] |= {
+        "pending": [
+            "the lock submission has no time, and a download after the deadline lacked its code"
+        ],
+        "remedies": ["Enter the time as submitted_at"],
+    }
+    file.write_text(json.dumps(ledger), "utf-8")
+    with pytest.raises(CourseError, match="ben: held -> "):
+        final_grades(LOCK, results, find_database(results), None)

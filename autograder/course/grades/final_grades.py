@@ -88,13 +88,14 @@ def open_term(
 def current_grades(term: Term) -> Ledger:
     """Derive the grades, and raise `CourseError` if the tables and reports show different ones.
 
-    Manual grading in nbgrader is exempt, because its database is the report. The end of a doubt is not.
+    Manual grading in nbgrader is exempt, because its database is the report. The end of a hold for
+    a doubt or an unknown time is not.
     """
     ledger, old = term.grades(), term.reported
 
     def is_manual(name: str) -> bool:
         was, safety = old.statements[name], term.safety(name)
-        if was.has_doubt:
+        if was.has_doubt or any("submitted_at" in remedy for remedy in was.remedies):
             return False
         if (tests := old.origins.get(name, Origin()).test_points) is not None:
             safety = safety._replace(points=tests)
