@@ -2,9 +2,15 @@
 
 from __future__ import annotations
 
+import json
 import re
+import subprocess
+import sys
+from pathlib import Path
+from typing import Any
 
 import msgspec
+import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.verdict import Grade
@@ -24,3 +30,20 @@ def test_every_field_is_documented() -> None:
     for fields in schema.values():
         for name in fields.get("properties", {}):
             assert f"`{name}" in page or f".{name}" in page
+
+
+def is_excerpt(part: Any, whole: Any) -> bool:
+    if isinstance(part, dict) and isinstance(whole, dict):
+        return all(key in whole and is_excerpt(value, whole[key]) for key, value in part.items())
+    if isinstance(part, list) and isinstance(whole, list):
+        return all(any(is_excerpt(item, other) for other in whole) for item in part)
+    return bool(part == whole)
+
+
+@pytest.mark.slow
+def test_the_example_is_an_excerpt_of_its_commands_output(tmp_path: Path) -> None:
+    page = (REPOSITORY / "docs" / "verdict.md").read_text()
+    command, example = re.findall(r"```\w+\n(.*?)```", page, re.DOTALL)
+    *arguments, name = command.split()
+    subprocess.run([sys.executable, "-m", *arguments, tmp_path / name], cwd=REPOSITORY, check=False)
+    assert is_excerpt(json.loads(example), json.loads((tmp_path / name).read_bytes()))
