@@ -1,4 +1,4 @@
-"""The edits and checks for publishing the course. CONTRIBUTING.md lists the steps.
+"""The edits and checks for publishing the course. docs/releasing.md lists the steps.
 
 Run it in the top directory. It needs only the standard library, and never commits, tags or uploads.
 """

@@ -1,4 +1,4 @@
-# Publishes a tag such as v1.0.0 on PyPI, with trusted publishing. CONTRIBUTING.md lists the owner's steps.
+# Publishes a tag such as v1.0.0 on PyPI, with trusted publishing. docs/releasing.md lists the owner's steps.
 name: release
 
 on:
