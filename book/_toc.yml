@@ -90,6 +90,9 @@ parts:
   - caption: Reference
     chapters:
       - file: working
+        sections:
+          - file: debugging_reference
+      - file: after_passing
       - file: own_tests
       - file: problems
       - file: api_node

@@ -1,4 +1,4 @@
-"""`labs/LIMITS.md` states the limits that the autograder enforces, and every handout links to it."""
+"""The documented limits are the enforced ones, and every handout links to `labs/LIMITS.md`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.cluster import cluster, disk, state_log, transcript
 from autograder.cluster.hosts import quotas, watchdog
 from autograder.cluster.runner import runs, task_report
@@ -29,11 +29,12 @@ from labs.node.hosts import (
 )
 
 PAGE = GIVEN / "LIMITS.md"
+TOOL_LIMITS = REPOSITORY / "book" / "debugging_reference.md"
 ROW = re.compile(r"^\| (.+?) \| ([\d,]+) ?(s|MiB|GiB|) \|", re.MULTILINE)
 UNITS = {"": 1, "s": 1, "MiB": 1 << 20, "GiB": 1 << 30}
 PYTHON_RECURSION_LIMIT = 1_000
 
-# Each row of the page, by its first words.
+# Each row of the two pages, by its first words.
 ENFORCED = {
     "Memory": limits.MEMORY,
     "Open files": limits.OPEN_FILES,
@@ -91,8 +92,9 @@ ENFORCED = {
 
 
 def test_the_stated_limits_equal_the_enforced_limits() -> None:
+    text = PAGE.read_text("utf-8") + TOOL_LIMITS.read_text("utf-8")
     stated = {}
-    for resource, number, unit in ROW.findall(PAGE.read_text(encoding="utf-8")):
+    for resource, number, unit in ROW.findall(text):
         name = next((name for name in ENFORCED if resource.startswith(name)), resource)
         stated[name] = int(number.replace(",", "")) * UNITS[unit]
     assert stated == ENFORCED

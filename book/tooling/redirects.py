@@ -16,6 +16,7 @@ MOVED = {
     "raft_log": ("raft_log_lab", {}),
     "raft_crashes": ("raft_crashes_lab", {}),
     "raft_snapshots": ("raft_snapshots_lab", {}),
+    "working": ("after_passing", {}),
     "case_studies": ("spanner", {"spanner-waiting-out-the-clock-s-error": "why-wait"}),
 }
 # For each page that no longer exists: the page that has its content.

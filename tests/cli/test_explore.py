@@ -20,7 +20,7 @@ from tests.mutants import mutants
 __all__ = ["frozen_heap"]  # a fixture
 
 SOLUTIONS = REPOSITORY / "solutions"
-GUIDE = (REPOSITORY / "book" / "working.md").read_text("utf-8")
+GUIDE = (REPOSITORY / "book" / "after_passing.md").read_text("utf-8")
 OWN_TESTS = (REPOSITORY / "book" / "own_tests.md").read_text("utf-8")
 [EXAMPLE] = [
     code for code in re.findall(r"```python\n(.*?)```", OWN_TESTS, re.S) if "@scenario" in code
