@@ -27,8 +27,9 @@ MYPY   = $(PY) -m mypy
 LAB_STUBS     = $(filter-out labs/node/,$(sort $(dir $(wildcard labs/*/*.py))))
 LAB_SOLUTIONS = $(sort $(dir $(wildcard solutions/*/*.py)))
 
-# The book's programs, which are type-checked as solution directories of their own.
-PROGRAMS      = $(wildcard book/programs/*/*.py book/programs/*/*/*.py)
+# The book's programs and the example lab, which are type-checked as solution directories of their own.
+EXAMPLE       = autograder/course/authoring/example
+PROGRAMS      = $(wildcard book/programs/*/*.py book/programs/*/*/*.py $(EXAMPLE)/*/*.py $(EXAMPLE)/*/*/*.py)
 
 # Install these parts of .venv unless they are there already; .ci/environment describes them.
 install = @sh .ci/environment '$(PYTHON)' $(1)
@@ -92,7 +93,7 @@ format: ## Format the code and apply the linter's fixes
 types: environment ## Check types
 	@echo '== types'
 	@MYPYPATH= $(MYPY) $(wildcard autograder labs/_compat.py labs/node book pytest_*.py .ci/*.py)
-	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs $(MYPY) $(PROGRAMS))
+	@$(if $(PROGRAMS),MYPYPATH=book/programs:labs:$(EXAMPLE) $(MYPY) $(PROGRAMS))
 	@$(if $(LAB_SOLUTIONS),MYPYPATH=solutions $(MYPY) $(LAB_SOLUTIONS))
 	@$(if $(LAB_STUBS),MYPYPATH=labs $(MYPY) $(LAB_STUBS))
 

@@ -27,6 +27,7 @@ _IMPORT = re.compile(
     r"|^[ \t]*(?:from +([\w.]+) +)?import +(\([^)]*|[\w., *]+)|importorskip\(.([\w.]+)",
     re.MULTILINE,
 )
+_SOLUTION = re.compile(r"^[ \t]*#+ *BEGIN SOLUTION", re.MULTILINE)
 _CLUSTER_TEST = re.compile(r"async def test\w*\([^)]*\bcluster\b")
 
 
@@ -46,6 +47,7 @@ def pytest_load_initial_conftests(
         return (yield)
     for options in (config.option, config.known_args_namespace):
         options.not_labs, options.unrelated_paths = [*map(str, others)], [*map(str, unrelated)]
+    config.known_args_namespace.own_labs = [str(lab) for path in labs for lab in _own_labs(path)]
     if manager.has_plugin(_PLUGIN):
         return (yield)
     if not any(map(_must_configure_first, others)):
@@ -85,12 +87,15 @@ def _split_paths(
             roots.append(Path(os.path.abspath(value or after)))
         if before in unknown and not value and before not in _FLAGS and after in names:
             names.remove(after)  # the value of an option that pytest does not know yet
-    if not names and (_is_lab(here) or _is_labs_dir(here) or _is_workspace(here)):
+    if not names and (
+        _is_lab(here) or _own_labs(here) or _is_labs_dir(here) or _is_workspace(here)
+    ):
         names = ["."]
     paths = [Path(os.path.abspath(name.partition("::")[0])) for name in names]
     roots += [here, *_children(here)] if {"-h", "--help"} & {*args} else []
     labs = [path for path in (*paths, *roots) if _selects_labs(path)]
     labs += [path for name, path in zip(names, paths, strict=True) if _is_repeat_target(name, path)]
+    labs += [path for path in paths if path not in labs and _own_labs(path)]
     if not names and not labs:
         patterns = config.getini("testpaths") if here == config.rootpath else []
         found = [here / name for each in patterns for name in glob.glob(each, recursive=True)]
@@ -132,6 +137,37 @@ def _is_submission(directory: Path) -> bool:
         for batch in directory.parents[1:3]  # a milestone is one level deeper
         if batch.name == "submitted"
     )
+
+
+def _own_labs(path: Path) -> list[Path]:
+    """Return the directories that define the instructor's own labs which a path selects.
+
+    For a collected submission, these are the course's. Otherwise the path must name the lab itself.
+    """
+    for batch in reversed(
+        path.parents
+    ):  # outermost first, because a submission may imitate a course
+        if batch.name == "submitted" and (added := _children(batch.with_name("added-labs"))):
+            return [lab for lab in added if lab.name in path.parts or (path / lab.name).is_dir()]
+    directory = path.parent if path.suffix in (".py", ".ipynb") else path
+    if directory.name in ("hidden", "instructor_tests"):
+        directory = directory.parent
+    if not os.path.exists(directory):  # reports print `labs/election`, wherever the lab is
+        here = Path.cwd()
+        directory = here if here.name == directory.name else here / directory.name
+    return [directory] if _is_own_lab(directory) else []
+
+
+def _is_own_lab(directory: Path) -> bool:
+    """Return whether a directory has an own lab's release, or its marked solution and tests."""
+    if _is_submission(directory) or _selects_labs(directory):
+        return False
+    if '"autograder_lab"' in _read(directory / "lab.json"):
+        return True
+    tests = _children(directory, "test_*.py")
+    others = {*_children(directory, "*.py")}.difference(tests) if tests else ()
+    has_solution = any(_SOLUTION.search(_read(file)) for file in others)
+    return has_solution and any(_imports(file, _API) for file in tests)
 
 
 def _has_labs(directory: Path) -> bool:

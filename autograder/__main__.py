@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from autograder.catalog import MissingSuite
+from autograder.catalog import LabError, MissingSuite
 from autograder.cli.lazy_group import SectionedGroup
 from autograder.garbage import collect_less_often
 from autograder.shell import WINDOWS, escape_unencodable_output
@@ -25,6 +25,7 @@ SECTIONS = {
     },
     "For instructors": {
         "handout": "autograder.cli.handout:handout_command",
+        "new-lab": "autograder.cli.new_lab:new_lab_command",
         "add-lab": "autograder.cli.add_lab:add_lab_command",
         "secret": "autograder.cli.secret:secret",
         "import": "autograder.cli.import_:import_command",
@@ -98,7 +99,7 @@ def main() -> None:
     collect_less_often()
     try:
         autograder(prog_name="autograder")
-    except MissingSuite as error:
+    except (LabError, MissingSuite) as error:
         click.echo(f"Error: {error}", err=True)
         sys.exit(2)
 

@@ -378,6 +378,7 @@ MODULES: dict[str, str] = {
     "suites.storage.crashes": "suites.storage.crash_simulation",
     "suites.storage.killing": "suites.storage.crash_loop",
     "suites.storage.real_kills": "suites.storage.sigkill",
+    "suites.support.final_checks": "cluster.runner.final_checks",
     "typed": "text_files",
     "violation": "cluster.runner.violation",
 }

@@ -1,4 +1,7 @@
-"""The list of labs, with the files that students submit and the location of each suite."""
+"""The list of labs, with the files that students submit and the location of each suite.
+
+`LABS` starts as the built-in labs, and `own_labs.py` adds an instructor's own.
+"""
 
 from __future__ import annotations
 
@@ -26,6 +29,10 @@ class MissingSuite(LookupError):
     """The tests of a lab are not part of this copy of the course."""
 
 
+class LabError(Exception):
+    """An instructor's own lab is unusable. The message gives the reason."""
+
+
 @dataclass(frozen=True)
 class Lab:
     """A lab of the course.
@@ -36,8 +43,8 @@ class Lab:
         promise: A phrase that summarizes the guarantee that a solution provides.
         files: The files that the student writes, relative to the solution directory. They may
             import the provided files of earlier labs in `LABS`.
-        milestone: The part of the lab that is graded, or "" for all of it. This and the remaining
-            attributes come from a course's settings, and are unset in `LABS`.
+        milestone: The part of the lab that is graded, or "" for all of it. This and the attributes up
+            to `safety_cap` come from a course's settings. An own lab brings its `hidden_tests`.
         milestones: The names of all of the lab's milestones.
         selected: The names of the tests to run, or None for all.
         weights: Pairs of a test's name and the points that replace its own.
@@ -47,6 +54,8 @@ class Lab:
             tests. Those that have an entry in `weights` run in any case.
         left_out: The optional tests that do not run.
         safety_cap: The highest percentage of the points that an unsafe solution can get.
+        directory: The directory of an instructor's own lab, or "" for a built-in lab.
+        modules: The names of an own lab's visible test modules.
     """
 
     name: str
@@ -62,6 +71,18 @@ class Lab:
     own_layers: bool = False
     left_out: tuple[str, ...] = ()
     safety_cap: float = NO_CAP
+    directory: str = ""
+    modules: tuple[str, ...] = ()
+
+    @property
+    def given_dir(self) -> Path:
+        """The directory of the handout, the stubs and the provided files."""
+        return Path(self.directory) if self.directory else GIVEN / self.name
+
+    @property
+    def suite_dir(self) -> Path:
+        """The directory of the test modules and their helpers."""
+        return Path(self.directory) if self.directory else SUITES / self.name
 
     @property
     def assignment(self) -> str:
@@ -71,11 +92,11 @@ class Lab:
     @property
     def has_suite(self) -> bool:
         """Whether the lab's tests are present. `autograder handout --lab` omits those of other labs."""
-        return any((SUITES / self.name).glob("test_*.py"))
+        return any(self.suite_dir.glob("test_*.py"))
 
     @property
     def package(self) -> ModuleType:
-        """The package of the lab's suite, whose `__init__.py` lists its modules and its long tests.
+        """The package of a built-in suite, whose `__init__.py` lists its modules and its long tests.
 
         Raises:
             MissingSuite: If the lab was not handed out.
@@ -93,7 +114,9 @@ class Lab:
         """
         from autograder.failure import Rule  # msgspec is slow to import
 
-        module = importlib.import_module(f"{self.package.__name__}.requirements")
+        if self.has_suite and not (self.suite_dir / "requirements.py").is_file():
+            return []
+        module = self.module("requirements")
         return [r for r in vars(module).values() if isinstance(r, Rule) and r.lab == self.name]
 
     @property
@@ -103,7 +126,25 @@ class Lab:
         Raises:
             MissingSuite: If the lab was not handed out.
         """
-        return [SUITES / self.name / f"{module}.py" for module in self.package.MODULES]
+        return [self.suite_dir / f"{name}.py" for name in self.modules or self.package.MODULES]
+
+    def module(self, name: str) -> ModuleType:
+        """Import a module of the lab's suite, such as `test_losses`."""
+        if self.directory:
+            return self.load(self.suite_dir / f"{name}.py")
+        return importlib.import_module(f"{self.package.__name__}.{name}")
+
+    def load(self, path: Path) -> ModuleType:
+        """Import a test module that an instructor wrote for the lab."""
+        from autograder.directory_import import load  # slow to import
+
+        return load(path, self.suite_dir if self.directory else None)
+
+
+def given_file(file: str) -> Path:
+    """Return the path of a stub or provided file, such as `kv/messages.py`. It may not exist."""
+    name, _, rest = file.partition("/")
+    return LABS[name].given_dir / rest if name in LABS else GIVEN / file
 
 
 def assignment_named(name: str) -> Lab | None:
@@ -126,13 +167,13 @@ def diagram_modules() -> dict[str, str]:
     """Return, by lab, the name of the module that adds the lab's own detail to message diagrams."""
     return {
         lab: f"autograder.suites.{lab}.{module.replace('/', '.')}"
-        for lab in LABS
+        for lab in BUILT_IN
         for module in ("diagram", "diagram/timeline")
         if (SUITES / lab / f"{module}.py").is_file()
     }
 
 
-LABS = {
+BUILT_IN = {
     lab.name: lab
     for lab in (
         Lab(
@@ -229,3 +270,4 @@ LABS = {
         ),
     )
 }
+LABS = dict(BUILT_IN)

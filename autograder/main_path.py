@@ -145,7 +145,7 @@ MAIN_LABS = {lab: stage for stage in MAIN_PATH for lab in stage.all_labs}
 def lab_label(lab: Lab) -> str:
     """Return a lab's place: "Lab 1" to "Lab 5", "Lab" if it was added to the path, or "Extra"."""
     if not (stage := MAIN_LABS.get(lab.name)):
-        return "Extra"
+        return "your own" if lab.directory else "Extra"
     return f"Lab {stage.number}" if stage.number and lab.name in stage.labs else "Lab"
 
 

@@ -1,8 +1,9 @@
 """The pytest plugin that runs suites against a solution directory, with several seeds per test.
 
-The entry point, `pytest_distributed_systems_course.py`, loads it on demand, and adds two lists to the
-parsed options: `not_labs` has the run's paths that select no lab, and `unrelated_paths` has those of
-them whose tests do not use the course either. Both may be absent after `-p autograder.plugin`.
+The entry point, `pytest_distributed_systems_course.py`, loads it on demand, and adds three lists to the
+parsed options: `not_labs` has the run's paths that select no lab, `unrelated_paths` has those of them
+whose tests do not use the course either, and `own_labs` has the directories that define the selected
+own labs. They may be absent after `-p autograder.plugin`.
 
 Examples:
     pytest solutions/            all labs, against the reference solutions
@@ -16,13 +17,13 @@ import argparse
 import functools
 import gc
 import os
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterable
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS
+from autograder.catalog import GIVEN, LABS, LabError
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
@@ -34,7 +35,12 @@ from autograder.grading.explaining import DeferredExplanations, Hooks
 from autograder.grading.failure_reports import FailureReports
 from autograder.grading.findings import ChargedFindings
 from autograder.grading.infinite_loops import InfiniteLoops
-from autograder.grading.instructor_tests import InstructorModule, is_student_copy, lab_name
+from autograder.grading.instructor_tests import (
+    InstructorModule,
+    check_imports,
+    is_student_copy,
+    lab_name,
+)
 from autograder.grading.no_processes import NoProcesses
 from autograder.grading.node_states import BREAK_AT_HELP, STATE_AT_HELP, NodeStates
 from autograder.grading.optional_tests import OWN_LAYERS_HELP, OptionalTests
@@ -48,6 +54,7 @@ from autograder.grading.suite_session import SESSION_KEY
 from autograder.grading.suite_session import suite_session as suite_session
 from autograder.grading.sweep.sweeps import CORES_HELP, SEEDS_HELP, Sweeps
 from autograder.grading.task_warnings import TaskWarnings
+from autograder.own_labs import lab_of_test, register
 from autograder.version import current_version
 from labs.node.hosts.shared_interpreter import DebuggerQuit
 
@@ -102,6 +109,7 @@ def _add_hidden_options(add: Callable[..., None]) -> None:
     add("--smaller", dest="minimize", type=int, help=argparse.SUPPRESS)  # as released
     add("--counted", action="append", default=[], help=argparse.SUPPRESS)  # have points
     add("--instructor-tests", action="append", default=[], help=argparse.SUPPRESS)
+    add("--lab-definition", action="append", default=[], help=argparse.SUPPRESS)
     add("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
     add("--forked-workers", type=int, help=argparse.SUPPRESS)  # for grading
     add("--every-problem", action="store_true", help=argparse.SUPPRESS)  # for `grade -v`
@@ -115,6 +123,7 @@ def pytest_load_initial_conftests(
 ) -> None:
     """Replace solution directories in the arguments with tests, so pytest never searches them."""
     options = without_prefixes(early_config.known_args_namespace)
+    _register_own_labs([*options.lab_definition, *getattr(options, "own_labs", ())])
     if "--nbval" in args or "--nbval-lax" in args:
         from autograder.grading.notebook.nbval_support import enable_nbval  # rarely needed
 
@@ -130,6 +139,14 @@ def pytest_load_initial_conftests(
     early_config.add_cleanup(gc.unfreeze)  # runs last; a notebook's process outlives pytest
     early_config.add_cleanup(functools.partial(gc.set_threshold, *gc.get_threshold()))
     collect_less_often()
+
+
+def _register_own_labs(directories: Iterable[str]) -> None:
+    try:
+        for directory in directories:
+            check_imports(register(Path(directory)))
+    except LabError as error:
+        raise pytest.UsageError(str(error)) from None
 
 
 def _has_other_tests(config: pytest.Config) -> bool:
@@ -174,9 +191,8 @@ def pytest_pycollect_makemodule(
     with `labs/` if that is the project's own directory, and with the lab if the module is outside
     pytest's rootdir, as in an installed package. Pytest would give all such modules the same ID.
     """
-    if is_student_copy(module_path) or (
-        str(module_path.parent) in lab_options(parent.config).instructor_tests
-    ):
+    is_added = str(module_path.parent) in lab_options(parent.config).instructor_tests
+    if is_added or is_student_copy(module_path) or lab_of_test(module_path):
         name = f"{lab_name(module_path)}/{module_path.name}"
         return InstructorModule.from_parent(parent, path=module_path, nodeid=name)
     lab, root = LABS.get(module_path.parent.name), lab_options(parent.config).root
@@ -216,7 +232,7 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
 def pytest_sessionfinish(session: pytest.Session) -> None:
     """Close the runner before pytest-xdist learns that this worker is done and terminates it."""
     if SESSION_KEY in session.config.stash:
-        session.config.stash[SESSION_KEY].runner.close()
+        session.config.stash[SESSION_KEY].close()
 
 
 @pytest.hookimpl(tryfirst=True)

@@ -43,6 +43,7 @@ from autograder.cluster.runner.decorators import (
     with_seed,
 )
 from autograder.cluster.runner.discovery import suite_of
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
 from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
@@ -131,6 +132,7 @@ __all__ = [
     "suite_of",
     "tear",
     "variants",
+    "verify_at_end",
     "with_seed",
     "within",
 ]  # fmt: skip

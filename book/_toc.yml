@@ -128,6 +128,7 @@ parts:
           - file: instructors_feedback
           - file: instructors_milestones
           - file: instructors_own_tests
+          - file: instructors_own_lab
           - file: instructors_cluster
           - file: instructors_solutions
           - file: instructors_checkoff

@@ -82,6 +82,8 @@ def checkoff_command(
         parent = Path(os.path.abspath(root or directory or "")).parent
         settings, source = find_settings(course, [parent, Path()])
         lab = settings.assignment(name)
+        if lab.directory:
+            raise click.UsageError("only the built-in labs have check-offs.")
         config = settings.grading_config(lab).with_options(sandbox, unconfined)
         request, folder = _request(settings, lab), output / lab.assignment
         if root is not None:

@@ -20,7 +20,8 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
-from autograder.cli.options import ASSIGNMENT, Output, option_with_default
+from autograder.cli.options import Output, option_with_default
+from autograder.cli.own_labs import own_lab_advice, register_own_labs
 from autograder.cli.runtime import InputError, input_errors
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
@@ -48,6 +49,7 @@ from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
 from autograder.main_path import in_path_order, lab_label
+from autograder.own_labs import register_course
 from autograder.report import terminal
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import grade_page
@@ -66,8 +68,9 @@ _SEARCHES = 1  # the default of --minimize
     "--lab",
     "names",
     multiple=True,
-    type=ASSIGNMENT,
-    help="Grade only this lab, or LAB-MILESTONE. Can be repeated.",
+    metavar="LAB",
+    help="Grade only this lab, or LAB-MILESTONE. Can be repeated. For an instructor's own lab, LAB "
+    "may be a path such as ./election, whose tests then run without a sandbox.",
 )
 @click.option(
     "--course",
@@ -152,6 +155,7 @@ def grade_command(
         sandbox = _resolve_sandbox(sandbox)
     else:
         _prepare_practice_grade(clock, sandbox)
+    names = register_own_labs(root, names, course)
     root, located = locate_labs(root)
     names = names or ((located,) if located else ())
     practices = _apply_course(_select_labs(root, names), root, course)
@@ -285,7 +289,8 @@ def _select_labs(root: Path, names: tuple[str, ...]) -> list[Lab]:
     labs = [lab for lab in LABS.values() if lab.has_suite and (root / lab.name).is_dir()]
     if not labs:
         raise click.UsageError(
-            f"{root} contains no lab. Expected a subdirectory such as {', '.join(LABS)}."
+            own_lab_advice(root)
+            or f"{root} contains no lab. Expected a subdirectory such as {', '.join(LABS)}."
         )
     return labs
 
@@ -324,6 +329,7 @@ def _grade_with_progress(
 def labs_command() -> None:
     """List the main labs and then the extras, with their tests and points."""
     console = Console()
+    register_course(Path())
     present = in_path_order(each for each in LABS.values() if each.has_suite)
     for lab, _ in _apply_course(present, labs_in(Path()) or Path(), None):
         tests = list_tests(replace(lab, own_layers=True), optional=True)

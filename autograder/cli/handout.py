@@ -9,7 +9,7 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import LABS, Lab
+from autograder.catalog import BUILT_IN, Lab
 from autograder.cli.options import FOLDER
 from autograder.cli.runtime import input_errors
 from autograder.course.distribution.export import write_handout, write_workspace
@@ -22,7 +22,7 @@ lab_option = click.option(
     "--lab",
     "names",
     multiple=True,
-    type=click.Choice(sorted(LABS)),
+    type=click.Choice(sorted(BUILT_IN)),
     help="Include only this lab. Can be repeated.",
 )
 
@@ -75,7 +75,7 @@ def _write_directory(
     directory: Path, names: tuple[str, ...], write: Callable[[Path, Sequence[Lab]], int]
 ) -> None:
     """Write the files of the named labs (all labs by default), and print a summary."""
-    labs = [lab for lab in LABS.values() if not names or lab.name in names]
+    labs = [lab for lab in BUILT_IN.values() if not names or lab.name in names]
     with input_errors(CourseError, writing=directory):
         file_count = write(directory, labs)
     click.echo(f"{directory}: {file_count} files for {', '.join(lab.name for lab in labs)}.")

@@ -88,10 +88,10 @@ def marks_command(
 
     Exit codes: 0 done, 2 nothing was written, 3 something needs your attention before the upload.
     """
-    lab, database = assignment_named(name), database or find_database(results)
-    assert lab is not None  # `ASSIGNMENT` has checked the name
+    database = database or find_database(results)
     with input_errors(CourseError, SettingsError, TableError, OSError):
         settings = settings_of(name, results, course, database)
+        lab = assignment_named(name) or settings.assignment(name)  # which rejects the name
         table = read_table(file)
         people = people_in(table.rows).values()
         grades, origin = final_grades(lab, results, database, source, settings, people)

@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import math
 import os
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, TypeVar
 
 import click
 
-from autograder.catalog import LABS, assignment_named
+from autograder.catalog import LABS
 from autograder.project import default_solution_dir
 
 Command = TypeVar("Command", bound="Callable[..., Any] | click.Command")
@@ -23,7 +24,13 @@ class _AssignmentName(click.Choice[str]):
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
         """See `click.ParamType.convert`."""
-        return str(value) if assignment_named(str(value)) else super().convert(value, param, ctx)
+        # A course's own labs are known only once its settings have been read.
+        is_name = re.fullmatch(r"[\w-]+", str(value))
+        return str(value) if is_name else super().convert(value, param, ctx)
+
+    def get_metavar(self, param: click.Parameter, ctx: click.Context) -> str:
+        """See `click.ParamType.get_metavar`."""
+        return "LAB"
 
 
 ASSIGNMENT = _AssignmentName(sorted(LABS))

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import click
 
-from autograder.catalog import LABS
+from autograder.catalog import BUILT_IN
 from autograder.cli.handout import course_option, settings_for_students
 from autograder.cli.options import FOLDER
 from autograder.cli.runtime import InputError, RunError
@@ -30,7 +30,7 @@ _LIBRARY_DIRS = ("autograder", "labs/node")  # too many files to list by default
     "--lab",
     "names",
     multiple=True,
-    type=click.Choice(sorted(LABS)),
+    type=click.Choice(sorted(BUILT_IN)),
     help="Add only this lab, instead of all that are missing. Can be repeated.",
 )
 @click.option("--dry-run", is_flag=True, help="List the changes without making them.")
@@ -49,7 +49,9 @@ def update_command(
 
     This command downloads nothing, so upgrade the package first, as the directory's README explains.
     """
-    requested = [lab for lab in LABS.values() if (lab.name in names if names else lab.has_suite)]
+    requested = [
+        lab for lab in BUILT_IN.values() if (lab.name in names if names else lab.has_suite)
+    ]
     try:
         update = plan_update(folder, requested, settings_for_students(course))
         if not dry_run:

@@ -138,6 +138,10 @@ class Simulator:
             if self._host.end_run() or execution.outcome.infinite_loop:
                 return execution
 
+    async def _run_scenario(self, cluster: Cluster) -> None:
+        """Run the scenario without its suite's final checks, which would add to the schedules."""
+        await self.scenario.test(cluster)
+
     def _run_once(
         self, choose: Chooser, seed: int, delayed: Container[str] = (), transcript: bool = False
     ) -> Execution:
@@ -149,7 +153,7 @@ class Simulator:
             cluster.transcript = Transcript(cluster.trace, cluster.history)
         try:
             self._cluster = cluster
-            judgment = judge(cluster, self.scenario.test)
+            judgment = judge(cluster, self._run_scenario)
         except Stuck as stuck:
             judgment = Judgment(Verdict.FAIL, self._describe(stuck), infinite_loop=True)
         except KeyboardInterrupt:

@@ -192,7 +192,7 @@ def _bind_arguments(item: pytest.Function) -> Test:
 def _run_seeds(session: SuiteSession, item: pytest.Function, test: Test) -> list[Outcome]:
     """Run a test once per seed, or fail it immediately if the submission cannot be run."""
     lab = LABS.get(lab_name(item.path))
-    problems = find_blocking_problems(session.settings.root, lab) if lab else []
+    problems = find_blocking_problems(session.root, lab) if lab else []
     name = original_name(item.name) if is_optional(item.obj) else item.name
     if item.nodeid in session.passed_runs:
         return session.passed_runs.pop(item.nodeid)

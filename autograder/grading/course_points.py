@@ -12,7 +12,7 @@ from typing import Annotated, NamedTuple
 
 import msgspec
 
-from autograder.catalog import GIVEN, NO_CAP, Lab
+from autograder.catalog import NO_CAP, Lab
 from autograder.grading.instructor_tests import STUDENT_DIR
 from autograder.grading.locations import is_own
 from autograder.verdict import LabVerdict
@@ -72,7 +72,7 @@ def for_practice(lab: Lab, root: Path | None, run_its_tests: bool = True) -> Pra
     Raises:
         PointsError: If the file is damaged, or the milestone does not exist.
     """
-    files = [directory / lab.name / POINTS_FILE for directory in (root, GIVEN) if directory]
+    files = [each / POINTS_FILE for each in (root and root / lab.name, lab.given_dir) if each]
     file = next(filter(Path.is_file, files), None)
     assignments = _read(file) if file else []
     matches = [each for each in assignments if lab.milestone in ("", each.milestone)]

@@ -12,7 +12,8 @@ import hashlib
 import json
 from collections.abc import Mapping
 
-from autograder.catalog import GIVEN, own_files
+from autograder.catalog import GIVEN, LABS, own_files
+from autograder.own_labs import read_record
 
 FINGERPRINTS_FILE = "fingerprints.json"  # in labs/
 
@@ -55,7 +56,14 @@ def add_fingerprints(table: bytes, files: Mapping[str, str]) -> bytes:
     return f"{json.dumps(known, indent=1, sort_keys=True)}\n".encode()
 
 
-@functools.cache
 def _known_fingerprints() -> Mapping[str, list[str]]:
+    known = dict(_built_in_fingerprints())
+    for lab in LABS.values():
+        known |= read_record(lab.given_dir).fingerprints if lab.directory else {}
+    return known
+
+
+@functools.cache
+def _built_in_fingerprints() -> Mapping[str, list[str]]:
     path = GIVEN / FINGERPRINTS_FILE
     return json.loads(path.read_bytes()) if path.is_file() else {}

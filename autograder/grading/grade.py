@@ -90,6 +90,7 @@ class GradingRequest:
         for lab in self.labs:
             options += [f"--counted={name}" for name, points in lab.weights if points]
             options += [f"--instructor-tests={path}" for path in instructor_tests.directories(lab)]
+            options += [f"--lab-definition={lab.directory}"] if lab.directory else []
             options += [f"--hidden-tests={lab.hidden_tests}"] if lab.hidden_tests else []
         return options + [target for lab in self.labs for target in pytest_targets(lab)]
 

@@ -6,21 +6,21 @@ error that costs no points.
 
 from __future__ import annotations
 
-import hashlib
-import importlib
-import sys
-import threading
+import re
+import traceback
 from pathlib import Path
 from types import ModuleType
 
 import pytest
 
-from autograder.catalog import LABS, Lab
-from labs.node.hosts.load import empty_package
+from autograder.catalog import LABS, Lab, LabError
+from autograder.directory_import import digest as digest
+from autograder.directory_import import load
+from autograder.directory_import import read_sources as read_sources
+from autograder.own_labs import lab_of_test
 
 PART = "instructor"  # the name of these tests in `check` and in nbgrader
 STUDENT_DIR = "instructor_tests"  # in a student's lab directory; it holds the visible tests
-_IMPORT_LOCK = threading.RLock()
 
 
 def directories(lab: Lab) -> list[Path]:
@@ -33,39 +33,24 @@ def modules_in(directory: Path) -> list[Path]:
     return sorted(directory.glob("test_*.py"))
 
 
-def read_sources(directory: str | Path) -> dict[str, bytes]:
-    """Return a directory's test modules and their helpers by file name. "" means no directory."""
-    paths = sorted(Path(directory).glob("[!.]*.py")) if directory else []
-    return {path.name: path.read_bytes() for path in paths}
-
-
-def digest(directory: Path) -> str:
-    """Return a hash that changes whenever one of the directory's Python files does."""
-    return hashlib.sha256(repr(read_sources(directory)).encode()).hexdigest()
-
-
-def load(path: Path) -> ModuleType:
-    """Import a test module, as part of a package in which it can import its neighbors.
-
-    The package's name depends on the files' contents, so a long-running process such as the
-    formgrader notices edits. No bytecode is cached, because Python can miss a quick edit.
-    """
-    identity = f"{path.parent}{digest(path.parent)}".encode(errors="replace")
-    name = f"instructor_tests_{hashlib.sha256(identity).hexdigest()[:16]}"
-    with _IMPORT_LOCK:
-        if name not in sys.modules:
-            sys.modules[name] = empty_package(name)
-            sys.modules[name].__path__ = [str(path.parent)]
-            importlib.invalidate_caches()
-        before, sys.dont_write_bytecode = sys.dont_write_bytecode, True
+def check_imports(lab: Lab) -> None:
+    """Import an own lab's tests, and raise `LabError` with the location of the first error."""
+    for path in [*lab.suite, *(file for each in directories(lab) for file in modules_in(each))]:
         try:
-            return importlib.import_module(f"{name}.{path.stem}")
-        finally:
-            sys.dont_write_bytecode = before
+            lab.load(path)
+        except Exception as error:
+            frames = traceback.extract_tb(error.__traceback__)
+            own = [frame for frame in frames if frame.filename.startswith(lab.directory)]
+            place = f"{own[-1].filename}:{own[-1].lineno}" if own else path
+            text = f"{place} cannot be imported: {type(error).__name__}: {error}"
+            text = re.sub(r"instructor_tests_\w{16}", lab.name, text)
+            raise LabError(text.replace(lab.directory, lab.name)) from None
 
 
 def lab_name(path: Path) -> str:
     """Return the name of a test file's directory, which is its lab if it belongs to one."""
+    if lab := lab_of_test(path):
+        return lab.name
     return path.parent.parent.name if is_student_copy(path) else path.parent.name
 
 
@@ -78,4 +63,5 @@ class InstructorModule(pytest.Module):
     """The collector for one of the instructor's test modules."""
 
     def _getobj(self) -> ModuleType:
-        return load(self.path)
+        lab = LABS.get(lab_name(self.path))
+        return lab.load(self.path) if lab else load(self.path)

@@ -31,13 +31,18 @@ _PATTERNS = ("test_*.py", "*_test.py")  # pytest's defaults
 
 
 def find_test_files(directories: Iterable[Path]) -> list[Path]:
-    """Return the test files that are directly in these directories."""
+    """Return the student's test files that are directly in these directories."""
     return [
         file
         for directory in directories
         for file in sorted({file for pattern in _PATTERNS for file in directory.glob(pattern)})
-        if os.path.isfile(file)
+        if os.path.isfile(file) and not _is_released(file)
     ]
+
+
+def _is_released(file: Path) -> bool:
+    lab = LABS.get(file.parent.name)
+    return lab is not None and file.stem in lab.modules
 
 
 def make_labs_importable(root: Path) -> None:

@@ -33,6 +33,7 @@ from autograder.grading.locations import (
 from autograder.grading.options import flag
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.tests import pytest_targets
+from autograder.own_labs import HIDDEN_DIR, lab_of_test
 
 # These have subdirectories named after labs, but are not solution directories. In a handout, `tests/`
 # would be the student's.
@@ -125,8 +126,8 @@ def _practice_lab(lab: Lab, root: Path) -> Lab:
 
 
 def is_course_file(path: Path) -> bool:
-    """Return whether an absolute path is in the autograder or in the project's own tests."""
-    return any(path.is_relative_to(directory) for directory in _NOT_SOLUTION_DIRS)
+    """Return whether an absolute path is in the autograder, the project's tests or an own lab's tests."""
+    return any(map(path.is_relative_to, _NOT_SOLUTION_DIRS)) or lab_of_test(path) is not None
 
 
 def _default_target(root: Path | None) -> _Target | None:
@@ -146,8 +147,12 @@ def _parse_target(argument: str, root: Path | None = None) -> _Target | None:
     """
     name, _, test = argument.partition("::")
     path = Path(os.path.abspath(name))
+    if lab := lab_of_test(path):
+        return _Target(root or lab.suite_dir.parent, [argument])
     if is_course_file(path):
         return None
+    if path.name == HIDDEN_DIR and (lab := lab_at(path.parent)) and lab.hidden_tests == str(path):
+        return _Target(root or path.parents[1], [*map(str, instructor_tests.modules_in(path))])
     if os.path.isdir(path):
         has_work = root in (path, path.parent) or _has_lab_files(path)
         return _parse_directory(path, test, with_own=root is None) if has_work else None

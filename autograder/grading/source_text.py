@@ -6,7 +6,7 @@ import codecs
 import functools
 import re
 
-from autograder.catalog import GIVEN
+from autograder.catalog import given_file
 
 _CODING = re.compile(rb"^[ \t\f]*#.*?coding[:=][ \t]*([-\w.]+)")
 _CLASS = re.compile(r"^class[ \t]+(\w+)", re.MULTILINE)
@@ -76,7 +76,7 @@ codecs.register_error(_CP1252_FALLBACK, _decode_as_cp1252)
 
 def handout_text(file: str) -> bytes:
     """Return the current stub or provided file of this name, or b"" if there is none."""
-    path = GIVEN / file
+    path = given_file(file)
     return normalize(path.read_bytes())[0] if path.is_file() else b""
 
 

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import GIVEN, LABS, own_files
+from autograder.catalog import GIVEN, LABS, given_file, own_files
 from autograder.grading.fingerprints import fingerprint, is_handout_version, provided_files
 from autograder.grading.validation import file_problem
 from autograder.sanitize import MAX_SENTENCE, line
@@ -81,12 +81,12 @@ def _edited_files(root: Path, labs: set[str], is_given: bool) -> Iterator[str]:
         and not fingerprint(text).startswith(delivered.get(file, ()))
         and (is_given or text != _read(GIVEN, file))
     ]
-    effect = (
-        "Your changes apply here, but grading uses the original."
-        if is_given
-        else "Your changes have no effect, because the tests use the original."
-    )
     for file in edited:
+        effect = (
+            "Your changes apply here, but grading uses the original."
+            if is_given or given_file(file).resolve() == (root / file).resolve()
+            else "Your changes have no effect, because the tests use the original."
+        )
         yield f"You edited {file}, which is a provided file. {effect} Move your code to your own files."
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -16,9 +17,11 @@ from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.cluster.shrinking.shrinker import Shrinker
 from autograder.grading.instructor_tests import InstructorModule, lab_name
 from autograder.grading.options import flag, lab_options
+from autograder.grading.overlay import overlay, unsupplied_files
 from autograder.grading.plans import plan_option
 from autograder.grading.run_logs import run_logs
 from autograder.grading.selection import is_course_file, solution_dir_for
+from autograder.own_labs import lab_of_test
 from autograder.project import default_solution_dir, is_package
 from autograder.shell import quote, quote_path, quote_test, relative_path
 from autograder.suites.seeds import SEEDS
@@ -37,8 +40,9 @@ class SuiteSession:
             raise pytest.UsageError(
                 "found no labs to test. Put this file next to your solution, or add --root DIR"
             )
+        self.root, self._cleanup = Path(os.path.abspath(root)), ExitStack()
         self.settings = Settings(
-            Path(os.path.abspath(root)),
+            self._cleanup.enter_context(overlay(self.root, unsupplied_files(self.root))),
             GIVEN,
             option.host,
             option.clock or CLOCKS[option.host][0],
@@ -60,21 +64,30 @@ class SuiteSession:
         # test that would repeat them.
         self.passed_runs: dict[str, list[Outcome]] = {}
 
+    def close(self) -> None:
+        """Stop the nodes, and remove the temporary files."""
+        with self._cleanup:
+            self.runner.close()
+
     def command(self, item: pytest.Item, seed: int, plan: Plan | None) -> str:
         """Return the command that repeats a run, to be entered in the project or the current directory."""
-        root, lab = self.settings.root, lab_name(item.path)
+        root, lab = self.root, lab_name(item.path)
         if str(item.path.parent) in lab_options(item.config).hidden_tests:
             return ""  # students cannot run it
         options: dict[str, object] = {}
         is_nearby = root.is_relative_to(Path.cwd()) or Path.cwd().parent == root
+        own, shown = lab_of_test(item.path), Path(self.display_name or root)
         if is_students_test(item):
             target = quote_test(relative_path(item.path), item.nodeid.partition("::")[2])
             options = {} if solution_dir_for(item.path) == root else {"--root": quote_path(root)}
+        elif own and (shown / lab).is_dir() and not own.suite_dir.samefile(shown / lab):
+            target = quote_test(relative_path(item.path), item.name)  # not the submission's copy
+            options = {"--root": quote_path(relative_path(shown))}
         elif self.display_name is not None:
             target = quote_test(f"{self.display_name}/{lab}", item.name)
         elif root.is_relative_to(REPOSITORY):
             target = quote_test(root.relative_to(REPOSITORY) / lab, item.name)
-        elif is_package() or is_nearby or not is_course_file(item.path):
+        elif is_package() or is_nearby or own or not is_course_file(item.path):
             target = quote_test(relative_path(root / lab), item.name)
         else:
             target = quote_test(item.path.relative_to(REPOSITORY), item.name)

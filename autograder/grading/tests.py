@@ -59,9 +59,7 @@ def tests_by_module(lab: Lab, optional: bool = False) -> dict[Path, list[ListedT
     """
     modules = {path: module_of(lab, path.stem) for path in lab.suite}
     for directory in instructor_tests.directories(lab):
-        modules |= {
-            path: instructor_tests.load(path) for path in instructor_tests.modules_in(directory)
-        }
+        modules |= {path: lab.load(path) for path in instructor_tests.modules_in(directory)}
     return {
         path: [test for test in _selected_in(module, lab) if optional or test.counts]
         for path, module in modules.items()

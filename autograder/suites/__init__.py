@@ -16,3 +16,5 @@ layers would otherwise fall behind their clients' retries. The configuration sto
 fake. Tests that script elections or snapshots cannot be repeated, and neither can `test_pace`,
 which a correct Raft may be too slow for.
 """
+
+FINAL_CHECKS = True  # see `verify_at_end`

@@ -11,14 +11,14 @@ from __future__ import annotations
 
 import math
 
+from autograder.catalog import BUILT_IN
 from autograder.cluster.network_profile import NetworkProfile
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS, original_name
-from autograder.testing import LABS
 
 SEEDS = 3  # the default number of runs for each test
 
 LONG: dict[str, tuple[str, ...]] = {
-    lab.name: getattr(lab.package, "LONG", ()) for lab in LABS.values() if lab.has_suite
+    lab.name: getattr(lab.package, "LONG", ()) for lab in BUILT_IN.values() if lab.has_suite
 }
 
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
+from autograder.catalog import given_file
 from autograder.checkers import Operation
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.errors import NodeFault
@@ -164,4 +165,4 @@ def _files(cluster: Cluster, member: Member) -> tuple[str, ...]:
 
 def _is_own_program(cluster: Cluster, file: str) -> bool:
     """Return whether a file outside the labs' lists is neither provided nor one of a suite's."""
-    return not (cluster.given / file).exists()
+    return not ((cluster.given / file).exists() or given_file(file).exists())

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import importlib
 import inspect
 from collections.abc import Callable, Coroutine, Iterator
 from pathlib import Path
@@ -18,7 +17,7 @@ Test = Callable[..., Coroutine[Any, Any, None]]
 
 def module_of(lab: Lab, name: str) -> ModuleType:
     """Import a module of a lab's suite, such as `test_losses`."""
-    return importlib.import_module(f"autograder.suites.{lab.name}.{name}")
+    return lab.module(name)
 
 
 def functions_in(module: ModuleType, optional: bool) -> Iterator[tuple[str, Test]]:

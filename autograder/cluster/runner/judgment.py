@@ -21,6 +21,7 @@ from autograder.cluster.errors import (
 from autograder.cluster.runner.audits import Subject
 from autograder.cluster.runner.diagnosis import diagnose
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING, PYTEST_HINT, excerpt
+from autograder.cluster.runner.final_checks import wants_final_checks
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import Violation, first_exception, record_of, timed_out
@@ -116,14 +117,8 @@ def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
 
 
 async def _with_final_checks(cluster: Cluster, test: Test) -> None:
-    """Run a test, and then its harness's final checks if the test belongs to a suite.
-
-    A chapter, a user's test or the explorer may use a harness in ways that those checks do not expect.
-    """
     await test(cluster)
-    function = test.func if isinstance(test, partial) else test
-    module = str(function.__module__)
-    if module.startswith("autograder.suites.") and not module.endswith(".explore"):
+    if wants_final_checks(test):
         for check in cluster.trace.final_checks:
             await check()
 

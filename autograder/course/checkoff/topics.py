@@ -19,13 +19,12 @@ backticks is shown as code. The questions of all topics form the lab's *question
 
 from __future__ import annotations
 
-import importlib
 import re
 from pathlib import Path
 
 import msgspec
 
-from autograder.catalog import SUITES, Lab
+from autograder.catalog import Lab
 from autograder.cluster.runner.violation import Requirement, mistake_then_symptom
 from autograder.course.errors import CourseError
 from autograder.failure import Failure
@@ -97,7 +96,7 @@ class LabTopics(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 def _requirement(lab: Lab, name: str) -> Requirement:
-    module = importlib.import_module(f"{lab.package.__name__}.requirements")
+    module = lab.module("requirements")
     if not isinstance(requirement := getattr(module, name, None), Requirement):
         raise ValueError(f"{name} is not a requirement of lab {lab.name}")
     return requirement
@@ -105,7 +104,7 @@ def _requirement(lab: Lab, name: str) -> Requirement:
 
 def topics_file(lab: Lab) -> Path:
     """Return the path of a lab's topics."""
-    return SUITES / lab.name / "checkoff.toml"
+    return lab.suite_dir / "checkoff.toml"
 
 
 def question_inputs(lab: Lab) -> bytes:

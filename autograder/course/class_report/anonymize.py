@@ -16,7 +16,7 @@ from pathlib import Path
 import msgspec
 from msgspec.structs import replace
 
-from autograder.catalog import GIVEN, REPOSITORY, SUITES, Lab
+from autograder.catalog import LABS, REPOSITORY, SUITES, Lab, given_file
 from autograder.course.submissions.students import lab_dependencies
 from autograder.report.render.diagram_data import Drawing
 
@@ -44,10 +44,10 @@ def vocabulary(lab: Lab, students: Iterable[str]) -> frozenset[str]:
     Words that are part of a student's name are excluded.
     """
     labs = {lab.name, *lab_dependencies(lab)}
-    provided = [path for name in (*labs, "node") for path in (GIVEN / name).glob("*.py")]
+    provided = [path for name in (*labs, "node") for path in given_file(name).glob("*.py")]
     printing = ("checkers", "cluster", "maelstrom", "report")
     packages = [REPOSITORY / "autograder" / name for name in printing]
-    packages += [SUITES / name for name in (*labs, "support")]
+    packages += [SUITES / "support", *(LABS[name].suite_dir for name in labs)]
     sources = [path for each in packages for path in each.rglob("*.py")]
     words = {name for name in vars(builtins) if name.endswith("Error")} | {"True", "False", "None"}
     for path in (*provided, *sources):

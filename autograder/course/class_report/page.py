@@ -6,7 +6,7 @@ import re
 from collections import Counter
 from statistics import mean, median
 
-from autograder.catalog import GIVEN, Lab
+from autograder.catalog import Lab
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.decorators import RULES, Citation
 from autograder.course.class_report.statistics import MAX_EXAMPLES, BrokenRule, Statistics
@@ -34,7 +34,7 @@ section .run-svg { width: 100%; height: auto; max-height: 62vh; }
 
 def render_class_report(statistics: Statistics, lab: Lab) -> str:
     """Render the score distribution, the ranking of broken rules, and an example of the top ones."""
-    handout = (GIVEN / lab.name / "README.md").read_text(encoding="utf-8")
+    handout = (lab.given_dir / "README.md").read_text(encoding="utf-8")
     title = f"{lab.title} ({lab.milestone})" if lab.milestone else lab.title
     sections = [f"<h1>{escaped(title)}: scores</h1>{_scores(statistics)}"]
     total = sum(score > 0 for score in statistics.scores)

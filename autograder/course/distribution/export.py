@@ -11,7 +11,7 @@ import tomllib
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
+from autograder.catalog import BUILT_IN, GIVEN, REPOSITORY, Lab
 from autograder.course.distribution.address import install_source, public_url, with_address
 from autograder.course.distribution.dev_container import CONTAINER_FILE, container_settings
 from autograder.course.distribution.manifest import MANIFEST_FILE, Manifest
@@ -207,9 +207,9 @@ def _is_for_students(path: Path, labs: Sequence[Lab]) -> bool:
     Of the labs that they depend on, only the provided files are included.
     """
     top, *rest = path.parts
-    if top != "labs" or len(rest) < 2 or rest[0] not in LABS:
+    if top != "labs" or len(rest) < 2 or rest[0] not in BUILT_IN:
         return True
-    lab = LABS[rest[0]]
+    lab = BUILT_IN[rest[0]]
     if lab in labs:
         return True
     is_provided = path.suffix == ".py" and "/".join(rest) not in lab.files

@@ -25,7 +25,8 @@ def student_files(settings: CourseSettings, lab: Lab) -> dict[Path, bytes]:
     """
     own = settings.assignment(lab.assignment)
     changes = settings.of(lab.name)
-    if not (changes.weights or changes.left_out or changes.has_cap or own != LABS[lab.name]):
+    has_other_tests = own.hidden_tests or own != LABS[lab.name]
+    if not (changes.weights or changes.left_out or changes.has_cap or has_other_tests):
         return {}
     names = [] if lab.milestone else [f"{lab.name}-{name}" for name in own.milestones]
     assignments: Sequence[Lab] = [own, *map(settings.assignment, names)]

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
-from autograder.catalog import LABS, REPOSITORY, Lab, own_files
+from autograder.catalog import BUILT_IN, LABS, REPOSITORY, Lab, own_files
 from autograder.course.distribution.carry_over import carry_over
 from autograder.course.distribution.export import (
     handout_contents,
@@ -25,11 +25,12 @@ from autograder.course.distribution.manifest import (
     released_manifest,
 )
 from autograder.course.distribution.ruff_settings import RUFF_FILE
-from autograder.course.distribution.student_points import is_student_file
+from autograder.course.distribution.student_points import is_student_file, student_files
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs.outlines import without_outlines
 from autograder.grading.fingerprints import is_handout_version
+from autograder.own_labs import released_files
 from autograder.text_files import replace_file
 
 LAB_MANIFEST = Path(".manifest.json")  # in a lab's directory in an nbgrader course
@@ -95,8 +96,8 @@ def plan_update(
     """
     directory = _find_directory(start)
     manifest = (read_manifest(directory) or released_manifest()).for_course(settings)
-    present = [lab for lab in LABS.values() if _has_lab(directory, lab)]
-    labs = [lab for lab in LABS.values() if lab in present or lab in wanted]
+    present = [lab for lab in BUILT_IN.values() if _has_lab(directory, lab)]
+    labs = [lab for lab in BUILT_IN.values() if lab in present or lab in wanted]
     if missing := [lab.name for lab in labs if not lab.has_suite]:
         raise CourseError(
             f"This copy of the course ({REPOSITORY}) does not include {', '.join(missing)}. "
@@ -110,7 +111,9 @@ def plan_update(
     if _would_hide_ruff_settings(directory, manifest):
         contents[Path(f"{RUFF_FILE}.new")] = contents.pop(RUFF_FILE)
     knows_points = settings is not None or any(map(is_student_file, contents))
-    removals = _removals(directory, manifest, contents)
+    # The manifest of the releases also lists a handout's files, which `start` never wrote.
+    tops = {path.parts[0] for path in contents}
+    removals = (c for c in _removals(directory, manifest, contents) if c.path.parts[0] in tops)
     changes = [
         *(each for each in removals if knows_points or not is_student_file(each.path)),
         *filter(None, (_change(directory, manifest, *item) for item in contents.items())),
@@ -120,16 +123,20 @@ def plan_update(
     )
 
 
-def plan_lab_update(directory: Path, lab: Lab) -> Update:
-    """Plan the creation or update of a directory that holds only one lab's own files."""
+def plan_lab_update(directory: Path, lab: Lab, settings: CourseSettings | None = None) -> Update:
+    """Plan the creation or update of a directory that holds only one lab's own files.
+
+    With `settings`, it also gets the course's points and visible tests.
+    """
     if not lab.has_suite:
         raise CourseError(f"This copy of the course ({REPOSITORY}) does not include {lab.name}.")
     prefix, manifest = Path("labs", lab.name), read_manifest(directory, LAB_MANIFEST) or Manifest()
-    contents = {
+    contents = {Path(name): data for name, data in released_files(lab).items()} or {
         path.relative_to(prefix): data
         for path, data in workspace_contents([lab]).items()
         if path.is_relative_to(prefix)
     }
+    contents |= student_files(settings, lab) if settings else {}
     changes = [
         *_removals(directory, manifest, contents),
         *filter(None, (_change(directory, manifest, *item) for item in contents.items())),
@@ -207,14 +214,11 @@ def _contains(file: Path, data: bytes) -> bool:
 
 def _removals(directory: Path, manifest: Manifest, contents: Collection[Path]) -> Iterator[Change]:
     """Yield a change for each file that was delivered earlier but is no longer part of the course."""
-    # The manifest of the releases also lists a handout's files, which `start` never wrote.
-    tops = {path.parts[0] for path in contents}
     for path in map(Path, manifest.files):
         target = directory / path
         if path in contents or not target.is_file():
             continue
-
-        if path.parts[0] in tops and target.resolve().is_relative_to(directory):
+        if target.resolve().is_relative_to(directory.resolve()):
             yield Change(
                 path, Action.REMOVE if _is_unedited(target, path, manifest) else Action.KEEP
             )

@@ -17,6 +17,7 @@ from autograder.course.gradescope.policy import gather_facts
 from autograder.course.gradescope.results import PLAN, SECRET, Plan
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.instructor_tests import read_sources
+from autograder.own_labs import ADDED_DIR, HIDDEN_DIR, released_files
 
 _TIMESTAMP = (1980, 1, 1, 0, 0, 0)  # the earliest valid date; fixed, so that zips are reproducible
 _EXECUTABLE, _REGULAR, _PRIVATE = 0o100755, 0o100644, 0o100600
@@ -58,6 +59,7 @@ fi
 if [ -f secret ]; then chmod 600 secret; fi
 chmod 600 plan.json
 if [ -d hidden_tests ]; then chmod 700 hidden_tests; fi
+if [ -d added-labs ]; then chmod 700 added-labs; fi
 """
 
 _RUN = """\
@@ -99,11 +101,16 @@ def write_zip(lab: Lab, settings: CourseSettings, file: Path) -> bool:
 
 
 def _own_tests(lab: Lab) -> dict[str, bytes]:
-    """Return the files of the instructor's tests, by their paths in the zip."""
+    """Return the files of the instructor's tests and own lab, by their paths in the zip."""
+    added = f"{ADDED_DIR}/{lab.name}"
+    hidden = f"{added}/{HIDDEN_DIR}" if lab.directory else f"{_HIDDEN}/{lab.name}"
+    directories = {
+        f"{_VISIBLE}/{lab.name}": read_sources(lab.visible_tests),
+        hidden: read_sources(lab.hidden_tests),
+        added: released_files(lab),
+    }
     return {
-        f"{top}/{lab.name}/{name}": data
-        for top, source in ((_VISIBLE, lab.visible_tests), (_HIDDEN, lab.hidden_tests))
-        for name, data in read_sources(source).items()
+        f"{top}/{name}": data for top, files in directories.items() for name, data in files.items()
     }
 
 

@@ -31,6 +31,7 @@ from autograder.course.settings.course_toml import (
     check_instructor_tests,
 )
 from autograder.course.settings.grading_config import UNCONFINED
+from autograder.course.settings.suites import register_added_labs
 from autograder.grading.tests import hidden_test_names, is_undecided, sum_up
 from autograder.report.failure_text import failure_fields
 from autograder.report.short_report import short_failure, shown_failure
@@ -281,6 +282,7 @@ def run(home: Path) -> None:
     started = time.monotonic()
     plan = _read_plan()
     settings = msgspec.structs.replace(plan.settings, folder=str(REPOSITORY))
+    register_added_labs(REPOSITORY)
     check_instructor_tests(settings)
     lab = settings.assignment(plan.lab)
     config = settings.grading_config(lab).resolved()

@@ -18,11 +18,13 @@ from traitlets.config import Config
 from traitlets.config.loader import JSONFileConfigLoader, PyFileConfigLoader
 
 from autograder.catalog import Lab
+from autograder.course.authoring.targets import Target
 from autograder.course.distribution.update import Action, Change, Update, plan_lab_update
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader import guard
 from autograder.course.nbgrader.assignments import course_settings, is_lab, lab_notebooks
 from autograder.course.nbgrader.paths import step_directory
+from autograder.course.settings.course_toml import CourseSettings
 from autograder.text_files import replace_file
 
 _BLOCK = """\
@@ -39,12 +41,37 @@ _CHECK = {"()": f"{guard.__name__}.{guard.check_config_file.__name__}"}
 _COMPANION = {"NbGrader": {"logging_config": {"filters": {"check nbgrader_config.py": _CHECK}}}}
 
 
-def open_course(directory: Path) -> CourseDirectory:
+class NbgraderTarget(Target):
+    """An nbgrader course, in which a lab is an assignment in the source directory."""
+
+    def __init__(self, directory: Path) -> None:
+        self._directory, self._course = directory, open_course(directory, check_settings=False)
+        super().__init__(Path(self._course.root))
+
+    def settings(self) -> CourseSettings:
+        with _inside(self._directory):  # the gradebook's address may be relative
+            return course_settings(self._course)
+
+    def place_of(self, name: str) -> Path:
+        return step_directory(self._course, "source", ".", name)
+
+    def plan(self, labs: Sequence[Lab]) -> list[Update]:
+        return plan_labs(self._course, labs)
+
+    def enable(self) -> list[Path]:
+        return enable_in_config(self._course)
+
+    def next_step(self, name: str) -> str:
+        is_generated = step_directory(self._course, "release", ".", name).exists()
+        return f"nbgrader generate_assignment {name}{' --force' * is_generated}"
+
+
+def open_course(directory: Path, check_settings: bool = True) -> CourseDirectory:
     """Load the configuration that nbgrader uses in a directory.
 
     Raises:
         CourseError: If there is no course, or its configuration cannot be loaded.
-        SettingsError: If its course.toml is invalid.
+        SettingsError: If its course.toml is checked and invalid.
     """
     config = Config()
     with _inside(directory):
@@ -53,7 +80,8 @@ def open_course(directory: Path) -> CourseDirectory:
         root = Path(CourseDirectory(config=config).root)
         config.merge(_load_config(root))
         course = CourseDirectory(config=config, root=str(root))
-        course_settings(course)
+        if check_settings:
+            course_settings(course)
     if not ((root / guard.CONFIG_FILE).is_file() or (root / course.source_directory).is_dir()):
         raise CourseError(
             f"{root} is not an nbgrader course, because it has neither {guard.CONFIG_FILE} nor "
@@ -94,6 +122,7 @@ def plan_labs(course: CourseDirectory, labs: Sequence[Lab]) -> list[Update]:
         if (directory.parent / "node" / "__init__.py").is_file():
             raise CourseError(
                 f"{course.root} is a clone of the course, so it already has the labs."
+                + " Add your own labs to a course outside it." * bool(lab.directory)
             )
         update = plan_lab_update(directory, lab)
         present = {Path(path.name) for path in directory.glob("[!.]*")}

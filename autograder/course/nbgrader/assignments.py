@@ -27,6 +27,7 @@ from autograder.course.settings.course_toml import (
     reject_misnamed_settings,
 )
 from autograder.course.settings.nbgrader_dates import Query, query_file
+from autograder.course.settings.suites import register_added_labs
 from autograder.grading.notebook import cells
 
 CHECK_PREFIX = cells.check_id("test_")
@@ -55,6 +56,7 @@ def load_course_settings(folder: Path, query: Query | None = None) -> CourseSett
     file = folder / "course.toml"
     if not os.path.lexists(file):
         reject_misnamed_settings(folder)
+        register_added_labs(folder)
         return CourseSettings(folder=str(folder))
     return read_settings(file, query)
 
@@ -91,6 +93,7 @@ def is_lab(course: CourseDirectory, name: str) -> bool:
 
     A course may have its own assignment named `mapreduce`. In doubt it is the lab, so no kernel runs.
     """
+    register_added_labs(Path(course.root))  # a formgrader may be older than the lab
     if assignment_named(name) is None:
         return False
     notebooks = source_notebooks(course, name)

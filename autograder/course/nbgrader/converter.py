@@ -29,6 +29,7 @@ from autograder.course.nbgrader.sharing import group_access, take_ownership
 from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.outlines import edition_has_outlines, remove_outlines_in
+from autograder.own_labs import ADDED_DIR, LAB_FILE
 
 # nbgrader logs these for every student or file, which would bury the warnings.
 _ROUTINE_MESSAGES = (
@@ -151,6 +152,9 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
             with group_access(self.coursedir), self.hiding_messages(*_ROUTINE_MESSAGES):
                 self.start_lab()
             return
+        source = step_directory(self.coursedir, "source", ".", name)
+        if (source / LAB_FILE).is_file() and lab_notebooks(self.coursedir, name):
+            raise CourseError(f"{ADDED_DIR}/{name} is missing. Restore it, or add the lab again.")
         # A clone's homework may be based on a lab's notebook, but `./lock` is the lab itself.
         if not Labs(parent=self).require_unconfined or assignment_named(Path(name).name.lower()):
             for path in lab_notebooks(self.coursedir, name):

@@ -50,7 +50,7 @@ class _LabExport(ExportPlugin):  # type: ignore[misc]  # nbgrader has no types
 
     def export(self, gradebook: Gradebook) -> None:
         course, scores, failed = CourseDirectory(parent=self), Scores(), []
-        known = {*LABS, *course_settings(course).policies()}
+        known = {*course_settings(course).policies(), *LABS}
         wanted = known.intersection(self.assignment or known)
         for name in [
             each.name

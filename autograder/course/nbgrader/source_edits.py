@@ -14,7 +14,7 @@ import nbformat
 from nbformat import NotebookNode
 from nbgrader import utils
 
-from autograder.catalog import GIVEN, LABS, Lab
+from autograder.catalog import LABS, Lab, given_file
 from autograder.course.nbgrader.points import INSTRUCTOR_CELL, cell_points
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.grading.fingerprints import is_handout_version, provided_files
@@ -73,9 +73,11 @@ def _edited_tests(tests: Mapping[str, NotebookNode], points: Mapping[str, int]) 
 def _edited_files(source: Path, lab: Lab) -> Iterator[str]:
     for path in sorted(source.rglob("*.py")):
         file, text = f"{lab.name}/{path.relative_to(source)}", read_text(path) or ""
-        if text == read_text(GIVEN / file):
+        if text == read_text(given_file(file)):
             continue
-        if file in provided_files() and not is_handout_version(text, file):
+        if lab.directory and file not in lab.files:
+            yield f"Grading ignores {path}. Edit your lab's own directory, and add the lab again."
+        elif file in provided_files() and not is_handout_version(text, file):
             yield (
                 f"Your edit of {path} is ignored, because the tests use the original of a provided "
                 "file. Put your code in a new file beside it. To restore the original, delete it "

@@ -31,6 +31,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission
 from autograder.grading.instructor_tests import read_sources
 from autograder.grading.provenance import suite_version
+from autograder.own_labs import read_lab, released_files
 from autograder.project import install_command
 
 if TYPE_CHECKING:
@@ -63,7 +64,7 @@ class _Task(NamedTuple):
     secret: str
     suite: str
     selected: tuple[str, ...] | None = None
-    own_tests: tuple[Mapping[str, bytes], ...] = ()  # the visible and the hidden files, by name
+    own_tests: tuple[Mapping[str, bytes], ...] = ()  # the visible, hidden and own lab's files
     weights: tuple[tuple[str, int], ...] = ()
     python: str = ""
 
@@ -126,7 +127,7 @@ class Workers:
         from distributed import KilledWorker
 
         remote = replace(config, secret_file=None)
-        own = read_sources(lab.visible_tests), read_sources(lab.hidden_tests)
+        own = read_sources(lab.visible_tests), read_sources(lab.hidden_tests), released_files(lab)
         task = _Task(
             submission,
             lab.name,
@@ -264,7 +265,7 @@ def _check_worker(config: GradingConfig, python: str) -> None:
 
 def _install_tests(task: _Task, work_dir: Path) -> Lab:
     """Write the instructor's tests into a private directory, and return the lab that includes them."""
-    directories = ["", ""]
+    directories = ["", "", ""]
     for number, sources in enumerate(task.own_tests):
         directory = work_dir / f"tests{number}" / task.lab
         directory.parent.mkdir(0o700)
@@ -272,9 +273,9 @@ def _install_tests(task: _Task, work_dir: Path) -> Lab:
         for name, data in sources.items():
             (directory / name).write_bytes(data)
         directories[number] = str(directory) if sources else ""
-    visible, hidden = directories
+    visible, hidden, own_lab = directories
     return replace(
-        LABS[task.lab],
+        read_lab(Path(own_lab)) if own_lab else LABS[task.lab],
         selected=task.selected,
         weights=task.weights,
         visible_tests=visible,

@@ -26,6 +26,7 @@ from autograder.course.settings.grading_config import GradingConfig
 from autograder.course.submission_files import Submission, write
 from autograder.course.submissions.students import collect_with_dependencies
 from autograder.grading.grade import GradingRequest
+from autograder.grading.overlay import files_to_supply
 from autograder.grading.provenance import provenance
 from autograder.grading.tests import lab_verdict
 from autograder.grading.validation import find_problems
@@ -132,7 +133,7 @@ def grade_files(
             work_dir.chmod(0o711)  # at one sandbox level, nodes run as another user
             root = work_dir / "root"
             root.mkdir(0o755)
-            write(submission, root)
+            write(replace(submission, files=submission.files | files_to_supply(lab)), root)
             exit_info = run_grader(work_dir, build_request(root, lab, config, pictures), config)
             _rewrite_diagram_paths(pictures, root)
             return _read_result(work_dir, exit_info, submission, lab, config)

@@ -42,7 +42,7 @@ class RunSettings(msgspec.Struct, frozen=True):
 
     Attributes:
         seeds: The number of runs per test, or None if it equals the default.
-        own_tests: The digests of the instructor's tests.
+        own_tests: The digests of the instructor's visible and hidden tests, and of an own lab.
         optional: For each optional test that has a weight and runs, whether it counts.
     """
 
@@ -165,7 +165,7 @@ class ResultStore:
 
 def run_settings(lab: Lab, config: GradingConfig) -> RunSettings:
     """Return the settings with which a submission would be graded now."""
-    own = lab.visible_tests, lab.hidden_tests
+    own = lab.visible_tests, lab.hidden_tests, *filter(None, [lab.directory])
     tests = list_tests(lab, optional=True) if lab.weights else []
     optional = {test.name: test.counts for test in tests if test.name in dict(lab.weights)}
     digests = [each and instructor_tests.digest(Path(each)) for each in own]

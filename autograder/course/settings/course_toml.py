@@ -21,6 +21,7 @@ from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
 from autograder.course.settings.deadlines import parse_zone
 from autograder.course.settings.exceptions_table import add_exceptions
 from autograder.course.settings.grading_config import TIME_LIMIT, UNCONFINED, GradingConfig
+from autograder.course.settings.lab_origin import require_current
 from autograder.course.settings.nbgrader_dates import (
     DATABASE,
     Query,
@@ -45,6 +46,7 @@ from autograder.course.settings.suites import (
     check_own_tests,
     lab_directory,
     milestone_tests,
+    register_added_labs,
 )
 from autograder.course.settings.suites import check_name as _check_name
 from autograder.grading.findings import charge_findings
@@ -135,13 +137,16 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         if lab is None or (lab.milestone and name not in self.policies()):
             known = ", ".join({**LABS, **self.policies()})
             raise SettingsError(f"There is no lab or milestone {name!r}. Expected one of {known}.")
+        hidden = lab_directory(self.folder, self.hidden_tests, lab.name)
+        if hidden and lab.directory:
+            raise SettingsError(f"hidden_tests: move the tests in {hidden} to the lab's hidden/.")
         milestones = self.of(lab.name).milestones
         lab = replace(
             lab,
             milestones=tuple(milestones),
             selected=tuple(milestones[lab.milestone].tests) if lab.milestone else None,
             visible_tests=lab_directory(self.folder, self.visible_tests, lab.name),
-            hidden_tests=lab_directory(self.folder, self.hidden_tests, lab.name),
+            hidden_tests=hidden or lab.hidden_tests,
         )
         return _with_optional_weights(lab, self.of(lab.name))
 
@@ -160,7 +165,12 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         return self.labs.get(lab, LabSettings())
 
     def grading_config(self, lab: Lab) -> GradingConfig:
-        """Return a lab's grading options. The lab's settings override the course-wide ones."""
+        """Return a lab's grading options. The lab's settings override the course-wide ones.
+
+        Raises:
+            CourseError: If it is an own lab whose source has changed since it was added.
+        """
+        require_current(lab)
         overrides = self.of(lab.name)
         secret = overrides.secret_file or self.secret_file
         return GradingConfig(
@@ -229,6 +239,7 @@ def parse_settings(
             'sandbox: "none" runs submissions without any isolation. To allow that, also set '
             "unconfined = true."
         )
+    register_added_labs(Path(folder))
     check_directories(folder, course.visible_tests, course.hidden_tests)
     check_instructor_tests(course)
     dated = add_due_dates(labs, bool(course.late_penalty), gradebook)
@@ -247,7 +258,7 @@ def check_instructor_tests(course: CourseSettings) -> None:
     """Import the instructor's tests of every lab, and raise `SettingsError` if one is unusable."""
     unweighted = msgspec.structs.replace(course, labs={})  # weights would import them unchecked
     for lab in map(unweighted.assignment, LABS):
-        if lab.visible_tests or lab.hidden_tests:
+        if lab != LABS[lab.name]:
             check_own_tests(lab)
 
 
@@ -421,6 +432,8 @@ def find_settings(
     if not files:
         for directory in folders:
             reject_misnamed_settings(directory)
+        for directory in reversed(folders):
+            register_added_labs(directory)
         return LoadedSettings(
             CourseSettings(), f"There is no {_FILE_NAME}, so the default settings and points apply."
         )

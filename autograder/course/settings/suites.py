@@ -7,16 +7,19 @@ import inspect
 import os
 import re
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from pathlib import Path
 from types import ModuleType
 
 import pytest
 
-from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab
+from autograder.catalog import GIVEN, LABS, REPOSITORY, Lab, LabError
 from autograder.course.settings.policy import SettingsError
 from autograder.course.settings.renamed_tests import current_name
 from autograder.grading import instructor_tests
 from autograder.grading.tests import all_tests, tests_by_module, tests_in
+from autograder.own_labs import HIDDEN_DIR, register_course
+from autograder.shell import display_path
 
 _GRADED = re.compile(rb"^@(?:\w+\.)*(?:points|optional)\b", re.MULTILINE)
 
@@ -83,9 +86,28 @@ def _check_file_names(directory: Path, key: str) -> None:
                 )
 
 
+def register_added_labs(course: Path) -> None:
+    """Add a course's own labs to `LABS`, or raise `SettingsError`."""
+    try:
+        register_course(course)
+    except LabError as error:
+        raise SettingsError(str(error)) from None
+
+
+def check_own_lab(lab: Lab) -> None:
+    """Raise `SettingsError` if the visible or hidden tests of an own lab cannot be graded."""
+    names, hidden = set[str](), lab.suite_dir / HIDDEN_DIR
+    for directory in (lab.suite_dir, hidden):
+        _check_file_names(directory, lab.name)
+        for path in instructor_tests.modules_in(directory):
+            if directory == hidden and path.stem in lab.modules:
+                raise SettingsError(f"{lab.name} already has a {path.name}. Rename {path}.")
+            _check_module(lab, path, str(display_path(path)), names)
+
+
 def check_own_tests(lab: Lab) -> None:
     """Import the instructor's tests of a lab, and raise `SettingsError` if they cannot be graded."""
-    names = {test.name for test in all_tests(LABS[lab.name])}
+    names = {test.name for test in all_tests(replace(LABS[lab.name], hidden_tests=""))}
     stems = {path.stem for path in lab.suite}
     for key, directory in (
         ("visible_tests", lab.visible_tests),
@@ -95,13 +117,13 @@ def check_own_tests(lab: Lab) -> None:
             if path.stem in stems:
                 raise SettingsError(f"{key}: {lab.name} already has a {path.name}. Rename {path}.")
             stems.add(path.stem)
-            _check_module(path, f"{key}: {path}", names)
+            _check_module(lab, path, f"{key}: {path}", names)
 
 
-def _check_module(path: Path, place: str, names: set[str]) -> None:
+def _check_module(lab: Lab, path: Path, place: str, names: set[str]) -> None:
     """Check one module, and add the names of its tests to `names`."""
     try:
-        module = instructor_tests.load(path)
+        module = lab.load(path)
     except (Exception, SystemExit, pytest.skip.Exception, pytest.fail.Exception) as error:
         raise SettingsError(
             f"{place} cannot be imported: {type(error).__name__}: {error}"

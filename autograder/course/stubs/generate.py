@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from importlib.util import find_spec
 from pathlib import Path
 
-from autograder.catalog import LABS
+from autograder.catalog import BUILT_IN
 from autograder.course.stubs.markers import MarkerError, StubsError
 from autograder.course.stubs.outlines import edition_has_outlines, without_outlines
 from autograder.course.stubs.source import stub_source
@@ -181,12 +181,12 @@ def _is_kept(name: str) -> bool:
 
 def _fill_in_points(text: str, lab: str) -> str:
     """Fill in the empty points column of each row in a handout's table of test modules."""
-    if lab not in LABS or not _ROW_WITHOUT_POINTS.search(text):
+    if lab not in BUILT_IN or not _ROW_WITHOUT_POINTS.search(text):
         return text
     from autograder.grading.tests import tests_of  # slow to import
 
     def filled(row: re.Match[str]) -> str:
-        points = sum(test.points for test in tests_of(LABS[lab], row[2]))
+        points = sum(test.points for test in tests_of(BUILT_IN[lab], row[2]))
         return f"{row[1]} {points} |"
 
     return _ROW_WITHOUT_POINTS.sub(filled, text)

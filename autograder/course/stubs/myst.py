@@ -11,8 +11,6 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import yaml
-
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import FENCE
 
@@ -37,6 +35,8 @@ class PageCell(NamedTuple):
 @functools.cache
 def load_yaml(text: str) -> Any:
     """Parse a YAML or JSON mapping, or raise `StubsError`. Callers must not change the result."""
+    import yaml  # only the book needs this package
+
     try:
         mapping = yaml.safe_load(text) or {}
     except (yaml.YAMLError, ValueError) as error:  # the latter for an impossible date

@@ -20,7 +20,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Any
 
-from autograder.catalog import LABS, REPOSITORY, Lab
+from autograder.catalog import BUILT_IN, REPOSITORY, Lab, given_file
 from autograder.course.stubs.excerpts import bold_headings, design_notes, select_rules
 from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.myst import PageCell, cells_of, load_yaml, without_references
@@ -91,6 +91,27 @@ def _lab_files(
             f"from the chapter on {lab.name} in book/, where each module test_PART.py of the suite "
             f'needs a code cell `check("{lab.name}", "PART")`.'
         )
+    return {
+        f"{lab.name}.ipynb": _encode(lab, cells, stubs),
+        HINTS_FILE: render_hints_file(lab, steps).encode(),
+    }
+
+
+def build_plain_notebook(lab: Lab, before: Sequence[PageCell], after: Sequence[PageCell]) -> bytes:
+    """Return the notebook of a lab without chapters, with its stubs between two lists of cells."""
+
+    def build(cell: PageCell) -> Cell:
+        return _code_cell(lab, cell.source) if cell.is_code else _new_cell("markdown", cell.source)
+
+    stubs = {file: given_file(file).read_bytes() for file in lab.files}
+    files = (_file_cell(lab, file, stubs) for file in lab.files)
+    cells = [*map(build, before), *files, *map(build, after)]
+    for number, cell in enumerate(cells, 1):
+        cell["id"] = cell["id"] or f"{cell['cell_type']}-{number}"
+    return _encode(lab, cells, stubs)
+
+
+def _encode(lab: Lab, cells: list[Cell], stubs: Mapping[str, bytes]) -> bytes:
     fingerprints = {file: fingerprint(stubs[file].decode()) for file in lab.files}
     metadata = {
         "kernelspec": KERNEL,
@@ -98,17 +119,14 @@ def _lab_files(
         "autograder": {"lab": lab.name, "stubs": fingerprints},
     }
     notebook = {"cells": cells, "metadata": metadata, "nbformat": 4, "nbformat_minor": 5}
-    return {
-        f"{lab.name}.ipynb": encode_notebook(notebook),
-        HINTS_FILE: render_hints_file(lab, steps).encode(),
-    }
+    return encode_notebook(notebook)
 
 
 def build_notebooks(book: Path, stubs: Mapping[str, bytes]) -> dict[str, bytes]:
     """Build the notebook and hints file of each lab that has a chapter, by their paths in `labs/`."""
     return {
         f"{lab.name}/{name}": content
-        for lab in LABS.values()
+        for lab in BUILT_IN.values()
         if (texts := [path.read_text(encoding="utf-8") for path in pages_of(lab.name, book)])
         for name, content in _lab_files(lab, texts, stubs, book).items()
     }

@@ -8,7 +8,7 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 
-from autograder.catalog import GIVEN, LABS, Lab
+from autograder.catalog import LABS, Lab
 from autograder.course.submission_files.candidates import (
     Candidate,
     Candidates,
@@ -182,7 +182,7 @@ def _cell_warnings(notebook: cells.Notebook, lab: Lab, path: PathParts) -> Itera
 @functools.cache
 def _handout_cell_ids(lab: Lab) -> frozenset[str]:
     """Return the cell IDs of the lab's notebook, including cells that an instructor added."""
-    path = GIVEN / lab.name / f"{lab.name}.ipynb"
+    path = lab.given_dir / f"{lab.name}.ipynb"
     known = cells.parse(path.read_bytes()).cells if path.is_file() else []
     return frozenset(cell.id for cell in known)
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 
-from autograder.catalog import GIVEN, LABS, Lab, own_files
+from autograder.catalog import LABS, Lab, given_file, own_files
 from autograder.course.submission_files.candidates import (
     Candidate,
     Candidates,
@@ -150,7 +150,7 @@ def find_imported_files(folder: Contents, lab: Lab, found: Candidates) -> None:
         imports = b" ".join(_IMPORT_LINE.findall(item.text)).decode(errors="replace")
         for name in dict.fromkeys(f"{word}.py" for word in re.findall(r"\w+", imports)):
             path, added = (*item.rank.path[:-1], name), f"{file.partition('/')[0]}/{name}"
-            is_new = added not in found.files and not (GIVEN / added).is_file()
+            is_new = added not in found.files and not given_file(added).is_file()
             if path in present and is_new and len(waiting) < len(own_files()) + _MAX_ADDED_FILES:
                 _read_file(folder, rank_path(path, name, Affixes()), added, found)
                 waiting += [added] * (added in found.files)
@@ -166,7 +166,7 @@ def _read_added_file(
     file = f"{lab.name}/{name}"
     if file.lower() in lab.files:
         return True  # another candidate for one of the lab's files
-    if (GIVEN / file).is_file():
+    if given_file(file).is_file():
         _warn_if_provided_file_edited(contents, path, file, candidates)
         return True
     count = sum(

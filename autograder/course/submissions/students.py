@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 
-from autograder.catalog import GIVEN, LABS, SUITES, Lab, assignment_named
+from autograder.catalog import LABS, Lab, assignment_named
 from autograder.course.errors import CourseError
 from autograder.course.submission_files import Submission, collect
 from autograder.sanitize import MAX_SENTENCE, line
@@ -169,7 +169,7 @@ def lab_dependencies(lab: Lab) -> set[str]:
     while pending:
         name = pending.pop()
         visited.add(name)
-        paths = [*(GIVEN / name).rglob("*.py"), *(SUITES / name / "apps").glob("*.py")]
+        paths = [*LABS[name].given_dir.rglob("*.py"), *LABS[name].suite_dir.glob("apps/*.py")]
         sources = [path.read_text(encoding="utf-8") for path in paths]
         pending |= {
             module for source in sources for module in _IMPORT.findall(source)

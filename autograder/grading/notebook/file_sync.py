@@ -9,10 +9,8 @@ from __future__ import annotations
 
 import hashlib
 import os
-import shutil
-import tempfile
 from collections.abc import Collection, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -23,6 +21,7 @@ from autograder.grading.notebook import cells
 from autograder.grading.notebook.cell_record import CellRecord, read_record
 from autograder.grading.notebook.magics import MAGIC
 from autograder.grading.notebook.versions import same_text, version_of
+from autograder.grading.overlay import overlay
 from autograder.grading.validation import file_problem
 
 
@@ -110,25 +109,12 @@ def counted_cells(folder: Path, lab: Lab) -> dict[str, str]:
     }
 
 
-@contextmanager
-def counted_files(root: Path) -> Iterator[Path]:
-    """Yield a solution directory with the code that counts: `root`, or a copy if a cell counts."""
+def counted_files(root: Path) -> AbstractContextManager[Path]:
+    """Open a solution directory with the code that counts: `root`, or a copy if a cell counts."""
     # Every lab is needed, because labs import each other.
     labs = [lab for lab in LABS.values() if os.path.isdir(root / lab.name)]
     texts = dict(item for lab in labs for item in counted_cells(root / lab.name, lab).items())
-    if not texts:
-        yield root
-        return
-    files = [f"{lab}/{path.name}" for lab in LABS for path in (root / lab).glob("*.py")]
-    with tempfile.TemporaryDirectory(prefix="cells-") as directory:
-        copy = Path(directory, "labs")
-        for file in {*files, *texts}:
-            (copy / file).parent.mkdir(parents=True, exist_ok=True)
-            if file in texts:
-                (copy / file).write_text(texts[file], encoding="utf-8", errors="replace")
-            elif not file_problem(root, file):
-                shutil.copyfile(root / file, copy / file)
-        yield copy
+    return overlay(root, {file: text.encode(errors="replace") for file, text in texts.items()})
 
 
 def sync_warnings(folder: Path, lab: Lab, *, cells_count: bool = False) -> Iterator[str]:

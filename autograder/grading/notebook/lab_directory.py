@@ -6,12 +6,14 @@ import os
 import shutil
 from pathlib import Path
 
-from autograder.catalog import GIVEN, LABS, Lab
+from autograder.catalog import BUILT_IN, GIVEN, LABS, Lab, LabError
 from autograder.grading.fingerprints import is_handout_version
+from autograder.grading.instructor_tests import check_imports
 from autograder.grading.locations import has_labs, lab_at
 from autograder.grading.notebook.cell_record import read_record
 from autograder.grading.notebook.check_run import CannotCheck
 from autograder.grading.notebook.kernel import is_validating
+from autograder.own_labs import LAB_FILE, register
 
 _chosen: Path | None = None
 
@@ -23,11 +25,26 @@ def lab_directory() -> Path:
 
 def require_lab(name: str) -> Lab:
     """Return the named lab, or raise `CannotCheck` if this copy of the course lacks it."""
-    if name not in LABS:
-        raise CannotCheck(f"there is no lab {name!r}: the labs are {', '.join(LABS)}.")
+    if name not in BUILT_IN:
+        return _require_own_lab(name)
     if not LABS[name].has_suite:
         raise CannotCheck(f"the tests of lab {name} are not included in this copy of the course.")
     return LABS[name]
+
+
+def _require_own_lab(name: str) -> Lab:
+    """Register an instructor's lab from the student's copy, which is in or below this directory."""
+    for directory in (lab_directory(), lab_directory() / str(name)):
+        try:
+            if (directory / LAB_FILE).is_file() and (lab := register(directory)).name == name:
+                check_imports(lab)
+                return lab
+        except LabError as error:
+            raise CannotCheck(str(error)) from None
+    raise CannotCheck(
+        f"there is no lab {name!r}: the labs are {', '.join(LABS)}. If your instructor wrote it, "
+        "keep this notebook with all the files that it came with."
+    )
 
 
 def choose_directory(lab: Lab) -> None:
@@ -77,8 +94,8 @@ def _root_near(folder: Path, lab: Lab) -> Path:
 def _add_missing_files(root: Path, lab: Lab) -> None:
     """Copy a lab's handout, stubs and provided files, and into a new `root` also the guides."""
     guides = [] if root.exists() else GIVEN.glob("*.md")
-    for source in (*guides, GIVEN / lab.name / "README.md", *(GIVEN / lab.name).rglob("*.py")):
-        file = source.relative_to(GIVEN).as_posix()
+    for source in (*guides, lab.given_dir / "README.md", *lab.given_dir.rglob("*.py")):
+        file = source.relative_to(lab.given_dir.parent).as_posix()
         # In a handout or a clone, the student may have worked in `GIVEN`.
         is_work = file in lab.files and not is_handout_version(source.read_text("utf-8", "replace"))
         if not is_work and not os.path.lexists(root / file):

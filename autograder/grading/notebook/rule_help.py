@@ -5,7 +5,7 @@ The cells below a check belong to its tests, but a test can fail on an earlier s
 
 from __future__ import annotations
 
-from autograder.catalog import GIVEN
+from autograder.catalog import given_file
 from autograder.failure import INVARIANTS, Rule
 from autograder.grading.handout_rules import HINTS_FILE, rules_in
 from autograder.grading.notebook.events import Help
@@ -39,6 +39,6 @@ def _find_step(lab: str, module: str, test: str, label: str) -> str:
 
 def _read(lab: str, name: str) -> str:
     try:
-        return (GIVEN / lab / name).read_text("utf-8", errors="replace")
+        return given_file(f"{lab}/{name}").read_text("utf-8", errors="replace")
     except OSError:  # a browser has no Markdown files, and a handout may omit a lower lab
         return ""

@@ -41,6 +41,7 @@ from autograder.grading.tests import (
     undecided,
     weighted,
 )
+from autograder.own_labs import register
 from autograder.report.code_text import fit_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.rule_status import cited_rule
@@ -204,6 +205,8 @@ def pytest_arguments(checks: Checks) -> list[str]:
     )
     options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []
     options += [f"--pictures={checks.pictures}"] if checks.pictures else []
+    if directory := LABS[checks.lab].directory:
+        options.append(f"--lab-definition={directory}")
     return request.arguments() + options
 
 
@@ -234,6 +237,8 @@ def _exit_on_eof(descriptor: int) -> None:
 def main() -> None:
     """Run the request in `sys.argv`. Only events go to stdout, and other output goes to stderr."""
     checks = msgspec.json.decode(sys.argv[1], type=Checks)
+    if checks.lab not in LABS:
+        register(Path(checks.root, checks.lab))
     # A test that may pass on a fake comes with the test that reports the student's own layers.
     known = suite_of(checks.lab, optional=True) if checks.tests else {}
     added = [name + WITHOUT_FALLBACK for name in checks.tests if name + WITHOUT_FALLBACK in known]

@@ -5,7 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 
-from autograder.catalog import GIVEN, own_files
+from autograder.catalog import given_file, own_files
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.states import States
 from autograder.failure import Failure
@@ -68,7 +68,7 @@ def _suspected_calls(outcome: Outcome, states: States, failure: Failure) -> Iter
     """Yield the calls in the student's files, on the nodes and clients that may be at fault."""
     named = ({*program} & {*failure.involved} or program for program in failure.suspects)
     ids = {failure.at_fault}.union(*named)
-    files = {file for file, _ in states.functions if not os.path.exists(GIVEN / file)}
+    files = {file for file, _ in states.functions if not os.path.exists(given_file(file))}
     files.update(failure.files or own_files())
     clients = {number: each.client for number, each in enumerate(outcome.history)}
     for index, step in enumerate(states.steps):

@@ -12,7 +12,6 @@ from autograder.testing import Cluster, no_faults, scenario
 async def two_clerks(cluster: Cluster) -> None:
     """Two clerks put, append to and get the same key. The history must be linearizable."""
     store = await start(cluster, 2)
-    cluster.trace.final_checks.clear()  # their requests would add to the schedules
     first, second = store.clerks
 
     async def put_then_append() -> None:

@@ -11,13 +11,13 @@ from typing import Any
 from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.causes import find_mistake
 from autograder.suites.exactly_once.clerk_audit import numbering_mistakes
 from autograder.suites.exactly_once.fakes import OPERATION_TIMEOUT, FakeServer, NumberingClerk
 from autograder.suites.support.appends import check_appends, unique
 from autograder.suites.support.clerks import ClerkHandle
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import ParamSpec
 
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.maelstrom import driver
 from autograder.maelstrom.latency import is_client
 from autograder.maelstrom.validation import MessageValidator
@@ -25,7 +26,6 @@ from autograder.suites.gossip.transaction_contract import (
     SerialContract,
     UncommittedContract,
 )
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.testing import Cluster, Event, Member, Run
 
 _P = ParamSpec("_P")

@@ -11,13 +11,13 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.checkers import Operation, VersionedStore
+from autograder.cluster.runner.final_checks import heal, verify_at_end
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.attempts import Attempt, ScriptedAttempts
 from autograder.suites.kv.causes import explain_result_type, find_mistake
 from autograder.suites.kv.clerk_audit import clerk_mistakes, timing_mistakes
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.fake_store import FakeStore
-from autograder.suites.support.final_checks import heal, verify_at_end
 from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.rates import first_gap, longest_gap, peak_per_second, send_times
 from autograder.suites.support.versioned_clerk import (

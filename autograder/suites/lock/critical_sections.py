@@ -14,12 +14,12 @@ from typing import Any, NamedTuple
 from autograder.catalog import SUITES
 from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.causes import CANCELED, Causes, describe
 from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
 from autograder.suites.lock.requirements import REPLIES
 from autograder.suites.support.fake_store import SPIN, FakeStore, HandledRequest, ReplyMode
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.traffic import Traffic
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
 from autograder.testing import Cluster, Member, Requirement, Session, assert_linearizable, within

@@ -11,6 +11,7 @@ from random import Random
 from typing import Any
 
 from autograder.checkers.labels import join_names
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.causes import find_cause
 from autograder.suites.mapreduce.diagnosis.evidence import (
@@ -33,7 +34,6 @@ from autograder.suites.mapreduce.output import (
     missing_outputs,
 )
 from autograder.suites.mapreduce.workers import GIVE_UP_LIMIT, HANDOVER, REASSIGN_LIMIT, Workers
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"

@@ -7,10 +7,10 @@ from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 from autograder.checkers.labels import counted
+from autograder.cluster.runner.final_checks import heal
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.workers import HANDOVER, REASSIGN_LIMIT
-from autograder.suites.support.final_checks import heal
 from autograder.suites.support.scripts import log_step, script
 from autograder.testing import Cluster, Member
 

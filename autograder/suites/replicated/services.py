@@ -10,12 +10,12 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
+from autograder.cluster.runner.final_checks import spread, verify_at_end
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.diagnosis import diagnose_server
 from autograder.suites.replicated.harness import SERVER, clerk_request
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.fake_raft import FAKE_RAFT, Server
-from autograder.suites.support.final_checks import spread, verify_at_end
 from autograder.suites.support.requests import (
     MISMATCH,
     MISSING,

@@ -9,12 +9,12 @@ from random import Random
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
+from autograder.cluster.runner.final_checks import spread, verify_at_end
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.contracts import EXACT_CLERK, SHARED_CLERK, walk_clerks
 from autograder.suites.replicated.diagnosis import diagnose_clerk
 from autograder.suites.replicated.fakes import Attempt, FakeGroup
 from autograder.suites.support.attempts import describe_attempts
-from autograder.suites.support.final_checks import spread, verify_at_end
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.support.requests import (
     MISMATCH,

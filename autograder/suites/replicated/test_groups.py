@@ -7,11 +7,11 @@ from functools import partial
 from itertools import count
 
 from autograder.checkers import VersionedStore
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.diagnosis import slow_puts
 from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
 from autograder.suites.replicated.services import MAX_LOG, PADDING
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.group import LOSSY_OPERATION_LIMIT, Group, Workload
 from autograder.suites.support.own_group import OwnGroup
 from autograder.suites.support.own_layers import on_own_layers

@@ -12,12 +12,12 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config, key_in, shard_of
 from autograder.suites.shards.deviations import Deviations
 from autograder.suites.shards.diagnosis import diagnose_clerk
 from autograder.suites.shards.fakes import ConfigStore, FakeGroups
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.rates import BURST_FACTOR
 from autograder.suites.support.requests import Outcome, Request, RequestFailed, invoke
 from autograder.suites.support.scripted_group import skip_time

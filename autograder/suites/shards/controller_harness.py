@@ -13,6 +13,7 @@ from typing import Any
 from msgspec.structs import replace
 
 from autograder.checkers import Operation
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
@@ -22,7 +23,6 @@ from autograder.suites.shards.configs import SHARDS, Config
 from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.move_checking_groups import MoveCheckingGroups
 from autograder.suites.support.attempts import describe_attempts
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.pauses import PausePoint
 from autograder.suites.support.requests import OK, Request, RequestFailed
 from autograder.suites.support.scripts import log_step

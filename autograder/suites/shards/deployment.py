@@ -11,6 +11,7 @@ from random import Random
 from typing import Any
 
 from autograder.checkers import VersionedStore
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
 from autograder.suites.shards.diagnosis import diagnose_store
@@ -18,7 +19,6 @@ from autograder.suites.shards.fakes import ConfigStore
 from autograder.suites.shards.harness import SERVER, start_group
 from autograder.suites.support.fake_log import FAKE_LOG, PATIENT_ASK
 from autograder.suites.support.fake_store import Policy, no_faults
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.group import Group, Workload
 from autograder.suites.support.own_group import OWN_LOG, start_own_group
 from autograder.suites.support.own_layers import uses_own_layers

@@ -11,6 +11,7 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
+from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.shards.configs import shard_of
 from autograder.suites.shards.diagnosis import diagnose_server
 from autograder.suites.shards.harness import SERVER
@@ -18,7 +19,6 @@ from autograder.suites.support import scripted_group
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.support.fake_log import FAKE_LOG
 from autograder.suites.support.fake_raft import Server
-from autograder.suites.support.final_checks import verify_at_end
 from autograder.suites.support.requests import (
     DEPOSED,
     MISMATCH,

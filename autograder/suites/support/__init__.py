@@ -7,7 +7,6 @@
 | `server_walk`, `store_models` | the walk for the server of any store lab, and the models of both walks |
 | `leaks`, `cancellation` | a check that a server frees long strings, and calls that are canceled |
 | `traffic` | the client operation to which each message belongs |
-| `final_checks` | the verification at the end of every run |
 | `pending`, `requests` | an operation with a deadline, and assertions on its outcome |
 | `stalls`, `livelock` | the end of random faults before a deadline, and of a clerk that ignores replies |
 | `clerks`, `versioned_clerk` | handles through which a test runs and checks a clerk's operations |

@@ -17,9 +17,9 @@ from functools import cached_property
 
 from autograder.cluster.client import Client
 from autograder.cluster.runner.audits import audit
+from autograder.cluster.runner.final_checks import heal
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.support.endpoints import attach_client
-from autograder.suites.support.final_checks import heal
 from autograder.suites.twopc.group import SteeredGroup
 from autograder.suites.twopc.harness import lose
 from autograder.suites.twopc.ledger import DECISIONS, Body, Transaction
