@@ -15,6 +15,7 @@ PAGES = [
     *(REPOSITORY / name for name in ("README.md", "CONTRIBUTING.md", "CHANGELOG.md")),
     REPOSITORY / ".github" / "SECURITY.md",
     REPOSITORY / "tests" / "README.md",
+    REPOSITORY / "book" / "recordings" / "README.md",
     *sorted(DOCS.glob("*.md")),
 ]
 

@@ -6,6 +6,7 @@ redis.py         a Redis primary with a high-latency replica
 etcd.py          a three-server etcd cluster
 
 benchmark.py     measures the course's store and etcd again: `python -m book.recordings.benchmark`
+README.md        its method and its table of results
 results.py       reads its record
 groups.py        both stores behind one interface
 etcd_clerk.py    the clerk of the labs, for etcd

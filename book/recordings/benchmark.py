@@ -41,7 +41,7 @@ from book.recordings.groups import RunningGroup, course_store, etcd_store, netwo
 from book.recordings.results import Results, Row
 from labs.node import Node
 
-DOCS = REPOSITORY / "docs" / "measurements.md"
+DOCS = BENCHMARK.with_name("README.md")
 TABLE = re.compile(r"(?<=<!-- benchmark -->\n).*?(?=<!-- end -->)", re.DOTALL)
 DEMO = "store demo --groups 2 --clients 16 --seconds 30 --kills 4 --history history.jsonl"
 CHECK = "check --model versioned-store history.jsonl"
@@ -75,7 +75,7 @@ SETTINGS = {
     "--output",
     type=Output(),
     default=BENCHMARK,
-    help="Default: the book's record, which also updates the table in docs/measurements.md.",
+    help="Default: the book's record, which also updates the table in book/recordings/README.md.",
 )
 def main(root: Path, output: Path) -> None:
     """Measure a solution's store and etcd, which takes about two minutes."""
