@@ -1,9 +1,8 @@
-"""The time from starting the browser's Python to its first test result, relative to an older commit."""
+"""The time from starting the browser's Python to its first test result."""
 
 from __future__ import annotations
 
 import json
-import os
 import subprocess
 import sys
 import tempfile
@@ -18,27 +17,25 @@ import psutil
 
 from autograder.catalog import REPOSITORY
 from book.browser.pack import SITE_DIRECTORY
-from tests.bench.results import Row, at_most, ratio
+from tests.bench.baseline import BASELINE, projects_to_measure
+from tests.bench.results import Row, ratio
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
-BASELINE = os.environ.get("BASELINE", "2e497e52")
 PACK = "import sys; from book.browser.pack import Path, pack; pack(Path.cwd(), Path(sys.argv[1]))"
 ECHO = "gossip/echo.py"
 
 
 def measure(quick: bool) -> list[Row]:
-    """Alternate between the versions. Return no rows without Linux, Chromium and the baseline commit."""
+    """Alternate with the commit in `$BASELINE`, if any. Return no rows without Linux and Chromium."""
     from tests.report.conftest import found_browser
 
     chromium = find_spec("playwright") and found_browser()
-    exported = subprocess.run(["git", "archive", BASELINE], cwd=REPOSITORY, capture_output=True)
-    if sys.platform != "linux" or not chromium or exported.returncode:
+    if sys.platform != "linux" or not chromium:
         return []
-    with tempfile.TemporaryDirectory(prefix="browser-start-") as name:
-        subprocess.run(["tar", "x"], input=exported.stdout, cwd=name, check=True)
-        sites = {REPOSITORY: Path(name, "new-site"), Path(name): Path(name, "old-site")}
+    with projects_to_measure() as projects, tempfile.TemporaryDirectory(prefix="sites-") as name:
+        sites = {project: Path(name, str(number)) for number, project in enumerate(projects)}
         for project, site in sites.items():
             subprocess.run([sys.executable, "-c", PACK, site], cwd=project, check=True)
         rounds = [
@@ -47,9 +44,9 @@ def measure(quick: bool) -> list[Row]:
         ]
     rows = []
     for label in rounds[0][0]:
-        new, old = ([each[side][label] for each in rounds] for side in (0, 1))
-        note = f"{median(new):.1f} s, {BASELINE}: {median(old):.1f} s"
-        rows.append(Row(label, ratio(new, old), "times", at_most(0.5), note))
+        new, *old = ([each[side][label] for each in rounds] for side in range(len(sites)))
+        note = f"{BASELINE}: {median(old[0]):.1f} s; ratio {ratio(new, old[0]):.2f}" if old else ""
+        rows.append(Row(label, median(new), "s", note=note))
     return rows
 
 

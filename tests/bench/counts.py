@@ -2,7 +2,7 @@
 
     pytest solutions/lock -q -p tests.bench.counts --host inline
 
-It also works with release ba1f809d, so it must import nothing else from `tests`.
+The grading benchmark copies it into other commits, so it must import nothing else from `tests`.
 """
 
 from __future__ import annotations

@@ -1,32 +1,30 @@
-"""The cost of grading each reference solution, with this checkout and with an earlier release."""
+"""The cost of grading each reference solution, optionally next to the commit in `$BASELINE`."""
 
 from __future__ import annotations
 
 import re
 import shutil
-import subprocess
-import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
-from autograder.catalog import LABS, REPOSITORY
+from autograder.catalog import LABS
 from tests.bench import counts
+from tests.bench.baseline import BASELINE, projects_to_measure
 from tests.bench.commands import Cost, run_module
 from tests.bench.harness import cores
 from tests.bench.results import Row, at_most
 
-RELEASE = "ba1f809d"
-TARGET = 1.0  # of the release's CPU time, for all of the release's labs together
+TARGET = 1.0  # of the baseline's CPU time, for all of the baseline's labs together
 TARGET_SECONDS = 10  # real time to grade a lab, unless its suite sets `GRADING_SECONDS`
 _TOTALS = re.compile(r"(\d+) starts +(\d+) steps +in total")
 
 
 def measure(quick: bool) -> list[Row]:
-    """Grade every lab with both versions in turn; with `quick`, only one small lab."""
+    """Grade every lab with each version in turn; with `quick`, only one small lab."""
     labs = ["lease"] if quick else list(LABS)
-    with tempfile.TemporaryDirectory(prefix="release-") as directory:
-        release = Path(directory)
-        projects = [REPOSITORY, release] if _export(RELEASE, release) else [REPOSITORY]
+    with projects_to_measure() as projects:
+        if BASELINE:
+            shutil.copy(counts.__file__, projects[-1] / "tests/bench")
         for project in projects:  # so that no measurement pays for compiling the grader
             run_module("compileall", "-q", "autograder", "labs/node", project=project)
             run_module("pytest", "--collect-only", "-q", "solutions", project=project)
@@ -45,30 +43,16 @@ def measure(quick: bool) -> list[Row]:
     seconds["in total"] = [sum(column) for column in zip(*compared, strict=True)]
     total, *earlier = seconds["in total"]
     for lab, (now, *then) in seconds.items():
-        note = f"{RELEASE}: {then[0]:.1f} s; ratio {now / then[0]:.2f}" if then else ""
+        note = f"{BASELINE}: {then[0]:.1f} s; ratio {now / then[0]:.2f}" if then else ""
         rows.append(Row(f"grading {lab}, CPU", now, "s", note=note))
     if not earlier:
-        note = f"not compared: git cannot export {RELEASE}; use a clone with the full history"
-        return [*rows[:-1], rows[-1]._replace(note=note)]
+        return rows
     target = None if quick else at_most(TARGET)
-    return [*rows, Row(f"grading CPU against {RELEASE}", total / earlier[0], "times", target)]
+    return [*rows, Row(f"grading CPU against {BASELINE}", total / earlier[0], "times", target)]
 
 
 def _target(lab: str) -> int:
     return getattr(LABS[lab].package, "GRADING_SECONDS", TARGET_SECONDS)
-
-
-def _export(commit: str, directory: Path) -> bool:
-    """Write the files of a commit and the `counts` plugin to a directory, and return whether git could."""
-    if not shutil.which("git"):
-        return False
-    archive = subprocess.run(
-        ["git", "archive", commit], cwd=REPOSITORY, capture_output=True, check=False
-    )
-    if archive.returncode == 0:
-        subprocess.run(["tar", "-xf", "-"], input=archive.stdout, cwd=directory, check=True)
-        shutil.copy(counts.__file__, directory / "tests/bench")
-    return archive.returncode == 0
 
 
 def _grade(project: Path, lab: str) -> Cost:
@@ -79,5 +63,5 @@ def _grade(project: Path, lab: str) -> Cost:
 def _count_rows(lab: str, costs: list[Cost]) -> Iterator[Row]:
     totals = [_TOTALS.findall(cost.output)[-1] for cost in costs]
     for name, now, *then in zip(("starts", "steps"), *totals, strict=True):
-        note = f"{RELEASE}: {int(then[0]):,}; ratio {int(now) / int(then[0]):.2f}" if then else ""
+        note = f"{BASELINE}: {int(then[0]):,}; ratio {int(now) / int(then[0]):.2f}" if then else ""
         yield Row(f"grading {lab}, node {name}", int(now), "", note=note)
