@@ -17,7 +17,6 @@ from autograder.course.runner import dask_workers
 from autograder.course.runner.result_store import cache_key
 from autograder.course.settings.course_toml import SettingsError, read_settings
 from autograder.course.submissions.students import collect_submission
-from autograder.grading import course_points
 from autograder.grading.course_points import for_practice
 from autograder.grading.instructor_tests import read_sources
 from autograder.grading.tests import hidden_test_names, list_tests
@@ -152,14 +151,14 @@ def test_students_checks_use_the_courses_points(
     assert "test_second_client_waits" in listed
     assert "test_killed_holder" not in listed
     check = "import os, autograder.notebook as n; os.chdir('labs'); n.check('lock', 'd_holder')"
-    assert "no test to run here counts" in run("-c", check)
+    assert "nothing to run" in run("-c", check)
 
 
 def test_grade_imports_no_tests_from_a_solution_directory(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     write(tmp_path, {"installed/lock/grading.json": '{"assignments": []}'})  # an older handout
-    monkeypatch.setattr(course_points, "GIVEN", tmp_path / "installed")
+    monkeypatch.setattr("autograder.catalog.GIVEN", tmp_path / "installed")
     points = '{"assignments": [{"milestone": "", "points": {"test_pace": 1}}]}'
     write(tmp_path, {"lock/grading.json": points, "lock/instructor_tests/test_a.py": "1 / 0"})
     lab = for_practice(LABS["lock"], tmp_path, run_its_tests=False).lab

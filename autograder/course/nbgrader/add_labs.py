@@ -22,9 +22,10 @@ from autograder.course.authoring.targets import Target
 from autograder.course.distribution.update import Action, Change, Update, plan_lab_update
 from autograder.course.errors import CourseError
 from autograder.course.nbgrader import guard
-from autograder.course.nbgrader.assignments import course_settings, is_lab, lab_notebooks
+from autograder.course.nbgrader.assignments import course_settings, is_graded, is_lab, lab_notebooks
 from autograder.course.nbgrader.paths import step_directory
 from autograder.course.settings.course_toml import CourseSettings
+from autograder.own_labs import ADDED_DIR, read_lab
 from autograder.text_files import replace_file
 
 _BLOCK = """\
@@ -56,7 +57,23 @@ class NbgraderTarget(Target):
         return step_directory(self._course, "source", ".", name)
 
     def plan(self, labs: Sequence[Lab]) -> list[Update]:
+        for lab in labs:
+            if lab.directory and (self.root / ADDED_DIR / lab.name).exists():
+                self._require_same_cells(lab)
         return plan_labs(self._course, labs)
+
+    def _require_same_cells(self, lab: Lab) -> None:
+        """Raise `CourseError` if an own lab needs other cells, and nbgrader can no longer change them."""
+        earlier = read_lab(self.root / ADDED_DIR / lab.name)
+        changed = {*lab.files, *lab.modules} ^ {*earlier.files, *earlier.modules}
+        with _inside(self._directory):
+            if changed and is_graded(self._course, lab.name):
+                raise CourseError(
+                    f"nbgrader has already graded {lab.name}, so it cannot add or remove the cell for "
+                    f"{min(changed)}. Put new tests into an existing file or into hidden/.\nIf those "
+                    "grades were only a trial, delete them first: "
+                    f"nbgrader db assignment remove {lab.name} --force"
+                )
 
     def enable(self) -> list[Path]:
         return enable_in_config(self._course)

@@ -75,6 +75,14 @@ def settings_problem(course: CourseDirectory) -> str:
     return ""
 
 
+def is_graded(course: CourseDirectory, name: str) -> bool:
+    """Return whether the gradebook has a submission of an assignment."""
+    graded = (
+        "SELECT name FROM assignment WHERE id IN (SELECT assignment_id FROM submitted_assignment)"
+    )
+    return any(row[0] == name for row in _query(course, graded))
+
+
 def _query(course: CourseDirectory, statement: str) -> Sequence[Any]:
     url = make_url(course.db_url)
     if url.get_backend_name() == "sqlite":  # `Gradebook` would create a missing file

@@ -27,6 +27,7 @@ from autograder.cluster.runner.secret import NO_SECRET
 from autograder.course.errors import CourseError
 from autograder.course.grades.ledger import Ledger
 from autograder.course.nbgrader.assignments import (
+    CHECK_PREFIX,
     Labs,
     course_settings,
     has_own_late_policy,
@@ -234,6 +235,14 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
         with Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook:
             register_instructor_cell(gradebook, self.lab, grading.sources)
             missing = missing_cells(gradebook, self.lab, grading.sources.values(), grading.points)
+            notebooks = gradebook.find_assignment(self.lab.assignment).notebooks
+            cells = {cell.name for notebook in notebooks for cell in notebook.grade_cells}
+        removed = any(id.startswith(CHECK_PREFIX) for id in cells - grading.points.keys())
+        if self.lab.directory and (missing or removed):
+            raise self.failure(
+                f"The test files of {lab} differ from the cells that nbgrader knows. Run "
+                f"`nbgrader generate_assignment {self.lab.assignment} --force`."
+            )
         if missing:
             part = missing[0].removeprefix("check-test_")
             raise self.failure(

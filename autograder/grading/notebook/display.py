@@ -105,7 +105,7 @@ class ResultsTable:
     def summary(self) -> str:
         """Return one line with the progress and the points so far."""
         if not self.tests and self.state == "done":
-            return f"{self.lab}: no test to run here counts for this assignment"
+            return f"{self.lab}: nothing to run. These tests are hidden, or not in this assignment"
         if not self.tests:
             return f"{self.lab}: {self.state}"
         decided = self.decided

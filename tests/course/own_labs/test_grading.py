@@ -87,7 +87,7 @@ def test_a_changed_test_makes_the_results_stale(course, forged):
     for command in (GRADE_CLASS, marks):
         assert "vote/test_leader.py has changed" in run(course, command, 2)
     run(course, "autograder add-lab ./vote")
-    assert "your own tests" in run(course, marks, 3)
+    assert "tests have changed since grading" in run(course, marks, 3)
     run(course, GRADE_CLASS)
     assert points(course) == (60, 100)
 

@@ -41,7 +41,7 @@ def test_the_tutorial(site, tmp_path, monkeypatch, request):
     assert [r.args for r in results if r.returncode] == ["autograder grade wrong --lab ./election"]
     assert scores(course) == {("election", "ada"): "100.0", ("election", "bob"): "30.0"}
     feedback = (course.folder / "feedback/bob/election/election.html").read_text()
-    assert all(each in feedback for each in ("30 of 100 points", "Agreement", "<svg"))
+    assert all(each in feedback for each in ("30 of 100 points", "Agreement", "Diagram of test_"))
     for file in (*course.folder.glob("release/**/*.*"), *course.folder.glob("feedback/bob/**/*.*")):
         assert not re.search(r"now - at|cluster\.restart", file.read_text()), file
 

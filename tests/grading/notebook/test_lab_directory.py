@@ -62,6 +62,7 @@ def test_work_in_a_handout_is_not_copied_as_a_stub(tmp_path, monkeypatch):
     given = shutil.copytree(GIVEN / "kv", tmp_path / "handout/kv")
     (given / "server.py").write_text("MINE = 1\n")
     monkeypatch.setattr(lab_directory, "GIVEN", given.parent)
+    monkeypatch.setattr("autograder.catalog.GIVEN", given.parent)
     open_lab("kv")
     assert (Path("clerk.py").exists(), Path("server.py").exists()) == (True, False)
 
