@@ -11,7 +11,6 @@ from typing import Any
 from autograder.checkers import KeyValue, Operation
 from autograder.checkers.history import short
 from autograder.cluster.message_faults import describe_losses
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.exactly_once import requirements as req
 from autograder.suites.exactly_once.causes import find_mistake
 from autograder.suites.exactly_once.clerk_audit import numbering_mistakes
@@ -31,6 +30,7 @@ from autograder.testing import (
     Member,
     assert_linearizable,
     rules,
+    verify_at_end,
     within,
 )
 from labs.node import RPCError

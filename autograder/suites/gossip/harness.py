@@ -6,7 +6,6 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from typing import ParamSpec
 
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.maelstrom import driver
 from autograder.maelstrom.latency import is_client
 from autograder.maelstrom.validation import MessageValidator
@@ -26,7 +25,7 @@ from autograder.suites.gossip.transaction_contract import (
     SerialContract,
     UncommittedContract,
 )
-from autograder.testing import Cluster, Event, Member, Run
+from autograder.testing import Cluster, Event, Member, Run, verify_at_end
 
 _P = ParamSpec("_P")
 _SPARE_OPERATIONS = 300  # so that a script allows as much periodic gossip as a workload does

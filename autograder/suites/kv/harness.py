@@ -11,7 +11,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from autograder.checkers import Operation, VersionedStore
-from autograder.cluster.runner.final_checks import heal, verify_at_end
+from autograder.cluster.runner.final_checks import heal
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.attempts import Attempt, ScriptedAttempts
 from autograder.suites.kv.causes import explain_result_type, find_mistake
@@ -27,7 +27,14 @@ from autograder.suites.support.versioned_clerk import (
     Result,
 )
 from autograder.suites.support.wire import Wire, explain_failures, most_serious
-from autograder.testing import Cluster, Member, Requirement, Violation, assert_linearizable
+from autograder.testing import (
+    Cluster,
+    Member,
+    Requirement,
+    Violation,
+    assert_linearizable,
+    verify_at_end,
+)
 
 RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the network heals
 OUTAGE = 20.0  # seconds for which the server is unreachable

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Literal, NamedTuple
 
 from autograder.checkers import Operation
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.lease import requirements as req
 from autograder.suites.lease.resource import Resource
 from autograder.suites.lock.causes import Causes
@@ -23,7 +22,7 @@ from autograder.suites.lock.critical_sections import (
 from autograder.suites.lock.requirements import REPLIES as REPLIES
 from autograder.suites.support.fake_store import FakeStore, all_late
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
-from autograder.testing import Cluster, within
+from autograder.testing import Cluster, verify_at_end, within
 
 LEASES = f"{Path(__file__).parent / 'apps' / 'leases.py'}:Leases"
 SECONDS = 10.0  # the default duration of a lease

@@ -14,7 +14,6 @@ from typing import Any, NamedTuple
 from autograder.catalog import SUITES
 from autograder.checkers import MAYBE, Lock, Operation
 from autograder.checkers.history import short
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.causes import CANCELED, Causes, describe
 from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
@@ -22,7 +21,15 @@ from autograder.suites.lock.requirements import REPLIES
 from autograder.suites.support.fake_store import SPIN, FakeStore, HandledRequest, ReplyMode
 from autograder.suites.support.traffic import Traffic
 from autograder.suites.support.wire import Mistake, Wire, cites, evidence_of, explain_failures
-from autograder.testing import Cluster, Member, Requirement, Session, assert_linearizable, within
+from autograder.testing import (
+    Cluster,
+    Member,
+    Requirement,
+    Session,
+    assert_linearizable,
+    verify_at_end,
+    within,
+)
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"

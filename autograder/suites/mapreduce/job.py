@@ -11,7 +11,6 @@ from random import Random
 from typing import Any
 
 from autograder.checkers.labels import join_names
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.causes import find_cause
 from autograder.suites.mapreduce.diagnosis.evidence import (
@@ -34,7 +33,7 @@ from autograder.suites.mapreduce.output import (
     missing_outputs,
 )
 from autograder.suites.mapreduce.workers import GIVE_UP_LIMIT, HANDOVER, REASSIGN_LIMIT, Workers
-from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules
+from autograder.testing import Cluster, Event, Member, Message, NodeFault, rules, verify_at_end
 
 COORDINATOR = "mapreduce/coordinator.py:Coordinator"
 END_LIMIT = 30.0  # seconds for the coordinator to exit after the job is complete

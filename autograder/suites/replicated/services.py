@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
-from autograder.cluster.runner.final_checks import spread, verify_at_end
+from autograder.cluster.runner.final_checks import spread
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.diagnosis import diagnose_server
 from autograder.suites.replicated.harness import SERVER, clerk_request
@@ -29,7 +29,7 @@ from autograder.suites.support.requests import (
 )
 from autograder.suites.support.scripted_group import ScriptedGroup, hand_over
 from autograder.suites.support.scripts import log_step
-from autograder.testing import Cluster
+from autograder.testing import Cluster, verify_at_end
 
 ONCE_SERVER = "replicated/once.py:OnceServer"
 MAX_LOG = 1_000  # bytes

@@ -9,7 +9,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
-from autograder.cluster.runner.final_checks import spread, verify_at_end
+from autograder.cluster.runner.final_checks import spread
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.contracts import EXACT_CLERK, SHARED_CLERK, walk_clerks
 from autograder.suites.replicated.diagnosis import diagnose_clerk
@@ -28,7 +28,16 @@ from autograder.suites.support.requests import (
 from autograder.suites.support.scripted_group import skip_time
 from autograder.suites.support.versioned_clerk import is_harmless_maybe
 from autograder.suites.support.walks import Walk, action, run_walks
-from autograder.testing import Cluster, Session, cases, enforces, optional, points, rules
+from autograder.testing import (
+    Cluster,
+    Session,
+    cases,
+    enforces,
+    optional,
+    points,
+    rules,
+    verify_at_end,
+)
 
 CLERK = "replicated/clerk.py:Clerk"
 _FIND_LIMIT = 1.0  # seconds to find the leader if all servers reply

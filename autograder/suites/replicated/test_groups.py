@@ -7,7 +7,6 @@ from functools import partial
 from itertools import count
 
 from autograder.checkers import VersionedStore
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.replicated import requirements as req
 from autograder.suites.replicated.diagnosis import slow_puts
 from autograder.suites.replicated.group import CLERK, start_group, start_monitored, start_workload
@@ -17,7 +16,15 @@ from autograder.suites.support.own_group import OwnGroup
 from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import Clerk
-from autograder.testing import Cluster, assert_linearizable, enforces, fallback, optional, points
+from autograder.testing import (
+    Cluster,
+    assert_linearizable,
+    enforces,
+    fallback,
+    optional,
+    points,
+    verify_at_end,
+)
 
 INVARIANTS = "What must always hold"
 FIRST_LIMIT = 15.0  # seconds for an operation before any fault

@@ -12,7 +12,6 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, Config, key_in, shard_of
 from autograder.suites.shards.deviations import Deviations
@@ -22,7 +21,7 @@ from autograder.suites.support.rates import BURST_FACTOR
 from autograder.suites.support.requests import Outcome, Request, RequestFailed, invoke
 from autograder.suites.support.scripted_group import skip_time
 from autograder.suites.support.versioned_clerk import is_harmless_maybe
-from autograder.testing import Cluster, Session
+from autograder.testing import Cluster, Session, verify_at_end
 
 _CLIENT = f"{Path(__file__).parent / 'apps' / 'users.py'}:Client"
 FIND_LIMIT = 1.0  # seconds for an operation if the shard can be found

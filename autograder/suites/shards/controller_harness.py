@@ -13,7 +13,6 @@ from typing import Any
 from msgspec.structs import replace
 
 from autograder.checkers import Operation
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.cluster.runner.judgment import failure_message
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.shards import requirements as req
@@ -26,7 +25,7 @@ from autograder.suites.support.attempts import describe_attempts
 from autograder.suites.support.pauses import PausePoint
 from autograder.suites.support.requests import OK, Request, RequestFailed
 from autograder.suites.support.scripts import log_step
-from autograder.testing import Cluster, Event, Member, Message, Violation
+from autograder.testing import Cluster, Event, Member, Message, Violation, verify_at_end
 
 _ADMINISTRATOR = f"{Path(__file__).parent / 'apps' / 'users.py'}:Administrator"
 CHANGE_LIMIT = 5.0  # seconds for a reconfiguration if all groups reply

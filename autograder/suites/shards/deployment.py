@@ -11,7 +11,6 @@ from random import Random
 from typing import Any
 
 from autograder.checkers import VersionedStore
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.shards import requirements as req
 from autograder.suites.shards.configs import SHARDS, key_in
 from autograder.suites.shards.diagnosis import diagnose_store
@@ -25,7 +24,15 @@ from autograder.suites.support.own_layers import uses_own_layers
 from autograder.suites.support.requests import WRONG_GROUP
 from autograder.suites.support.stalls import end_after_stall
 from autograder.suites.support.versioned_clerk import Clerk, Result
-from autograder.testing import Cluster, Member, Message, assert_linearizable, rules, within
+from autograder.testing import (
+    Cluster,
+    Member,
+    Message,
+    assert_linearizable,
+    rules,
+    verify_at_end,
+    within,
+)
 
 _USERS = Path(__file__).parent / "apps" / "users.py"
 _CLIENT, _ADMINISTRATOR = f"{_USERS}:Client", f"{_USERS}:Administrator"

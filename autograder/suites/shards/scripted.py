@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 
 from autograder.checkers.history import format_call
 from autograder.cluster.client import Client
-from autograder.cluster.runner.final_checks import verify_at_end
 from autograder.suites.shards.configs import shard_of
 from autograder.suites.shards.diagnosis import diagnose_server
 from autograder.suites.shards.harness import SERVER
@@ -34,7 +33,7 @@ from autograder.suites.support.requests import (
     is_result,
 )
 from autograder.suites.support.scripted_group import ScriptedGroup, Transition
-from autograder.testing import Cluster, cases
+from autograder.testing import Cluster, cases, verify_at_end
 
 RETRYABLE = UNAVAILABLE, DEPOSED  # errors after which a client tries another server
 _FINAL_KEYS, _LONG_KEY = 40, 1_000  # the final checks skip further and longer keys, to save time
