@@ -144,9 +144,7 @@ def _own_labs(path: Path) -> list[Path]:
 
     For a collected submission, these are the course's. Otherwise the path must name the lab itself.
     """
-    for batch in reversed(
-        path.parents
-    ):  # outermost first, because a submission may imitate a course
+    for batch in reversed(path.parents):  # a submission may imitate a course further down
         if batch.name == "submitted" and (added := _children(batch.with_name("added-labs"))):
             return [lab for lab in added if lab.name in path.parts or (path / lab.name).is_dir()]
     directory = path.parent if path.suffix in (".py", ".ipynb") else path
@@ -160,7 +158,9 @@ def _own_labs(path: Path) -> list[Path]:
 
 def _is_own_lab(directory: Path) -> bool:
     """Return whether a directory has an own lab's release, or its marked solution and tests."""
-    if _is_submission(directory) or _selects_labs(directory):
+    names = ["labs", *(file.parent.name for file in _children(_GIVEN, "*/*.ipynb"))]
+    may_be_solutions = any(os.path.isdir(directory / name) for name in names)
+    if may_be_solutions or _is_submission(directory) or _is_lab(directory):
         return False
     if '"autograder_lab"' in _read(directory / "lab.json"):
         return True

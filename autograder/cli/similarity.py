@@ -57,7 +57,7 @@ def _notes(done: Export) -> Iterator[str]:
     if done.teams:
         yield f"Not listed as copies: {counted(done.teams, 'team')} whose members shared one upload."
     if not done.reference:
-        yield "The reference solution was not compared, because only a clone of the course has it."
+        yield "The reference solution was not compared, because that needs a clone and a built-in lab."
 
 
 def _copies(done: Export, file: Path) -> Iterator[str]:

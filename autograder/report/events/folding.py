@@ -68,7 +68,7 @@ def select_events(
         if i in scorer.floods:
             moments[i].note = scorer.describe_frequency(moments[i])
         elif count := scorer.count_retries(moments[i]):
-            moments[i].note += f", one of {count:,}"
+            moments[i].note = f"{moments[i].note}, one of {count:,}".removeprefix(", ")
     min_score = _STRICT_MIN_SCORE if len(scene.evidence) > 1 or scorer.floods else _MIN_SCORE
     selected = [i for i in best if scores[i] >= min_score]
     if len(selected) < _MIN_OPEN and not scorer.floods:

@@ -65,6 +65,11 @@ def test_grade_takes_no_lab_from_the_graded_directory(forged, arguments):
     assert "add --lab ./vote" in run(forged.parent, f"autograder grade {arguments}", 2)
 
 
+def test_a_solution_directory_cannot_pose_as_a_lab(forged, tmp_path):
+    write_root(forged.rename(tmp_path / "vote"), {"lock/lock.py": ""})
+    assert "lock: 0 of" in run(tmp_path, "pytest -p autograder.plugin vote -k test_nested", 1)
+
+
 def test_nodes_cannot_read_the_solution_or_the_hidden_tests(course):
     files = [
         str(course / "vote/elector.py"),
