@@ -182,7 +182,7 @@ def test_a_runner_crash_is_reported_with_its_output(tmp_path: Path) -> None:
         pytest.raises(RunnerCrashed) as lost,
     ):
         list(child.events())
-    assert "KeyError: 'paxos'" in str(lost.value)
+    assert "paxos is not a directory" in str(lost.value)
 
 
 def test_an_interrupt_kills_all_processes(
