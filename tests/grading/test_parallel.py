@@ -29,7 +29,8 @@ SUITE_TESTS = tuple(test.name for test in list_tests(LABS["kv"])[:3])
 TIMEOUT = 60  # real seconds
 
 GRADER = """
-import sys, msgspec
+import signal, sys, msgspec
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell's background job ignores it
 from autograder.grading.grade import GradingRequest, grade
 sys.stdout.buffer.write(msgspec.json.encode(grade(GradingRequest.from_json(sys.argv[1]))))
 """
