@@ -82,7 +82,7 @@ class Trace:
         diagnoses: Functions that receive the error of a failed run, and may return a `Violation`
             to report instead: the earlier mistake that caused it. They cannot change a verdict.
         script: The steps of the current generated scenario, in words.
-        final_checks: Functions that run after a test of a lab's suite has returned.
+        final_checks: Functions that run after a test has returned; see `verify_at_end`.
         excuse: A function that receives the error of an audit, and returns whether the test continues.
     """
 

@@ -142,11 +142,10 @@ class FlagUndecided(MandatoryPreprocessor):
                     cell, info["notebook"], info["assignment"], info["student"]
                 )
                 grade.needs_manual_grade = True
+            # The gradebook keeps the instructor's cell after its tests are gone.
             if JOB in info and INSTRUCTOR_CELL not in info[JOB].grading.points:
                 for grade in _find_notebook(gradebook, resources).grades:
-                    if (
-                        grade.name == INSTRUCTOR_CELL
-                    ):  # the gradebook keeps it after its tests are gone
+                    if grade.name == INSTRUCTOR_CELL:
                         grade.auto_score, grade.needs_manual_grade = 0.0, False
             gradebook.db.commit()
         return nb, resources
