@@ -52,6 +52,11 @@ def short(value: Any) -> str:
     return text if len(text) <= 40 else f"{text[:24]}...{text[-8:]}"
 
 
+def quote_key(key: Any) -> str:
+    """Return `repr(key)`. Readers search for keys, so only a huge one is abbreviated."""
+    return short(key) if len(repr(key)) > 1_000 else repr(key)
+
+
 def error_name(code: int) -> str:
     """Return the class name for an error code, or "error N" if the code is not registered."""
     known = RPCError.by_code.get(code)

@@ -27,7 +27,7 @@ from autograder.checkers.histories.adapters import adapt_plain
 from autograder.checkers.histories.entries import BadHistory, json_object
 from autograder.checkers.histories.multi_register import MultiRegister
 from autograder.checkers.histories.values import Notation
-from autograder.checkers.history import short
+from autograder.checkers.history import quote_key, short
 from autograder.checkers.model import ANY, Outcome
 from autograder.checkers.transactions import LEVELS, SYNONYMS, WEAKER
 
@@ -42,7 +42,8 @@ def _describe_key_value(operation: Operation) -> str:
     if _key_value_response(operation) is not ANY:
         return KeyValue.tell(operation)
     key, value = operation.args
-    return f"{operation.client}'s append of {short(value)} to {key!r} {describe_outcome(operation)}"
+    append = f"{operation.client}'s append of {short(value)} to {quote_key(key)}"
+    return f"{append} {describe_outcome(operation)}"
 
 
 def _lock_alone(operation: Operation) -> str:

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from autograder.checkers.fast_paths import chains
 from autograder.checkers.fast_paths.chains import Effect
-from autograder.checkers.history import Operation
+from autograder.checkers.history import Operation, quote_key
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome, State
 from autograder.checkers.models import registers
 
@@ -34,7 +34,8 @@ def _effect(operation: Operation) -> Effect | None:
 
 
 def _describe(operation: Operation) -> str:
-    return f"on key {operation.args[0]!r}, {registers.describe(as_register_operation(operation))}"
+    key = quote_key(operation.args[0])
+    return f"on key {key}, {registers.describe(as_register_operation(operation))}"
 
 
 def _why_impossible(operation: Operation) -> str:

@@ -9,7 +9,7 @@ from autograder.checkers.calls import is_open
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import chains
 from autograder.checkers.fast_paths.chains import Effect
-from autograder.checkers.history import Operation, short
+from autograder.checkers.history import Operation, quote_key, short
 from autograder.checkers.model import Model, Outcome
 
 
@@ -42,8 +42,8 @@ def effect(operation: Operation) -> Effect | None:
 def _describe(operation: Operation) -> str:
     client, key = operation.client, operation.args[0]
     if operation.name == "get":
-        return f"{client} read {short(operation.result)} from {key!r}"
-    update = f"{client}'s {operation.name} of {short(operation.args[1])} to {key!r}"
+        return f"{client} read {short(operation.result)} from {quote_key(key)}"
+    update = f"{client}'s {operation.name} of {short(operation.args[1])} to {quote_key(key)}"
     outcome = f"returned {short(operation.result)}" if operation.name == "append" else ""
     return f"{update} {describe_outcome(operation, outcome)}"
 

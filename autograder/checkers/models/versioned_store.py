@@ -8,7 +8,7 @@ from typing import Any
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import versioned_store
 from autograder.checkers.fast_paths.versioned_store import MAYBE
-from autograder.checkers.history import Operation, short
+from autograder.checkers.history import Operation, quote_key, short
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome
 
 
@@ -30,20 +30,20 @@ def response(operation: Operation) -> Any:
 
 def _describe(operation: Operation) -> str:
     """Describe an operation and its outcome. A put's version is the version that it expects to replace."""
-    key, error = operation.args[0], operation.error
+    key, error = quote_key(operation.args[0]), operation.error
     if operation.name == "get":
         if error == MISSING.code:
-            return f"{operation.client} found that {key!r} did not exist"
+            return f"{operation.client} found that {key} did not exist"
         result = response(operation)
         if isinstance(result, tuple) and len(result) == 2:
-            return f"{operation.client} read {short(result[0])} at version {result[1]} from {key!r}"
-        return f"{operation.client} read {short(result)} from {key!r}"
+            return f"{operation.client} read {short(result[0])} at version {result[1]} from {key}"
+        return f"{operation.client} read {short(result)} from {key}"
     _, value, version = operation.args
-    put = f"{operation.client}'s put of {short(value)} to {key!r} with version {version}"
+    put = f"{operation.client}'s put of {short(value)} to {key} with version {version}"
     if error == MISMATCH.code:
-        return f"{put} was rejected because {key!r} had a different version"
+        return f"{put} was rejected because {key} had a different version"
     if error == MISSING.code:
-        return f"{put} was rejected because {key!r} did not exist"
+        return f"{put} was rejected because {key} did not exist"
     return f"{put} ended with Maybe" if error == MAYBE else f"{put} {describe_outcome(operation)}"
 
 
@@ -54,10 +54,10 @@ def _why_impossible(operation: Operation) -> str:
     if operation.error == MISSING.code:
         return "but a put with version 0 must create a missing key"
     if operation.error is not None:
-        return f"but {key!r} could not have had any other version"
+        return f"but {quote_key(key)} could not have had any other version"
     if operation.result is not None:
         return "but a put must not return a value"
-    return f"but {key!r} could never have had version {version}"
+    return f"but {quote_key(key)} could never have had version {version}"
 
 
 def _summarize(evidence: Sequence[Operation]) -> str:
@@ -83,7 +83,7 @@ def _describe_rejected_put(get: Operation, history: Sequence[Operation]) -> str:
     if not puts or any(put.error not in (MISMATCH.code, MISSING.code) for put in puts):
         return ""
     key, value = get.args[0], short(result[0])
-    return f"{puts[0].client}'s put of {value} to {key!r} was rejected"
+    return f"{puts[0].client}'s put of {value} to {quote_key(key)} was rejected"
 
 
 VersionedStore = Model(
