@@ -17,8 +17,7 @@ from autograder.course.checkoff.mutations import Kind, Mutation
 from autograder.course.checkoff.questions import build_question
 from autograder.course.checkoff.sheet import QUESTIONS, Question
 from autograder.course.checkoff.topics import LabTopics, Target, Topic
-from autograder.course.checkoff.trials import Trials, breaks_guarantee
-from autograder.verdict import Verdict
+from autograder.course.checkoff.trials import Trials, breaks_guarantee, passes
 
 # The estimated cost that each pass may spend on a test, so that no topic uses up the whole budget.
 _ALLOWANCES = (0.3, 0.3, 0.6, 1.2, 2.4)
@@ -137,9 +136,8 @@ class Search:
             self._functions.add(_function(mutation))
 
     def _fails(self, mutation: Mutation, test: str) -> bool:
-        return (
-            self._trials.affects(mutation, test)
-            and self._trials.mutant(mutation, test).verdict is not Verdict.PASS
+        return self._trials.affects(mutation, test) and not passes(
+            self._trials.mutant(mutation, test)
         )
 
     def _explain(self, test: str, outcome: Outcome) -> tuple[Topic, Target] | None:

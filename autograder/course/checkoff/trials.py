@@ -67,14 +67,17 @@ class Trials:
         return self.spent >= self._budget
 
     def probe(self, test: str) -> bool:
-        """Run the submission with probes, and return whether it passes."""
+        """Run the submission with probes, and return whether it passes.
+
+        A test with a finding yields no question, because the key's command could fail without the change.
+        """
         before = self.spent
         outcome = self._decide(self._probed, test)
         if outcome.verdict is Verdict.PASS:
             entries = (entry for each in outcome.transcripts for entry in each.entries)
             self._triggered[test] = triggered(entry.note.text for entry in entries)
             self._events[test], self.costs[test] = outcome.events, self.spent - before
-        return outcome.verdict is Verdict.PASS
+        return passes(outcome)
 
     def fails(self, test: str) -> bool:
         """Return whether the unchanged submission fails a test, other than by the limit on events."""
@@ -84,7 +87,7 @@ class Trials:
         is_cut_short = outcome.events > _MAX_EVENTS and not (
             outcome.check_failed or _raised(outcome)
         )
-        return outcome.verdict is Verdict.FAIL and not is_cut_short
+        return not passes(outcome) and not is_cut_short
 
     def affects(self, mutation: Mutation, test: str) -> bool:
         """Return whether the submission passed a test in which the mutation would take effect."""
@@ -102,7 +105,7 @@ class Trials:
     def has_passed(self, mutation: Mutation, test: str) -> bool:
         """Return whether a mutant is already known to pass a test."""
         outcome = self._outcomes.get((mutation, test))
-        return outcome is not None and outcome.verdict is Verdict.PASS
+        return outcome is not None and passes(outcome)
 
     def confirm(self, mutation: Mutation, test: str) -> Outcome | None:
         """Return the outcome of exactly this change, or None if the unchanged files do not pass.
@@ -137,6 +140,11 @@ class Trials:
     def close(self) -> None:
         """Stop the runner's processes."""
         self._runner.close()
+
+
+def passes(outcome: Outcome) -> bool:
+    """Return whether a run passes as it would in grading, where a finding alone fails no test."""
+    return outcome.verdict is Verdict.PASS or outcome.is_excused
 
 
 def breaks_guarantee(outcome: Outcome) -> bool:

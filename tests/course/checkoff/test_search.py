@@ -48,6 +48,13 @@ def sandbox():
     return GradingConfig(unconfined=True).resolved().sandbox
 
 
+def mutant_sheet(mutant, sandbox, skipped=()):
+    with tempfile.TemporaryDirectory() as directory:
+        Path(directory).chmod(0o755)
+        root = mutants.apply(mutant, mutants.SOLUTIONS, Path(directory, "root"))
+        return generate(Request(mutant.lab, 1, sandbox, list(skipped)), root)
+
+
 def reference_sheet(lab, sandbox, skipped=()):
     with tempfile.TemporaryDirectory() as directory:
         Path(directory).chmod(0o755)
@@ -65,11 +72,14 @@ def reference_sheet(lab, sandbox, skipped=()):
 def test_a_topic_that_the_submission_gets_wrong_is_recorded(name, topic, test, sandbox):
     mutant = mutants.read(mutants.HERE / f"{name}.toml")
     skipped = suite_of(mutant.lab).keys() - {test, "test_many_clients", "test_later_put_wins"}
-    with tempfile.TemporaryDirectory() as directory:
-        Path(directory).chmod(0o755)
-        root = mutants.apply(mutant, mutants.SOLUTIONS, Path(directory, "root"))
-        sheet = generate(Request(mutant.lab, 1, sandbox, list(skipped)), root)
-    assert sheet.failed_tests == {topic: test}
+    assert mutant_sheet(mutant, sandbox, skipped).failed_tests == {topic: test}
+
+
+def test_a_finding_is_not_recorded_against_other_topics(sandbox):
+    mutant = mutants.read(mutants.HERE / "mapreduce/intermediates_written_in_place.toml")
+    sheet = mutant_sheet(mutant, sandbox)
+    assert sheet.failed_tests == {"Atomic output": "test_killed_while_writing"}
+    assert "fails most" not in sheet.note
 
 
 def test_sandbox_failure_is_not_recorded_as_a_clean_check(monkeypatch):
@@ -92,6 +102,11 @@ def test_sandbox_failure_during_the_search_fails_the_sheet(sandbox, monkeypatch)
     sheet = reference_sheet("quorum", sandbox, skipped)
     assert sheet.failed
     assert "could not be sandboxed" in sheet.note
+
+
+def test_mapreduce_asks_about_both_programs(sandbox):
+    questions = reference_sheet("mapreduce", sandbox).questions
+    assert {q.topic for q in questions if q.evidence} >= {"Atomic output", "Task timeouts"}
 
 
 def test_raft_questions_have_different_topics_and_functions(sandbox):
