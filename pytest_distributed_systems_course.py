@@ -10,6 +10,7 @@ from __future__ import annotations
 import glob
 import os
 import re
+import shlex
 from collections.abc import Generator, Iterable, Iterator
 from itertools import pairwise
 from pathlib import Path
@@ -57,6 +58,18 @@ def pytest_load_initial_conftests(
     result = yield
     _load_plugin(config, parser, args)
     return result
+
+
+def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
+    """Reject the tests of an own lab that the run did not select, because they cannot start its nodes."""
+    if type(collector) is pytest.Module and collector.config.pluginmanager.has_plugin(_PLUGIN):
+        from autograder.catalog import LABS
+
+        for lab in _own_labs(collector.path):
+            if lab.name not in LABS:
+                advice = f"To test this lab, run: pytest {shlex.quote(os.path.relpath(lab))}"
+                return pytest.CollectReport(collector.nodeid, "failed", advice, [])
+    return None
 
 
 def _load_plugin(config: pytest.Config, parser: pytest.Parser, args: list[str]) -> None:

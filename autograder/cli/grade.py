@@ -21,7 +21,7 @@ from rich.text import Text
 
 from autograder.catalog import LABS, REPOSITORY, Lab, assignment_named
 from autograder.cli.options import Output, option_with_default
-from autograder.cli.own_labs import own_lab_advice, register_own_labs
+from autograder.cli.own_labs import is_path, own_lab_advice, register_own_labs
 from autograder.cli.runtime import InputError, input_errors
 from autograder.cluster.errors import ASSERTIONS_DISABLED
 from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
@@ -44,18 +44,19 @@ from autograder.grading.grade import (
     exit_code,
     grade_with_advice,
 )
+from autograder.grading.instructor_tests import check_imports
 from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
 from autograder.main_path import in_path_order, lab_label
-from autograder.own_labs import register_course
+from autograder.own_labs import ADDED_DIR, register
 from autograder.report import terminal
 from autograder.report.diagram_files import figures_in
 from autograder.report.page import grade_page
 from autograder.report.short_report import ROWS, count_rows
 from autograder.sanitize import MAX_SENTENCE, line
-from autograder.shell import relative_path
+from autograder.shell import quote_path, relative_path
 from autograder.suites.seeds import SEEDS
 from autograder.verdict import Grade, TestVerdict
 
@@ -326,12 +327,17 @@ def _grade_with_progress(
 
 
 @click.command("labs")
-def labs_command() -> None:
-    """List the main labs and then the extras, with their tests and points."""
+@click.argument("name", metavar="[LAB]", required=False)
+def labs_command(name: str | None = None) -> None:
+    """List the main labs and then the extras, or only LAB, with their tests and points.
+
+    For an instructor's own lab, give its directory, such as ./election. This imports its tests
+    without a sandbox, so never name a submission.
+    """
     console = Console()
-    register_course(Path())
     present = in_path_order(each for each in LABS.values() if each.has_suite)
-    for lab, _ in _apply_course(present, labs_in(Path()) or Path(), None):
+    chosen = [_choose_lab(name, present)] if name else present
+    for lab, _ in _apply_course(chosen, labs_in(Path()) or Path(), None):
         tests = list_tests(replace(lab, own_layers=True), optional=True)
         total = sum(test.points for test in tests)
         table = Table(
@@ -347,3 +353,19 @@ def labs_command() -> None:
             table.add_row(str(test.points) if test.counts else "optional", entry)
         console.print(table)
         console.print("files to submit: " + ", ".join(lab.files))
+    for directory in () if name else sorted(Path(ADDED_DIR).glob("[!.]*/")):
+        command = f"autograder labs {quote_path(str(directory))}"
+        click.echo(line(f"If this is your course, see also: {command}", MAX_SENTENCE))
+
+
+def _choose_lab(name: str, built_in: list[Lab]) -> Lab:
+    if is_path(name):
+        lab = register(Path(name))
+        check_imports(lab)
+        return lab
+    if LABS.get(name) not in built_in:
+        raise click.UsageError(
+            f"{name!r} is not one of {', '.join(lab.name for lab in built_in)}. "
+            f"For an instructor's own lab, give its directory, as in ./{name}."
+        )
+    return LABS[name]

@@ -65,6 +65,21 @@ def test_grade_takes_no_lab_from_the_graded_directory(forged, arguments):
     assert "add --lab ./vote" in run(forged.parent, f"autograder grade {arguments}", 2)
 
 
+def test_labs_lists_an_own_lab_only_by_its_path(course, forged):
+    assert "autograder labs added-labs/vote" in run(forged.parent, "autograder labs")
+    listing = run(course, "autograder labs added-labs/vote")
+    assert "test_crashed_leader" in listing
+    assert "mapreduce" not in listing
+    assert "as in ./vote" in run(forged.parent, "autograder labs vote", 2)
+
+
+def test_pytest_above_a_lab_names_the_right_command(course, tmp_path):
+    home = write_wrong_program(course, tmp_path / "home").parent
+    report = run(home, "pytest", 2)
+    assert "run: pytest vote\n" in report
+    assert "Traceback" not in report
+
+
 def test_a_solution_directory_cannot_pose_as_a_lab(forged, tmp_path):
     write_root(forged.rename(tmp_path / "vote"), {"lock/lock.py": ""})
     assert "lock: 0 of" in run(tmp_path, "pytest -p autograder.plugin vote -k test_nested", 1)
