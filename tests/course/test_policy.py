@@ -48,6 +48,8 @@ def at(text: str | None) -> datetime | None:
         (DAILY + LOCK + 'late_penalty = "50%"', "2026-12-01 00:00Z", 40),
         (DAILY + LOCK + "grace_hours = 1", "2026-11-01 00:59-04:00", 80),
         (DAILY + LOCK + "grace_hours = 1", "2026-11-01 01:00-04:00", 72),
+        (DAILY + "grace_hours = 1\n" + LOCK, "2026-11-01 00:59-04:00", 80),
+        (DAILY + "grace_hours = 1\n" + LOCK + "grace_hours = 0", "2026-11-01 00:59-04:00", 72),
         (DAILY + LOCK + 'extensions.a = "1 day"', "2026-11-01 23:59-05:00", 80),
         (DAILY + LOCK + 'extensions.a = "24 hours"', "2026-11-01 23:59-05:00", 72),
         (DAILY + LOCK + 'extensions.b = "1 day"', "2026-11-01 12:00Z", 72),
