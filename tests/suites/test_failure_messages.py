@@ -96,7 +96,7 @@ def test_the_plainest_case_has_a_label(tmp_path: Path) -> None:
         "storage/full_disk_is_ignored",
         "gossip/txn_refused_half_done",
         "raft/last_entry_never_conflicts",
-        "replicated/every_try_is_a_doubt",
+        "replicated/any_second_try_is_maybe",
         "shards/nothing_is_deleted",
     ],
 )

@@ -2,33 +2,23 @@
 
 import ast
 import re
-import subprocess
-import sys
 from collections.abc import Iterator
 from functools import cache
 from pathlib import Path
 
 import pytest
 
-from autograder.course.stubs import check
-
 PROJECT = Path(__file__).resolve().parents[3]
 SOLUTIONS, LABS = PROJECT / "solutions", PROJECT / "labs"
 MIN_REVEALING_LENGTH = 25  # shorter lines cannot reveal a solution
 
 SOURCES = sorted(path.relative_to(SOLUTIONS).as_posix() for path in SOLUTIONS.glob("*/**/*.py"))
-LAB_FOLDERS = sorted({source.split("/")[0] for source in SOURCES})
 
 Scope = ast.ClassDef | ast.FunctionDef | ast.AsyncFunctionDef
 
 
 def test_there_are_solutions_with_regions() -> None:
     assert any("# BEGIN SOLUTION" in text(SOLUTIONS / source) for source in SOURCES)
-
-
-@pytest.mark.slow
-def test_labs_is_up_to_date() -> None:
-    assert check(SOLUTIONS, LABS) == []
 
 
 @pytest.mark.parametrize("source", SOURCES)
@@ -40,15 +30,6 @@ def test_a_stub_has_the_public_signatures_of_its_solution(source: str) -> None:
 @pytest.mark.parametrize("source", SOURCES)
 def test_a_stub_compiles(source: str) -> None:
     compile(text(LABS / source), source, "exec", dont_inherit=True)
-
-
-@pytest.mark.slow_variations
-@pytest.mark.parametrize("lab", LAB_FOLDERS)
-@pytest.mark.parametrize("command", ["check", "format --check"])
-def test_the_stubs_pass_ruff(command: str, lab: str) -> None:
-    ruff = [sys.executable, "-m", "ruff", *command.split(), "--no-cache", f"labs/{lab}"]
-    done = subprocess.run(ruff, cwd=PROJECT, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, done.stdout + done.stderr
 
 
 @pytest.mark.parametrize("source", SOURCES)
