@@ -8,6 +8,7 @@ from setuptools import setup
 from setuptools.command.build_py import build_py
 from setuptools.command.egg_info import egg_info
 
+LINKED_FILES = ("LICENSE", "pyproject.toml")
 RELATIVE_LINK = re.compile(r"(!?)\[([^\]]*)\]\((?!\w+:|#)([^)]+)\)")
 
 
@@ -21,7 +22,7 @@ class BuildWithMetadata(build_py):
         """Build the packages, then replace each link's copy with the top-level file."""
         super().run()
         for copy in Path(self.build_lib, "autograder", "_metadata").glob("*"):
-            if Path(copy.name).is_file():
+            if copy.name in LINKED_FILES:
                 shutil.copyfile(copy.name, copy)
 
 

@@ -30,8 +30,8 @@ class Package(NamedTuple):
 
 
 def pinned_packages() -> Iterator[Package]:
-    """Yield the packages in `requirements.txt`, including those for other platforms."""
-    for line in _read("requirements.txt").splitlines():
+    """Yield the pinned Python packages, including those for other platforms."""
+    for line in _read("autograder/_metadata/requirements.txt").splitlines():
         if requirement := re.split("[#;]", line)[0].strip():
             name, _, version = requirement.partition("==")
             yield Package("PyPI", name, version)

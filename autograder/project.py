@@ -11,16 +11,19 @@ from autograder.shell import quote, quote_path
 
 METADATA_FILES = ("LICENSE", "pyproject.toml", "requirements.txt")
 ENTRY_MODULE = "pytest_distributed_systems_course.py"  # beside the packages in every installation
-METADATA_DIR = Path(__file__).with_name("_metadata")  # symlinks in a clone, copies in a package
+METADATA_DIR = Path(__file__).with_name("_metadata")
 
 
 def metadata_path(name: str) -> Path:
     """Return the path of a file such as `LICENSE` or `pyproject.toml` (see `METADATA_FILES`).
 
-    A clone or handout has these files at its top level, and an installed package has copies.
+    A handout has these files at its top level, and an installed package in `METADATA_DIR`. A clone
+    has both: `METADATA_DIR` holds the pinned versions, and symbolic links to the other files.
     """
-    path = REPOSITORY / name
-    return path if path.is_file() else METADATA_DIR / name
+    top_level, packaged = REPOSITORY / name, METADATA_DIR / name
+    if name == "requirements.txt" and packaged.is_file():
+        return packaged  # a clone's top-level file also installs the course
+    return top_level if top_level.is_file() else packaged
 
 
 def is_package() -> bool:

@@ -19,6 +19,7 @@ import msgspec
 from autograder.catalog import REPOSITORY
 from autograder.cluster.scheduler import Scheduler
 from autograder.cluster.trace import Trace
+from autograder.project import metadata_path
 
 SOLUTIONS = REPOSITORY / "solutions"
 
@@ -87,7 +88,7 @@ def _path(lab: str, test: str, seed: int) -> Path:
 
 @cache
 def _source_hash() -> str:
-    digest = sha256(sys.version.encode() + (REPOSITORY / "requirements.txt").read_bytes())
+    digest = sha256(sys.version.encode() + metadata_path("requirements.txt").read_bytes())
     for directory in ("autograder", "labs", "solutions"):
         for file in sorted((REPOSITORY / directory).rglob("*.py")):
             digest.update(bytes(file) + file.read_bytes())

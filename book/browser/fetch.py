@@ -3,7 +3,8 @@
 The browser's Python is Pyodide. Its files are stored compressed, so that they are small on every
 host, and the page decompresses them. Building the book does not need this script.
 
-`requirements.txt` pins the Python packages, and `npm/package-lock.json` pins the npm packages. To
+`autograder/_metadata/requirements.txt` pins the Python packages, and
+`npm/package-lock.json` pins the npm packages. To
 change one of the latter, run this in `npm/`:
 
     npm install --save-exact --package-lock-only --omit-lockfile-registry-resolved NAME@VERSION
@@ -27,6 +28,7 @@ from pathlib import Path
 from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 from autograder.catalog import REPOSITORY
+from autograder.project import metadata_path
 from book.browser.pack import LIBRARY, RUNTIME, ZIP_TIMESTAMP, solid_archive
 
 NPM = Path(__file__).with_name("npm")
@@ -140,7 +142,7 @@ def install(packages: Iterable[str], directory: Path) -> None:
     """Install the pinned versions of Python packages for Pyodide into `directory`."""
     options = ["--only-binary", ":all:", "--implementation", "cp", "--python-version", "314"]
     options += ["--abi", "cp314", "--platform", PLATFORM, "--target", str(directory)]
-    options += ["--constraint", str(REPOSITORY / "requirements.txt"), "--no-compile", "--quiet"]
+    options += ["--constraint", str(metadata_path("requirements.txt")), "--no-compile", "--quiet"]
     run(sys.executable, "-m", "pip", "install", *options, *packages, cwd=REPOSITORY)
 
 

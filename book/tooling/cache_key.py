@@ -36,7 +36,7 @@ ALWAYS = (
     "autograder/garbage.py",
     "book/browser/needs.py",
     "pyproject.toml",
-    "requirements.txt",
+    "autograder/_metadata/requirements.txt",
 )
 
 

@@ -46,7 +46,7 @@ FILES = {
     "solutions/kv/clerk.py": "",
     "labs/kv/clerk.py": "",
     "tests/mutants/kv/slow.toml": "",
-    "requirements.txt": "msgspec==0.19.0",
+    "autograder/_metadata/requirements.txt": "msgspec==0.19.0",
 }
 UNRELATED = {
     "_config.yml": "html_css_files: [site.css]",

@@ -8,7 +8,6 @@ from pathlib import Path
 import pytest
 
 from autograder import project
-from autograder.catalog import REPOSITORY
 from tests.helpers import write_root
 
 WORKING = ("start mine --lab lock", "update mine", "gradescope lock --out bundle.zip")
@@ -41,7 +40,7 @@ def test_the_install_command_fits_the_installation(monkeypatch, tmp_path):
     monkeypatch.setattr(sys, "executable", "/my env/python")
     (tmp_path / "pip.py").touch()
     monkeypatch.syspath_prepend(tmp_path)
-    assert str(REPOSITORY / "requirements.txt") in project.install_command("lmdb")
+    assert str(project.METADATA_DIR / "requirements.txt") in project.install_command("lmdb")
     monkeypatch.setattr(project, "is_package", lambda: True)
     assert project.install_command("a<2") == "'/my env/python' -m pip install 'a<2'"
     monkeypatch.setattr(sys, "path", [])
