@@ -54,7 +54,7 @@ class RunSettings(msgspec.Struct, frozen=True):
 class Record(msgspec.Struct, frozen=True):
     """A student's stored result, with the cache key of its inputs.
 
-    See docs/upgrades.md before changing this format, because existing records must stay readable.
+    See docs/releasing.md before changing this format, because existing records must stay readable.
     """
 
     student: str
