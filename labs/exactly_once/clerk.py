@@ -1,8 +1,8 @@
 """The clerk: the client library, which retries each request until the server replies."""
 
 # Your imports here.
-from exactly_once.messages import Append, Get, Put
 from labs.node import CallTimeout, Node, Request
+from exactly_once.messages import Append, Get, Put
 
 FIRST_TIMEOUT = 0.1  # seconds to wait for the reply to the first attempt
 LONGEST_TIMEOUT = 3.2  # seconds; the timeout doubles after each attempt, up to this limit

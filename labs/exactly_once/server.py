@@ -1,8 +1,8 @@
 """The server, which applies each operation once even if its request is duplicated."""
 
 # Your imports here.
-from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
 from labs.node import Node, handler
+from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
 
 # What must the server remember about each client, and for how long?
 # Your code here.

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 # Your imports here.
 from dataclasses import dataclass
+from typing import Any
+
+from labs.node import Message, Node, Request, RPCError, handler
 
 # Your imports here.
-from labs.node import Message, Node, Request, RPCError, handler
 
 # Your code here.
 

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 # Your imports here.
 from dataclasses import dataclass
+from typing import NamedTuple
+
+from labs.node import Message, Node, Request, handler
 
 # Your imports here.
-from labs.node import Message, Node, Request, handler
 
 # Your code here.
 

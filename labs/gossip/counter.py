@@ -5,7 +5,6 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import TypeVar
 
-from gossip.services import KV
 from labs.node import (
     CallTimeout,
     KeyDoesNotExist,
@@ -15,6 +14,7 @@ from labs.node import (
     Request,
     handler,
 )
+from gossip.services import KV
 
 
 @dataclass(frozen=True)

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from dataclasses import dataclass
 
-from gossip.journal import Journal
 from labs.node import MalformedRequest, Message, Node, Request, RPCError, handler
+from gossip.journal import Journal
 
 Micro = tuple[str, int, int | None]  # ("r", key, None) or ("w", key, value)
 # Your code here.

@@ -7,8 +7,8 @@ from collections.abc import MutableMapping
 from dataclasses import dataclass
 from typing import Any
 
-from gossip.journal import Journal
 from labs.node import MalformedRequest, Message, Node, Request, handler
+from gossip.journal import Journal
 
 Micro = tuple[str, int, Any]  # ("r", key, None), ("w", key, value) or ("append", key, value)
 

@@ -11,8 +11,8 @@ import asyncio
 from typing import Protocol
 from uuid import uuid4
 
-from kv.messages import Maybe
 from labs.node import KeyDoesNotExist, PreconditionFailed
+from kv.messages import Maybe
 
 
 class Clerk(Protocol):

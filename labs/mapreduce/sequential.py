@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from pathlib import Path
 
+import labs.node  # prints how to run the tests if you run this file
 from mapreduce.app import App, format_line, parse_line, read_input
 
 

@@ -16,6 +16,7 @@ to an earlier incarnation cannot match a new call.
 """
 
 from labs._compat import ALIASES
+from labs.node import direct_run
 from labs.node.disk import Disk, DiskFile
 from labs.node.errors import (
     Aborted,
@@ -66,3 +67,4 @@ __all__ = [
 ]
 
 ALIASES.install()
+direct_run.explain_direct_run()

@@ -1,7 +1,7 @@
 """A replica of the quorum store. It answers clerks, and never contacts another replica."""
 
-from gossip.journal import Journal
 from labs.node import Node, handler
+from gossip.journal import Journal
 from quorum.messages import ZERO, Query, QueryOk, Store, StoreOk, Timestamp
 
 

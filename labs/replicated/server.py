@@ -3,8 +3,8 @@
 # Your imports here.
 from typing import Any
 
-from kv.messages import Get, GetOk, Put, PutOk
 from labs.node import KeyDoesNotExist, Node, PreconditionFailed, handler
+from kv.messages import Get, GetOk, Put, PutOk
 from replicated.rsm import Rsm
 
 

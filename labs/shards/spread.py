@@ -2,6 +2,8 @@
 
 from collections.abc import Collection, Sequence
 
+import labs.node  # prints how to run the tests if you run this file
+
 
 def spread(owners: Sequence[str], groups: Collection[str]) -> tuple[str, ...]:
     """Return the new owner of each shard.

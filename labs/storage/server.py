@@ -18,8 +18,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from kv.messages import Get, GetOk, Put, PutOk
 from labs.node import Disk, Node, handler
+from kv.messages import Get, GetOk, Put, PutOk
 from storage.storage import Storage
 
 

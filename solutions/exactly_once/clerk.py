@@ -4,8 +4,8 @@
 from typing import TypeVar
 
 # END SOLUTION
-from exactly_once.messages import Append, Get, Put
 from labs.node import CallTimeout, Node, Request
+from exactly_once.messages import Append, Get, Put
 
 FIRST_TIMEOUT = 0.1  # seconds to wait for the reply to the first attempt
 LONGEST_TIMEOUT = 3.2  # seconds; the timeout doubles after each attempt, up to this limit

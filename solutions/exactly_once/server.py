@@ -4,8 +4,8 @@
 from typing import NamedTuple
 
 # END SOLUTION
-from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
 from labs.node import Node, handler
+from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
 
 # BEGIN SOLUTION: What must the server remember about each client, and for how long?
 

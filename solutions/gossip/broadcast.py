@@ -7,14 +7,14 @@ import asyncio
 
 # END SOLUTION
 from dataclasses import dataclass
-
-# BEGIN SOLUTION
 from typing import Any
 
+from labs.node import Message, Node, Request, RPCError, handler
+
+# BEGIN SOLUTION
 from gossip.journal import Journal
 
 # END SOLUTION
-from labs.node import Message, Node, Request, RPCError, handler
 
 # BEGIN SOLUTION
 # Design: flooding with acknowledgments. A node forwards each new message to its neighbors, and

@@ -8,14 +8,14 @@ from collections.abc import Iterable, Mapping
 
 # END SOLUTION
 from dataclasses import dataclass
-
-# BEGIN SOLUTION
 from typing import NamedTuple
 
+from labs.node import Message, Node, Request, handler
+
+# BEGIN SOLUTION
 from gossip.journal import Journal
 
 # END SOLUTION
-from labs.node import Message, Node, Request, handler
 
 # BEGIN SOLUTION
 # Design: direct sends for speed, and anti-entropy for reliability.

@@ -7,8 +7,8 @@ replicated data types" (2011), specification 6.
 import asyncio
 from dataclasses import dataclass
 
-from gossip.journal import Journal
 from labs.node import Message, Node, Request, handler
+from gossip.journal import Journal
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,6 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import Any
 
-from gossip.services import KV
 from labs.node import (
     CallTimeout,
     KeyDoesNotExist,
@@ -24,6 +23,7 @@ from labs.node import (
     Unavailable,
     handler,
 )
+from gossip.services import KV
 
 PATIENCE = 4.0  # seconds before an operation is abandoned; clients wait for 5
 # BEGIN SOLUTION: Define any other constants here, with their units.

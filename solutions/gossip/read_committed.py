@@ -6,8 +6,8 @@ import asyncio
 from collections import ChainMap
 from dataclasses import dataclass
 
-from gossip.journal import Journal
 from labs.node import MalformedRequest, Message, Node, Request, RPCError, handler
+from gossip.journal import Journal
 
 Micro = tuple[str, int, int | None]  # ("r", key, None) or ("w", key, value)
 # BEGIN SOLUTION

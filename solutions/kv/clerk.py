@@ -4,8 +4,8 @@
 import asyncio
 
 # END SOLUTION
-from kv.messages import Get, Maybe, Put
 from labs.node import CallTimeout, KeyDoesNotExist, Node, PreconditionFailed, RPCError, Unavailable
+from kv.messages import Get, Maybe, Put
 
 FIRST_TIMEOUT = 0.1  # seconds to wait for the reply to the first attempt
 LONGEST_TIMEOUT = 1.6  # seconds; the timeout doubles after each attempt, up to this limit

@@ -1,7 +1,7 @@
 """The server of the versioned store. It keeps all data in memory and never crashes."""
 
-from kv.messages import Get, GetOk, Put, PutOk
 from labs.node import KeyDoesNotExist, Node, PreconditionFailed, handler
+from kv.messages import Get, GetOk, Put, PutOk
 
 
 class KVServer(Node):

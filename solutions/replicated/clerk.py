@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Sequence
 from typing import TypeVar
 
-from kv.messages import Get, Maybe, Put
 from labs.node import KeyDoesNotExist, Node, PreconditionFailed, Request, RPCError, Unavailable
+from kv.messages import Get, Maybe, Put
 
 FIRST_TIMEOUT = 0.2  # seconds to wait for a reply in the first round of attempts
 LONGEST_TIMEOUT = 3.2  # seconds; the timeout doubles after each round, up to this limit

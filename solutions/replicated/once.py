@@ -4,8 +4,8 @@ import json
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
 from labs.node import Node, handler
+from exactly_once.messages import Append, AppendOk, Get, GetOk, OldRequest, Put, PutOk
 from replicated.clerk import Group
 from replicated.rsm import Rsm
 

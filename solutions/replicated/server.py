@@ -6,8 +6,8 @@ import json
 # END SOLUTION
 from typing import Any
 
-from kv.messages import Get, GetOk, Put, PutOk
 from labs.node import KeyDoesNotExist, Node, PreconditionFailed, handler
+from kv.messages import Get, GetOk, Put, PutOk
 from replicated.rsm import Rsm
 
 

@@ -8,8 +8,8 @@ import dataclasses
 # END SOLUTION
 from collections.abc import Sequence
 
-from kv.messages import Maybe
 from labs.node import CallTimeout, KeyDoesNotExist, PreconditionFailed, Request
+from kv.messages import Maybe
 from shards.config import KEY, NOTHING, SHARDS, Config
 from shards.messages import Delete, Freeze, Install
 from shards.parts import Ask, ReplyT, Store

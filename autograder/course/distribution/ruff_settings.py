@@ -38,6 +38,7 @@ ignore = [
 
 [lint.isort]
 known-first-party = ["autograder", "labs"]
+force-to-top = ["labs.node"] # if you run a file directly, this import finds the labs
 
 # A stub already imports the names that your solution will need.
 [lint.per-file-ignores]

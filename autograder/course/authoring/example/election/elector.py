@@ -4,9 +4,9 @@ import asyncio
 import time
 from dataclasses import dataclass
 
-from election.messages import GetLeader, GetLeaderOk
-
 from labs.node import Message, Node, handler
+
+from election.messages import GetLeader, GetLeaderOk
 
 
 @dataclass(frozen=True)
