@@ -328,8 +328,9 @@ def _grade_with_progress(
 
 @click.command("labs")
 @click.argument("name", metavar="[LAB]", required=False)
-def labs_command(name: str | None = None) -> None:
-    """List the main labs and then the extras, or only LAB, with their tests and points.
+@click.option("--tests", is_flag=True, help="List the tests and files of every lab.")
+def labs_command(name: str | None = None, tests: bool = False) -> None:
+    """List the labs, or the tests, points and files of LAB.
 
     For an instructor's own lab, give its directory, such as ./election. This imports its tests
     without a sandbox, so never name a submission.
@@ -337,25 +338,44 @@ def labs_command(name: str | None = None) -> None:
     console = Console()
     present = in_path_order(each for each in LABS.values() if each.has_suite)
     chosen = [_choose_lab(name, present)] if name else present
-    for lab, _ in _apply_course(chosen, labs_in(Path()) or Path(), None):
-        tests = list_tests(replace(lab, own_layers=True), optional=True)
-        total = sum(test.points for test in tests)
-        table = Table(
-            title=f"{lab.name}: {lab.title}, {total} points ({lab_label(lab)})",
-            title_justify="left",
-            box=box.SIMPLE_HEAD,
-            pad_edge=False,
-        )
-        table.add_column("points", justify="right", no_wrap=True)
-        table.add_column("test and guarantee", overflow="fold")
-        for test in tests:
-            entry = Group(Text(test.name, "bold"), Padding(Text(test.promise), (0, 0, 0, 2)))
-            table.add_row(str(test.points) if test.counts else "optional", entry)
-        console.print(table)
-        console.print("files to submit: " + ", ".join(lab.files))
+    labs = [lab for lab, _ in _apply_course(chosen, labs_in(Path()) or Path(), None)]
+    if name or tests:
+        for lab in labs:
+            _print_tests(lab, console)
+    else:
+        _print_labs(labs, console)
     for directory in () if name else sorted(Path(ADDED_DIR).glob("[!.]*/")):
         command = f"autograder labs {quote_path(str(directory))}"
         click.echo(line(f"If this is your course, see also: {command}", MAX_SENTENCE))
+
+
+def _print_labs(labs: list[Lab], console: Console) -> None:
+    table = Table("name", "topic", box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False)
+    table.add_column("points", justify="right")
+    for lab in labs:
+        total = sum(test.points for test in list_tests(lab))
+        table.add_row(lab.name, Text(f"{lab_label(lab)}: {lab.title}"), str(total))
+    console.print(table)
+    click.echo("\nFor one lab's tests and files: autograder labs NAME")
+    click.echo("For those of every lab:        autograder labs --tests")
+
+
+def _print_tests(lab: Lab, console: Console) -> None:
+    tests = list_tests(replace(lab, own_layers=True), optional=True)
+    total = sum(test.points for test in tests)
+    table = Table(
+        title=f"{lab.name}: {lab.title}, {total} points ({lab_label(lab)})",
+        title_justify="left",
+        box=box.SIMPLE_HEAD,
+        pad_edge=False,
+    )
+    table.add_column("points", justify="right", no_wrap=True)
+    table.add_column("test and guarantee", overflow="fold")
+    for test in tests:
+        entry = Group(Text(test.name, "bold"), Padding(Text(test.promise), (0, 0, 0, 2)))
+        table.add_row(str(test.points) if test.counts else "optional", entry)
+    console.print(table)
+    console.print("files to submit: " + ", ".join(lab.files))
 
 
 def _choose_lab(name: str, built_in: list[Lab]) -> Lab:

@@ -32,7 +32,7 @@ from autograder.grading.locations import (
 )
 from autograder.grading.options import flag
 from autograder.grading.own_tests import find_test_files
-from autograder.grading.tests import pytest_targets
+from autograder.grading.tests import listing_command, pytest_targets
 from autograder.own_labs import HIDDEN_DIR, lab_of_test
 
 # These have subdirectories named after labs, but are not solution directories. In a handout, `tests/`
@@ -268,7 +268,7 @@ def tests_named(lab: Lab, test: str) -> list[str]:
     test = RENAMED_TESTS.get(lab.name, {}).get(test) or test
     if node_ids := _node_ids(lab.suite, test):
         return node_ids
-    raise pytest.UsageError(f"{lab.name} has no {test}: `autograder labs` lists its tests")
+    raise pytest.UsageError(f"{lab.name} has no {test}: `{listing_command(lab)}` lists its tests")
 
 
 def _node_ids(modules: Sequence[Path], test: str) -> list[str]:

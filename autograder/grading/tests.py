@@ -23,6 +23,7 @@ from autograder.cluster.runner.decorators import (
 from autograder.cluster.runner.discovery import Test, functions_in, module_of
 from autograder.grading import instructor_tests
 from autograder.grading.findings import charge_findings
+from autograder.shell import quote_path
 from autograder.verdict import NOT_RUN, LabVerdict, TestVerdict, Verdict
 
 OWN_LAYERS = "own_layers"  # the part for `check` that runs the tests on the student's own layers
@@ -183,3 +184,8 @@ def undecided(test: ListedTest, why: str) -> TestVerdict:
 def is_undecided(tests: list[TestVerdict]) -> bool:
     """Return whether any test that counts is undecided, and so needs an instructor's review."""
     return any(test.counts and test.verdict is Verdict.UNKNOWN for test in tests)
+
+
+def listing_command(lab: Lab) -> str:
+    """Return the command that lists a lab's tests. It accepts an own lab only as a path."""
+    return f"autograder labs {quote_path(lab.directory or lab.name)}"

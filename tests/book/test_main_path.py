@@ -54,7 +54,7 @@ def test_labs_command_follows_the_path(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     output = CliRunner().invoke(autograder, ["labs"], env={"COLUMNS": "80"}).output
     assert "…" not in output
-    assert re.findall(r"(?m)^(\w+): .* points \((.*)\)", output) == LABELS
+    assert re.findall(r"(?m)^(\w+)  +(.*?): .* 100$", output) == LABELS
 
 
 def test_students_readmes_follow_the_path(monkeypatch):

@@ -204,8 +204,8 @@ def test_commands_report_a_lab_whose_tests_were_not_handed_out(tmp_path: Path) -
     write_handout(tmp_path, [LABS["lock"]])
     reuse_bytecode(tmp_path)
     listed = run_in(tmp_path, "autograder", "labs")
-    assert "lock: " in listed.stdout
-    assert "kv: " not in listed.stdout
+    assert "\nlock " in listed.stdout
+    assert "\nkv " not in listed.stdout
     for command in (("autograder", "grade", "labs", "--lab", "kv"), ("pytest", "labs/kv")):
         done = run_in(tmp_path, *command)
         assert "the tests of lab kv were not handed out" in done.stderr

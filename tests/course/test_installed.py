@@ -161,7 +161,7 @@ def test_package_installs_from_a_git_repository(tmp_path: Path) -> None:
         pytest.skip("not a Git clone")
     pip("install", f"git+file://{REPOSITORY}", "--no-compile", "--target", tmp_path / "site")
     done = run_module(tmp_path / "site", tmp_path, "autograder", "labs")
-    assert all(f"{lab.name}: {lab.title}" in done.stdout for lab in LABS.values())
+    assert all(lab.title in done.stdout for lab in LABS.values())
     done = run_module(tmp_path / "site", tmp_path, "autograder", "--version")
     assert done.stdout == f"autograder {current_version()}\n"
 

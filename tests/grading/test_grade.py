@@ -255,9 +255,21 @@ def test_internal_error_leaves_tests_undecided_and_exits_with_3(
     assert "undecided: internal error" in result.stdout
 
 
-def test_labs_lists_every_test_with_its_points(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_labs_fits_one_screen(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    output = autograder("labs").stdout
+    assert len(output.splitlines()) <= 22  # the command and the next prompt take a row each
+    assert max(map(len, output.splitlines())) <= 80
+    assert all(lab.title in output for lab in LABS.values())
+    assert "autograder labs --tests" in output
+
+
+@pytest.mark.parametrize("argument", ["mapreduce", "--tests"])
+def test_labs_lists_every_test_with_its_points(
+    argument: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
     monkeypatch.setenv("COLUMNS", "200")
-    result = autograder("labs")
+    result = autograder("labs", argument)
     for test in list_tests(LABS["mapreduce"]):
         assert test.name in result.stdout
     assert "mapreduce: MapReduce, 100 points" in result.stdout

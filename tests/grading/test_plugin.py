@@ -52,7 +52,7 @@ def test_single_test_can_be_selected_by_name() -> None:
     result = run("solutions/mapreduce::test_everybody_ends", "--seeds", "1", *INLINE)
     assert (result.returncode, "1 passed" in result.stdout) == (0, True)
     result = run("solutions/mapreduce::test_nothing")
-    assert "mapreduce has no test_nothing: `autograder labs` lists its tests" in result.stderr
+    assert "mapreduce has no test_nothing: `autograder labs mapreduce` lists" in result.stderr
 
 
 def test_a_stub_outside_the_project_is_reported_with_its_lab_and_method(tmp_path: Path) -> None:

@@ -50,7 +50,7 @@ from autograder.course.settings.suites import (
 )
 from autograder.course.settings.suites import check_name as _check_name
 from autograder.grading.findings import charge_findings
-from autograder.grading.tests import all_tests, list_tests, sum_up
+from autograder.grading.tests import all_tests, list_tests, listing_command, sum_up
 from autograder.grading.tests import with_weight as with_weight
 from autograder.shell import display_path
 from autograder.text_files import NotText, floats_to_ints, parse_toml
@@ -368,7 +368,8 @@ def _reword_for_toml(message: str) -> str:
 def _check_test(test: str, lab: str, key: str, added: Collection[str] = ()) -> None:
     """Raise `SettingsError` unless `test` is in `added`, or a current or former test of the lab."""
     if test not in RENAMED_TESTS.get(lab, {}):
-        _check_name(test, sorted({*added, *(t.name for t in list_tests(LABS[lab]))}), key, "test")
+        known = sorted({*added, *(t.name for t in list_tests(LABS[lab]))})
+        _check_name(test, known, key, "test", listing_command(LABS[lab]))
 
 
 def included_tests(settings: CourseSettings, lab: Lab) -> list[str]:

@@ -24,12 +24,14 @@ from autograder.shell import display_path
 _GRADED = re.compile(rb"^@(?:\w+\.)*(?:points|optional)\b", re.MULTILINE)
 
 
-def check_name(name: str, known: Iterable[str], key: str, kind: str) -> None:
+def check_name(
+    name: str, known: Iterable[str], key: str, kind: str, command: str = "autograder labs"
+) -> None:
     """Raise `SettingsError`, with a suggestion if possible, unless `name` is in `known`."""
     known = list(known)
     if name not in known:
         matches = difflib.get_close_matches(name, known, n=1)
-        hint = f"did you mean {matches[0]}?" if matches else "`autograder labs` lists them."
+        hint = f"did you mean {matches[0]}?" if matches else f"`{command}` lists them."
         raise SettingsError(f"{key}: there is no {kind} {name!r}: {hint}")
 
 
