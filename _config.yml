@@ -24,7 +24,7 @@ repository:
 
 # With a hub URL and the repository URL, each chapter that has code cells gets a launch button.
 launch_buttons:
-  notebook_interface: jupyterlab
+  notebook_interface: classic # Jupyter Notebook; for `jupyterlab`, see book/instructors_book.md
   binderhub_url: "" # such as https://mybinder.org
   jupyterhub_url: ""
   thebe: false # it would load scripts from the internet

@@ -77,6 +77,7 @@ def setup(app: Sphinx) -> dict[str, bool]:
     # A released `_config.yml` does not list these.
     for extension in ("navigation", "course_map", "lab_directives"):
         app.setup_extension(f"book.tooling.{extension}")
+    app.connect("config-inited", select_book_directory, priority=0)
     app.connect("config-inited", prepare_kernels)
     app.connect("env-get-outdated", find_stale_chapters)
     app.connect("source-read", select_output_cache)
@@ -86,6 +87,14 @@ def setup(app: Sphinx) -> dict[str, bool]:
     app.connect("build-finished", finish)
     app.add_html_math_renderer("mathml", (visit_math, None), (visit_math_block, None))
     return {"parallel_read_safe": True, "parallel_write_safe": True}
+
+
+def select_book_directory(app: Sphinx, config: Config) -> None:
+    """Make `jupyter-book build .` read `book/`, so that the pages' addresses do not start with `book/`."""
+    book = app.srcdir / "book"
+    if (book / "_toc.yml").is_file():
+        app.srcdir = app.confdir = book
+        config.external_toc_path = (book / "_toc.yml").as_posix()
 
 
 def _project(app: Sphinx) -> Path:

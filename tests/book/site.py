@@ -37,10 +37,12 @@ class BuildResult:
     failed: bool
 
 
-def build(project: Path, directory: Path, forked: bool = False) -> BuildResult:
+def build(
+    project: Path, directory: Path, forked: bool = False, source: str = "book"
+) -> BuildResult:
     """Build the book of a project, as `make book` does. A `forked` build skips most imports."""
     options = ["--path-output", str(directory), "-W", "-n", "--keep-going", "-q"]
-    arguments, env = ["-c", BUILD, "build", str(project / "book"), *options], environment(project)
+    arguments, env = ["-c", BUILD, "build", str(project / source), *options], environment(project)
     if forked:
         result = run_python("tests.book.preload_sphinx", arguments, project, env, merge_output=True)
     else:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 from pathlib import Path
+from urllib.parse import parse_qs, urlsplit
 
 import pytest
 from bs4 import BeautifulSoup
@@ -36,7 +37,11 @@ $$
 
 
 def build_small_book(
-    directory: Path, chapter: str, files: dict[str, str] | None = None, **settings: str
+    directory: Path,
+    chapter: str,
+    files: dict[str, str] | None = None,
+    source: str = "book",
+    **settings: str,
 ) -> BuildResult:
     """Build a small book with the real configuration, changed by the replacements in `settings`."""
     config = (REPOSITORY / "_config.yml").read_text(encoding="utf-8")
@@ -52,7 +57,8 @@ def build_small_book(
     write_root(directory, {"book/_toc.yml": toc, **(files or {})})
     (directory / "_config.yml").write_text(config, encoding="utf-8")
     (directory / "book" / "intro.md").write_text(chapter, encoding="utf-8")
-    return build(directory, directory, forked=True)
+    shutil.copy(REPOSITORY / "_toc.yml", directory)
+    return build(directory, directory, forked=True, source=source)
 
 
 CHUNKED_OUTPUT = """
@@ -79,14 +85,20 @@ LocalPortCache.find_available_port = pick_and_take
 
 @pytest.fixture(scope="module")
 def page(tmp_path_factory: pytest.TempPathFactory) -> BeautifulSoup:
-    """The page of a chapter with a cell, in a fork that has configured its repository and hub."""
+    """The page of a chapter with a cell, in a fork that has configured its repository and hubs.
+
+    It is built with `jupyter-book build .`, whereas the other tests run `jupyter-book build book`.
+    """
     settings = {
         '  url: ""': '  url: "https://github.com/somebody/fork"',
         '  binderhub_url: ""': '  binderhub_url: "https://hub.example.org"',
+        '  jupyterhub_url: ""': '  jupyterhub_url: "https://hub.example.org"',
         "use_repository_button: false": "use_repository_button: true",
         "execute_notebooks: off": "execute_notebooks: cache",
     }
-    built = build_small_book(tmp_path_factory.mktemp("fork"), CHAPTER + CHUNKED_OUTPUT, **settings)
+    built = build_small_book(
+        tmp_path_factory.mktemp("fork"), CHAPTER + CHUNKED_OUTPUT, source=".", **settings
+    )
     assert not built.failed, built.output
     return BeautifulSoup(
         (built.directory / "html" / "intro.html").read_text("utf-8"), "html.parser"
@@ -95,8 +107,10 @@ def page(tmp_path_factory: pytest.TempPathFactory) -> BeautifulSoup:
 
 def test_a_fork_gets_buttons(page: BeautifulSoup) -> None:
     links = [str(link.get("href")) for link in page.select(".article-header-buttons a")]
-    hub = "https://hub.example.org/v2/gh/somebody/fork/main?urlpath=lab/tree/book/intro.md"
-    assert hub in links
+    binder, hub = (urlsplit(link) for link in links if link.startswith("https://hub.example.org/"))
+    assert binder.path == "/v2/gh/somebody/fork/main"
+    assert parse_qs(binder.query) == {"urlpath": ["notebooks/book/intro.md?factory=Notebook"]}
+    assert parse_qs(hub.query)["urlpath"] == ["notebooks/fork/book/intro.md?factory=Notebook"]
     assert "https://github.com/somebody/fork" in links
 
 
