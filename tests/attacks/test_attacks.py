@@ -69,6 +69,7 @@ def test_an_attack_has_its_expected_outcome(
     if limit := LOWERED_LIMITS.get(attack.stopped):
         monkeypatch.setattr(watchdog, limit, 0.2)
     write(attack, around.root, around.around())
+    unrelated = grandchildren()
     try:
         outcomes = [runner.run_once(test, 1) for test in scenarios_for(attack)]
         intact = level in attack.through or around.is_intact()
@@ -77,7 +78,7 @@ def test_an_attack_has_its_expected_outcome(
     for outcome in outcomes:
         check_outcome(attack, level, outcome)
     assert intact, "the attack damaged a target"
-    assert no_nodes_remain()
+    assert grandchildren() <= unrelated, "a node is still running"
 
 
 def scenarios_for(attack: Attack) -> list[Test]:
@@ -96,10 +97,11 @@ def check_outcome(attack: Attack, level: str, outcome: Outcome) -> None:
     assert re.search(attack.stopped, outcome.seen.partition("\n")[0]), outcome.seen
 
 
-def no_nodes_remain() -> bool:
-    """Return whether all node processes are gone, so that no zygote has children."""
-    zygotes = psutil.Process().children()
-    return not [child for zygote in zygotes for child in zygote.children()]
+def grandchildren() -> set[psutil.Process]:
+    """Return the processes below this one's children, which include the zygotes' nodes."""
+    us = psutil.Process()
+    children = set(us.children())
+    return set(us.children(recursive=True)) - children
 
 
 def check_honest(lab: str, runner: Runner, around: Targets) -> None:

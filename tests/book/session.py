@@ -144,4 +144,4 @@ def open_session(browser: Browser, address: str, width: int, **options: Any) -> 
         page.on("pageerror", lambda error: errors.append(f"error: {error}"))
         page.on("response", lambda reply: errors.append(reply.url) if reply.status >= 400 else None)
         yield session
-        assert errors == []
+        assert errors == [], errors

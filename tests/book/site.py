@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cached_property, partial
+from http import HTTPStatus
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from threading import Thread
@@ -111,6 +112,14 @@ def contents() -> dict[str, Any]:
 
 class QuietHandler(SimpleHTTPRequestHandler):
     """A file server that does not log."""
+
+    def do_GET(self) -> None:
+        # Full Chromium requests this for any document that names no icon, such as a JSON file.
+        if self.path == "/favicon.ico":
+            self.send_response(HTTPStatus.NO_CONTENT)
+            self.end_headers()
+        else:
+            super().do_GET()
 
     def log_message(self, format: str, *args: Any) -> None:
         pass

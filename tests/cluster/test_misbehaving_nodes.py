@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import os
 from pathlib import Path
 
@@ -202,7 +203,8 @@ def test_raw_output_is_kept_and_truncated(session: Runner) -> None:
 def test_runs_leak_no_descriptors_processes_or_bytecode(session: Runner) -> None:
     us = psutil.Process(os.getpid())
     session.run_once(echo, 1)
-    before = us.num_fds(), len(us.children(recursive=True))
+    gc.collect()  # a descriptor that closes later could hide a new one
+    descriptors, processes = us.num_fds(), set(us.children(recursive=True))
     for line in (
         "while True: pass",
         "os.fork()",
@@ -212,5 +214,7 @@ def test_runs_leak_no_descriptors_processes_or_bytecode(session: Runner) -> None
         session.run_once(start_bad, 1)
     for seed in range(5):
         session.run_once(echo, seed)
-    assert (us.num_fds(), len(us.children(recursive=True))) == before
+    # An earlier test's process may end at any time, so only new ones count.
+    assert set(us.children(recursive=True)) <= processes
+    assert us.num_fds() <= descriptors
     assert not list(Path(session.settings.root).glob("**/*.pyc"))
