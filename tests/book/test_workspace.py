@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import re
 
+import pytest
+
 from autograder.catalog import LABS
 from tests.book.test_workspace_pages import IS_IN_VIEW
 from tests.book.workspace import (
@@ -221,6 +223,10 @@ def _reload_restores_results(tab):
 def test_debugging_without_a_terminal(session):
     tab = Workspace(session.page, session.address, session.errors)
     tab.enter("first.html")
+    _advice_appears_once_on_a_pass(tab)
+    for key in ("Control+End", "ArrowUp", "End", "Shift+Home"):  # selects the answer
+        tab.editor.press(key)
+    assert tab.selection() == ECHO
     tab.page.keyboard.insert_text("[print(f'<{n}>') for n in range(300)]; breakpoint()")
     tab.show("tests")
     tab.run("Run only this test")
@@ -238,9 +244,7 @@ def test_debugging_without_a_terminal(session):
     tab.page.locator("dialog .cm-line", has_text="async def test_echo(").wait_for()
 
 
-def test_advice_appears_once_on_a_pass(session):
-    tab = Workspace(session.page, session.address, session.errors)
-    tab.enter("first.html")
+def _advice_appears_once_on_a_pass(tab):
     tab.page.keyboard.insert_text(f"import time; time.sleep(0.001); {ECHO}")
     assert tab.run() == PASSED
     assert tab.text("#tests-pane").count("time.sleep()") == 1
@@ -250,6 +254,7 @@ def test_advice_appears_once_on_a_pass(session):
     assert tab.text("#advice") == ""
 
 
+@pytest.mark.nightly
 def test_the_ending_runs_a_demo_on_the_readers_code(session):
     tab = Workspace(session.page, session.address, session.errors)
     tab.enter("lock.html#finish-the-lab")
@@ -264,6 +269,7 @@ def test_the_ending_runs_a_demo_on_the_readers_code(session):
     assert tab.text(".demo-output").strip() == MARKUP
 
 
+@pytest.mark.nightly
 def test_a_store_on_the_readers_own_raft(session, tmp_path):
     mutant = read(MUTANTS / "replicated" / "own_raft_commits_alone.toml")
     faulty = apply(mutant, SOLUTIONS, tmp_path / "faulty")

@@ -108,7 +108,13 @@ def test_description_has_no_relative_links(site: Path) -> None:
 
 
 @pytest.mark.usefixtures("tiny_lock_suite")
-def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None:
+def test_a_lab_goes_from_the_student_to_the_instructor(site: Path, work: Path) -> None:
+    _student_tests_and_grades_a_lab(site, work)
+    _gossip_test_runs_a_students_node(site, work)
+    _instructor_commands_work(site, work)
+
+
+def _student_tests_and_grades_a_lab(site: Path, work: Path) -> None:
     names = {path.name for path in work.iterdir()}
     settings = {".devcontainer.json", ".gitignore", "mypy.ini", "pyrightconfig.json", "ruff.toml"}
     assert names == {"README.md", "labs", *settings}
@@ -124,8 +130,7 @@ def test_student_can_start_solve_and_grade_a_lab(site: Path, work: Path) -> None
     assert f"autograder: {current_version()}" in failed.stdout
 
 
-@pytest.mark.usefixtures("tiny_lock_suite")
-def test_instructor_commands_work(site: Path, work: Path) -> None:
+def _instructor_commands_work(site: Path, work: Path) -> None:
     shutil.copytree(work / "labs" / "lock", work / "submitted" / "ann" / "lock")
     run_module(site, work, "autograder", "grade-class", "submitted", "--lab", "lock")
     assert '"ann","100",' in (work / "results" / "lock" / "class.csv").read_text(encoding="utf-8")
@@ -147,7 +152,7 @@ def test_commands_that_need_solutions_ask_for_a_root(
     assert "autograder\t" in (work / "out" / "mr-out-0").read_text(encoding="utf-8")
 
 
-def test_gossip_test_runs_a_students_node(site: Path, work: Path) -> None:
+def _gossip_test_runs_a_students_node(site: Path, work: Path) -> None:
     shutil.copy(SOLUTIONS / "gossip" / "echo.py", work / "labs" / "gossip")
     node = "labs/gossip/echo.py:EchoNode"
     done = run_module(
@@ -184,13 +189,13 @@ def bytes_of(name: str) -> int:
     return sum(os.path.getsize(path) for file in files if (path := file.locate()).is_file())  # type: ignore[union-attr]
 
 
-def test_documented_dependency_size_is_accurate() -> None:
+def test_documented_dependency_size_is_accurate(site: Path) -> None:
     packages = {*needed(NAME)}
     megabytes = sum(map(bytes_of, packages)) / 1e6
     assert len(packages) <= MAX_PACKAGES
     assert megabytes <= MAX_BYTES / 1e6
-    for page in ("README.md", "autograder/course/distribution/handout.md"):
-        text = (REPOSITORY / page).read_text(encoding="utf-8")
-        number, size = re.findall(r"(\d+) packages, (\d+) MB", text)[0]
-        assert int(number) == len(packages), page
-        assert abs(int(size) - megabytes) < 15, f"{page}: {megabytes:.0f}"
+    measurements = (REPOSITORY / "docs" / "measurements.md").read_text(encoding="utf-8")
+    [(number, size)] = re.findall(r"its (\d+) dependencies take (\d+) MB", measurements)
+    assert int(number) == len(packages)
+    assert abs(int(size) - megabytes - sum(map(len, texts(site).values())) / 1e6) < 15
+    assert f"[{size} MB]" in (REPOSITORY / "README.md").read_text(encoding="utf-8")

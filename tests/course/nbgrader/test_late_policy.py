@@ -30,12 +30,16 @@ CAMPUS, CSV = "--exporter=campus.Export", "--exporter=nbgrader.plugins.CsvExport
 ZERO = "--LateSubmissionPlugin.penalty_method=zero"
 
 
-def test_every_exporter_sees_the_current_penalty_for_nbgraders_due_date(tmp_path):
+def test_exports_follow_nbgraders_due_date(tmp_path):
     course = join(tmp_path, settings=PENALTY)
     write_root(tmp_path, {"campus.py": EXPORTER, "lms.csv": "Name,Username,Lock\nA,ada,\n"})
     submit(course, "ada")
+    _a_conflict_or_a_hold_affects_only_its_own_assignment(course)
+    _every_exporter_sees_the_current_penalty(course, tmp_path)
+
+
+def _every_exporter_sees_the_current_penalty(course, tmp_path):
     log = course.steps(
-        ["due", "lock", DUE],  # before the notebook is in the gradebook
         ["autograde", "lock"],
         ["export", "--to=1"],
         ["override", "lock", "ada", "check-test_locks", "50"],
@@ -64,14 +68,12 @@ def test_every_exporter_sees_the_current_penalty_for_nbgraders_due_date(tmp_path
     assert "two due dates" in marks
 
 
-def test_a_conflict_or_a_hold_affects_only_its_own_assignment(tmp_path):
-    course = join(tmp_path, settings=PENALTY)
-    write_root(tmp_path, {"campus.py": EXPORTER})
-    submit(course, "ada")
+def _a_conflict_or_a_hold_affects_only_its_own_assignment(course):
+    submitted = (course.folder / "submitted/ada/lock/lock.py").read_text()
     only_ours = "--Labs.use_nbgrader_late_policy=False"
     log = course.steps(
         ["due", "ps1", DUE],
-        ["due", "lock", DUE],
+        ["due", "lock", DUE],  # before the notebook is in the gradebook
         ["refused", "autograde", "lock", ZERO],
         ["autograde", "lock", ZERO, only_ours],
         ["export", "--to=chosen", ZERO, only_ours],
@@ -80,6 +82,7 @@ def test_a_conflict_or_a_hold_affects_only_its_own_assignment(tmp_path):
         ["refused", "export", "--to=own", ZERO, CAMPUS],
         ["write", "submitted/ada/lock/lock.py", "class Lock: pass"],
         ["export", "--to=held", CAMPUS],
+        ["write", "submitted/ada/lock/lock.py", submitted],
     )
     assert scores(course, "chosen")["lock", "ada"] == "80.0"
     assert scores(course, "conflict") == {("lock", "ada"): "", ("ps1", "ada"): "0.0"}
@@ -89,6 +92,7 @@ def test_a_conflict_or_a_hold_affects_only_its_own_assignment(tmp_path):
     assert "Traceback" not in log
 
 
+@pytest.mark.nightly
 def test_regrading_follows_nbgraders_own_policy_and_gradebook(tmp_path):
     course = join(tmp_path, 'c.CourseDirectory.student_id_exclude = "ta"')
     write_root(tmp_path, {"campus.py": EXPORTER})
