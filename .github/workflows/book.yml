@@ -45,7 +45,7 @@ jobs:
         with:
           python-version: "3.12"
           cache: pip
-          cache-dependency-path: requirements.txt
+          cache-dependency-path: autograder/_metadata/requirements.txt
       - run: make book
         env:
           BOOK_URL: ${{ needs.pages.outputs.url }} # for link previews

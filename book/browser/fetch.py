@@ -3,9 +3,8 @@
 The browser's Python is Pyodide. Its files are stored compressed, so that they are small on every
 host, and the page decompresses them. Building the book does not need this script.
 
-`autograder/_metadata/requirements.txt` pins the Python packages, and
-`npm/package-lock.json` pins the npm packages. To
-change one of the latter, run this in `npm/`:
+`autograder/_metadata/requirements.txt` pins the Python packages, and `npm/package-lock.json` pins the
+npm packages. To change one of the latter, run this in `npm/`:
 
     npm install --save-exact --package-lock-only --omit-lockfile-registry-resolved NAME@VERSION
 
