@@ -8,7 +8,7 @@ PORT    = 8000
 MINUTES = 10
 # The parts of the slow tier to run; .ci/run describes them. The default is all.
 PART    =
-# `make test ALL=1` is `make test-all`.
+# `make test ALL=1` is `make test-all`, and `make test-slow ALL=1` adds the nightly tier.
 ALL     =
 # The Python that creates .venv. The default is the one that .venv already uses, or python3.
 PYTHON ?=
@@ -53,7 +53,8 @@ grade: ## Grade the directory ROOT in LAB (one or more); ARGS=--verbose lists ev
 
 test: $(if $(ALL),test-all,$(if $(LAB),test-lab,test-fast)) ## Run the fast tier; with LAB, that lab's suite, mutants and alternative solutions
 
-test-all: test-fast test-slow ## Run both tiers
+test-all: ALL = 1
+test-all: test-fast test-slow ## Run the fast, slow and nightly tiers
 
 test-fast: quick
 	@echo '== reference solutions, a sample of each suite'
@@ -63,7 +64,7 @@ test-fast: quick
 test-slow: environment $(if $(filter suites,$(or $(PART),suites)),reference) ## Run the slow tier: mutants, attacks, book, browser, nbgrader
 	@echo '== slow tests'
 	@rm -rf _build/.outputs
-	@$(PYTEST) --durations 30 tests -m slow $(addprefix --part=,$(PART)) $(ARGS)
+	@$(PYTEST) --durations 30 tests -m 'slow$(if $(ALL),, and not nightly)' $(addprefix --part=,$(PART)) $(ARGS)
 
 test-lab: environment stubs reference
 	@echo '== mutants and alternative solutions'
@@ -114,7 +115,7 @@ prices: ## Regenerate the scores of common mistakes, optionally in one LAB; revi
 	$(call install,grader)
 	@$(PY) -m tests.mutants.prices $(LAB)
 
-unit: environment ## Run the tests in tests/ from both tiers; select some with ARGS='-k clock'
+unit: environment ## Run the tests in tests/ from all tiers; select some with ARGS='-k clock'
 	@echo '== tests'
 	@$(PYTEST) --durations 60 --durations-min 3 tests $(ARGS)
 

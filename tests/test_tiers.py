@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+import os
+import re
+import shutil
+import subprocess
+
 import pytest
 
 from autograder.catalog import REPOSITORY
-from tests.tiers import FAST, FAST_FILES, PARTS, SLOW_PATHS
+from autograder.cluster.sandbox import SANDBOX_LEVELS
+from tests.helpers import SHARED_RUNNERS
+from tests.tiers import FAST, FAST_FILES, PARTS, SLOW_PATHS, sampled
 from tests.warm import run_module
+
+SLOW = "slow and not nightly"
 
 
 def collect(*arguments: str) -> set[str]:
@@ -22,27 +31,50 @@ def test_every_listed_path_exists() -> None:
 
 @pytest.mark.slow
 def test_the_tiers_partition_the_tests() -> None:
-    paths = ("tests/upgrades", "tests/grading/test_verdict.py", "tests/report/test_browser.py")
-    fast, slow = collect("-m", FAST, *paths), collect("-m", "slow", *paths)
-    assert fast | slow == collect(*paths)
-    assert not fast & slow
-    assert {test.partition("::")[0] for test in fast} == {
-        "tests/upgrades/test_names.py",
-        "tests/upgrades/test_dedae34.py",
-        "tests/upgrades/test_ca305d57.py",
-        "tests/upgrades/test_2e497e52.py",
-        "tests/upgrades/test_ba1f809d.py",
-    }
+    paths = ["tests/checkers/test_agreement.py", "tests/services", "tests/report/test_browser.py"]
+    paths += ["tests/suites/test_recording.py"]
+    fast, slow, nightly = (collect("-m", tier, *paths) for tier in (FAST, SLOW, "nightly"))
+    assert sorted([*fast, *slow, *nightly]) == sorted(collect(*paths))
+    assert sum("::test_fast_paths_agree_with_the_search[" in test for test in fast) == 1
+    files = {test.partition("::")[0].removeprefix("tests/") for test in fast}
+    services = {file for file in FAST_FILES if file.startswith("services/")}
+    assert files == {"checkers/test_agreement.py", *services}
+    recording = "tests/suites/test_recording.py::test_recording_changes_no_trace_or_history"
+    assert f"{recording}[inline-kv]" in slow
+    assert f"{recording}[inline-lock]" in nightly
 
 
 @pytest.mark.slow
-def test_the_fast_tier_keeps_first_variations_and_fast_files() -> None:
-    paths = ("tests/checkers/test_agreement.py", "tests/services")
-    fast, slow = collect("-m", FAST, *paths), collect("-m", "slow", *paths)
-    assert sorted([*fast, *slow]) == sorted(collect(*paths))
-    assert sum("::test_fast_paths_agree_with_the_search[" in test for test in fast) == 1
-    files = {test.partition("::")[0].removeprefix("tests/") for test in fast}
-    assert files == {"checkers/test_agreement.py", *FAST_FILES}
+def test_the_gate_has_every_mutant_alternative_solution_and_attack() -> None:
+    paths = ("tests/mutants/test_mutants.py", "tests/suites/test_alternative_solutions.py")
+    left_out = collect("-m", "nightly", *paths, "tests/attacks/test_attacks.py")
+    weaker = "|".join(SANDBOX_LEVELS.keys() - {SHARED_RUNNERS["virtual"].sandbox()})
+    assert [test for test in left_out if not re.search(rf"outcome\[({weaker})-", test)] == []
+
+
+def test_a_sample_cannot_lose_a_renamed_case() -> None:
+    with pytest.raises(ValueError, match="rafts"):
+        sampled(["kv", "raft"], "kv", "rafts")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("choice", [[], ["--all"], ["-m", "slow"], ["-k", "test"]], ids=str)
+def test_only_a_bare_pytest_is_limited_to_the_fast_tier(choice: list[str]) -> None:
+    paths = "testpaths=tests/suites/test_wire_diagnosis.py tests/suites/test_recording.py"
+    done = run_module("pytest", "--collect-only", "-q", "-o", paths, *choice)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert ("make test-all" in done.stdout) == (not choice)
+    assert ("test_recording.py::" in done.stdout) == bool(choice)
+
+
+@pytest.mark.parametrize(
+    ("words", "tier"), [("test-slow", SLOW), ("test-slow ALL=1", "slow"), ("test-all", "slow")]
+)
+def test_make_selects_the_nightly_tier_only_on_request(words: str, tier: str) -> None:
+    command, env = ["make", "--dry-run", *words.split()], {"PATH": os.environ["PATH"]}
+    if not shutil.which("make"):
+        pytest.skip("this test needs make")
+    assert f"-m '{tier}'" in subprocess.check_output(command, cwd=REPOSITORY, env=env, text=True)
 
 
 @pytest.mark.slow

@@ -1,14 +1,18 @@
-"""The pytest plugin that splits the project's tests into tiers.
+"""The pytest plugin that splits the project's tests into three tiers.
 
-`make test` runs `-m "not slow"` and `make test-slow` runs `-m slow`, so every test is in exactly
-one tier. A test is slow if it is marked `slow` or `browser`, uses the `browser` fixture, or is in
+    fast      -m "not slow"                `make test`, and a bare `pytest`
+    slow      -m "slow and not nightly"    `.ci/run`, the gate, adds these
+    nightly   -m nightly                   `.ci/run --all` and `make test-all` add these
+
+A test is slow if it is marked `slow`, `nightly` or `browser`, uses the `browser` fixture, or is in
 one of `SLOW_PATHS`. The marker `slow_variations` leaves only a test's first case in the fast tier.
 `--lab NAME` selects the tests that run one lab's suite, and `--part NAME` those in one part of `.ci/run`.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
+from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
@@ -50,8 +54,22 @@ SLOW_PATHS = (
     "suites/test_seeds.py",
     "upgrades/test_version_1.py",
 )
-# Exceptions in those directories, so that the fast tier tests every package.
-FAST_FILES = ("services/kv/test_status.py", "services/store/test_journal.py")
+# Exceptions in those directories, so that the fast tier tests every package and the arithmetic of grades.
+FAST_FILES = (
+    "course/test_batch.py",
+    "course/test_exceptions_table.py",
+    "course/test_formatted_rows.py",
+    "course/test_gradescope_policy.py",
+    "course/test_milestone_settings.py",
+    "course/test_policy.py",
+    "course/test_renamed_tests.py",
+    "course/test_safety_cap.py",
+    "course/test_settings.py",
+    "course/test_tables.py",
+    "course/test_timestamps.py",
+    "services/kv/test_status.py",
+    "services/store/test_journal.py",
+)
 _FAST = {Path(__file__).parent / path for path in FAST_FILES}
 _SLOW = {Path(__file__).parent / path for path in SLOW_PATHS}
 # The part of each directory of tests/. Any other test is in the default part, so none is left out.
@@ -65,6 +83,24 @@ _PART_OF = {
 _DEFAULT_PART = "engine"
 PARTS = (*dict.fromkeys(_PART_OF.values()), _DEFAULT_PART)
 
+_EXTRAS = ("hypothesis", "nbgrader")  # one package of `dev`, and one of `course`
+_IS_BARE = pytest.StashKey[bool]()
+_OTHER_COMMANDS = """\
+This is the fast tier of the project's own tests. To run other tests:
+  pytest labs/kv      your solution of a lab
+  pytest solutions/   the reference solutions
+  make test-all       every tier, which can take an hour"""
+
+
+def sampled(cases: Iterable[object], *sample: object) -> list[object]:
+    """Return a test's parameters, with all but a fixed sample marked `nightly`."""
+    cases = list(cases)
+    if unknown := [case for case in sample if case not in cases]:
+        raise ValueError(f"the sample names cases that do not exist: {unknown}")
+    return [
+        pytest.param(case, marks=() if case in sample else pytest.mark.nightly) for case in cases
+    ]
+
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("tiers")
@@ -75,12 +111,37 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         help="only run tests that belong to this lab, such as its mutants and alternative solutions",
     )
     group.addoption("--part", action="append", choices=PARTS, help="only run this part's tests")
-    for released in ("--all", "--sample"):
-        group.addoption(released, action="store_true", help="has no effect: selected tests all run")
+    group.addoption("--all", action="store_true", help="run every tier, even without a path")
+    group.addoption("--sample", action="store_true", help="has no effect")  # as released
 
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "slow_variations: every case but the first is `slow`")
+    config.stash[_IS_BARE] = _is_bare(config)
+    if config.stash[_IS_BARE]:
+        if not all(map(find_spec, _EXTRAS)):
+            raise pytest.UsageError(
+                "the project's own tests need more packages, which `make test` installs. "
+                "To test your solution of a lab, name it, as in `pytest labs/kv`."
+            )
+        config.option.markexpr = FAST
+    if config.option.collectonly:  # syrupy would advise deleting the snapshots, because no test ran
+        config.option.disable_unused_snapshots = True
+
+
+def _is_bare(config: pytest.Config) -> bool:
+    """Return whether the command line leaves the choice of tests to us."""
+    choices = ("file_or_dir", "markexpr", "keyword", "lab", "part", "all", "lf", "help")
+    is_at_top = config.invocation_params.dir in (config.rootpath, Path(__file__).parent)
+    return is_at_top and not any(config.getoption(name, None) for name in choices)
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection(session: pytest.Session) -> None:
+    """Explain a bare run below pytest's header. Unlike the header, this also appears with `-q`."""
+    terminal = session.config.pluginmanager.get_plugin("terminalreporter")
+    if terminal and session.config.stash[_IS_BARE]:
+        terminal.write_line(f"\n{_OTHER_COMMANDS}\n")
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
@@ -103,7 +164,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
             item.add_marker(pytest.mark.browser)
         if "snapshot" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.snapshot)
-        if item.get_closest_marker("browser") or _is_slow(item.path):
+        if any(map(item.get_closest_marker, ("browser", "nightly"))) or _is_slow(item.path):
             item.add_marker(pytest.mark.slow)
     if labs := config.option.lab:
         _select(config, items, lambda item: _lab_of(item) in labs)

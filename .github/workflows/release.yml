@@ -39,6 +39,8 @@ jobs:
   test:
     needs: build
     uses: ./.github/workflows/test.yml
+    with:
+      options: --all
 
   # Only this job may request PyPI's token, and it runs none of the project's code.
   publish:

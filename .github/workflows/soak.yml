@@ -10,6 +10,11 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+    with:
+      options: --all
+
   soak:
     runs-on: ubuntu-24.04
     timeout-minutes: 150
@@ -19,7 +24,7 @@ jobs:
         with:
           python-version: "3.12"
           cache: pip
-          cache-dependency-path: requirements.txt
+          cache-dependency-path: autograder/_metadata/requirements.txt
       - name: Allow the user namespaces that two sandbox levels need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: make soak MINUTES=60 JOBS=4

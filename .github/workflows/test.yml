@@ -1,4 +1,4 @@
-# Runs every test on each push and pull request, and before a release.
+# Runs the gate on each push and pull request. The nightly checks and a release call it to run everything.
 name: test
 
 on:
@@ -6,12 +6,16 @@ on:
     branches: ["**"]
   pull_request:
   workflow_call:
+    inputs:
+      options:
+        description: The options of .ci/run
+        type: string
 
 permissions:
   contents: read
 
 concurrency:
-  group: test-${{ github.ref }}
+  group: test-${{ github.workflow }}-${{ github.ref }} # a push must not cancel the nightly run
   cancel-in-progress: true
 
 jobs:
@@ -47,7 +51,7 @@ jobs:
       - name: Allow the user namespaces that two sandbox levels need
         run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: sudo apt-get update && sudo apt-get install -y etcd-server redis-server
-      - run: .ci/as-root .ci/run python${{ matrix.python }} ${{ matrix.part }}
+      - run: .ci/as-root .ci/run ${{ inputs.options }} python${{ matrix.python }} ${{ matrix.part }}
 
   # The student's commands, from an installed package. On Windows, nodes run on the inline host.
   student:
@@ -68,7 +72,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
-      - run: python -m pip install --constraint course/requirements.txt ./course
+      - run: python -m pip install --constraint course/autograder/_metadata/requirements.txt ./course
       - run: autograder start my-labs && autograder labs
       - run: autograder update
         working-directory: my-labs

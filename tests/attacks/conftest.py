@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import closing
 
 import pytest
 
@@ -13,6 +14,7 @@ from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from tests.attacks.readable_python import use_readable_python
 from tests.attacks.targets import Targets, create_targets
+from tests.tiers import sampled
 
 
 @pytest.fixture(scope="session")
@@ -22,7 +24,13 @@ def around() -> Iterator[Targets]:
         yield instance
 
 
-@pytest.fixture(scope="module", params=SANDBOX_LEVELS)
+def strongest_level() -> str:
+    """Return the sandbox level that grading uses on this machine."""
+    with closing(Runner(Settings(GIVEN, GIVEN))) as probe:
+        return probe.sandbox()
+
+
+@pytest.fixture(scope="module", params=sampled(SANDBOX_LEVELS, strongest_level()))
 def runner(request: pytest.FixtureRequest, around: Targets) -> Iterator[Runner]:
     """A runner at one sandbox level, shared by all attacks so that its zygote starts only once."""
     level: str = request.param

@@ -22,6 +22,7 @@ from tests.attacks.attacks import HERE, read, write, write_honest
 from tests.attacks.conftest import runner_at
 from tests.attacks.targets import Targets, create_targets
 from tests.attacks.test_attacks import check_outcome
+from tests.tiers import sampled
 
 TRUNCATION_ATTACKS = sorted(HERE.glob("reach/truncate_*.toml"))
 ON_LANDLOCK = [name for name, level in SANDBOX_LEVELS.items() if level.files == "landlock"]
@@ -70,7 +71,7 @@ MOVES = {
 }
 
 
-@pytest.mark.parametrize("way", MOVES)
+@pytest.mark.parametrize("way", sampled(MOVES, "rename"))
 def test_a_worker_can_move_files_between_directories(
     old_runner: Runner, around: Targets, way: str
 ) -> None:

@@ -29,6 +29,8 @@ from tests.course.fork_server import run_python
 BOOK = REPOSITORY / "book"
 BUILD = "from jupyter_book.cli.main import main; main()"
 TIMEOUT = 1_200  # seconds
+# The gate's sample of pages, for the checks that repeat on every page. Each of these has code cells.
+SAMPLE_PAGES = ("intro", "networks", "linearizability", "kv_lab", "raft")
 
 
 @dataclass(frozen=True)

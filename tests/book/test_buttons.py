@@ -10,8 +10,9 @@ import pytest
 from autograder.catalog import LABS, REPOSITORY, own_files
 from book.tooling.cache_key import CELL
 from tests.book.session import PYTHON_TIMEOUT, Session
-from tests.book.site import BOOK, Site, chapters
+from tests.book.site import BOOK, SAMPLE_PAGES, Site, chapters
 from tests.book.workspace import FAILED, Workspace
+from tests.tiers import sampled
 
 if TYPE_CHECKING:
     from playwright.sync_api import ElementHandle
@@ -29,7 +30,7 @@ STORE = """(files) => {
 }"""
 
 
-@pytest.mark.parametrize("name", PAGES)
+@pytest.mark.parametrize("name", sampled(PAGES, *SAMPLE_PAGES))
 def test_every_button_works(session: Session, site: Site, name: str) -> None:
     """First with empty storage; then, with solutions stored, the buttons that asked for one."""
     page = session.page
@@ -52,7 +53,7 @@ def test_every_button_works(session: Session, site: Site, name: str) -> None:
         _press(button)
 
 
-@pytest.mark.parametrize("name", ["first", *LABS])
+@pytest.mark.parametrize("name", sampled(["first", *LABS], "first", "mapreduce"))
 def test_every_step_opens_and_its_tests_run_on_the_stubs(session: Session, name: str) -> None:
     tab = Workspace(session.page, session.address, session.errors)
     tab.enter(f"{name}.html")

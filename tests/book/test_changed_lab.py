@@ -59,6 +59,7 @@ def points(clone: Path, root: Path) -> int:
     return msgspec.json.decode(verdict.read_bytes(), type=Grade).labs[0].points
 
 
+@pytest.mark.nightly
 def test_adapted_solution_gets_full_points(clone: Path) -> None:
     assert points(clone, clone / "solutions") == 100
 

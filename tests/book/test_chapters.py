@@ -17,8 +17,9 @@ from autograder.course.stubs.notebook import pages_of
 from book.tooling.cache_key import code_of, dependencies
 from book.tooling.import_graph import SOURCE_DIRS
 from tests.book.chapter import SKIP, executed
-from tests.book.site import BOOK, Site, chapters, environment
+from tests.book.site import BOOK, SAMPLE_PAGES, Site, chapters, environment
 from tests.course.fork_server import run_python
+from tests.tiers import sampled
 
 WATCH = Path(__file__).with_name("watch") / "sitecustomize.py"
 RUN_CELLS = "import sys; from tests.book.shell import run_cells; run_cells(*sys.argv[1:])"
@@ -49,7 +50,9 @@ def preloaded(site: Site, tmp_path_factory: pytest.TempPathFactory) -> set[Path]
     return _opened_sources(opened)
 
 
-@pytest.mark.parametrize("name", [name for name in chapters() if code_of(BOOK / f"{name}.md")])
+@pytest.mark.parametrize(
+    "name", sampled([name for name in chapters() if code_of(BOOK / f"{name}.md")], *SAMPLE_PAGES)
+)
 def test_outputs_are_reproducible(
     site: Site, preloaded: set[Path], tmp_path: Path, name: str
 ) -> None:

@@ -43,6 +43,7 @@ def firefox(tmp_path):
         gc.collect()  # while its warnings are ignored
 
 
+@pytest.mark.nightly
 def test_first_lab(firefox, address):
     def type_over_stub(name, text):
         line = f"//*[contains(@class, 'cm-activeLine') and contains(., '{name} is not')]"

@@ -10,6 +10,7 @@ import pytest
 
 from tests.book.session import WIDE, open_session
 from tests.book.site import QuietHandler, Site, served
+from tests.tiers import sampled
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -71,7 +72,9 @@ class WithoutStorage(StockNginx):
         self.wfile.write(Path(self.translate_path(self.path)).read_bytes())
 
 
-@pytest.mark.parametrize("host", [WithoutStorage, ContentEncoding, Decompressing])
+@pytest.mark.parametrize(
+    "host", sampled([WithoutStorage, ContentEncoding, Decompressing], ContentEncoding)
+)
 def test_a_cell_runs(browser: Browser, site: Site, host: type[QuietHandler]) -> None:
     with served(site.html, host) as address, open_session(browser, address, WIDE) as session:
         session.open("networks.html")

@@ -12,6 +12,7 @@ from tests.book.session import PHONE, PYTHON_TIMEOUT
 from tests.book.test_buttons import STORE
 from tests.book.workspace import CLERK, SERVER, SOLUTION, Workspace, open_workspace
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.tiers import sampled
 
 LAPTOP = {"width": 1280, "height": 720}
 MARKUP = "<img src=x onerror=alert(1)>"
@@ -78,7 +79,7 @@ def test_moves_expose_a_bug_and_run_again_after_the_fix(player, tmp_path):
     assert re.search(r"lose_reply.*\n.*put.*\n.*wait", download.value.path().read_text("utf-8"))
 
 
-@pytest.mark.parametrize("lab", playable_labs())
+@pytest.mark.parametrize("lab", sampled(playable_labs(), "raft"))
 def test_game_fits_and_is_offered_by_a_step_and_the_ending(player, lab):
     player.start(lab)
     player.move("+1 s")
@@ -108,6 +109,7 @@ def test_typed_text_stays_text_and_keeps_the_focus_on_a_phone(player):
     assert player.accessibility_violations() == []
 
 
+@pytest.mark.nightly
 def test_quick_clicks_all_count_and_time_runs_until_it_is_paused(player):
     player.start("raft")
     player.button("+1 s").evaluate("(button) => [1, 2, 3].forEach(() => button.click())")
@@ -132,6 +134,7 @@ def test_quick_clicks_all_count_and_time_runs_until_it_is_paused(player):
     player.see(".play-log b", "Start")
 
 
+@pytest.mark.nightly
 def test_infinite_loops_lose_neither_code_nor_moves(browser, address):
     with open_workspace(browser, address) as tab:
         player = Player(tab.page, address, tab.errors)

@@ -29,6 +29,7 @@ PLAY = """(figure, moves) => {
 }"""
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("width", SCREENS)
 def test_next_puzzle_leads_through_all_and_each_fits_the_screen(browser, address, width):
     with open_session(browser, address, width, reduced_motion="reduce") as session:

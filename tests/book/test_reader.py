@@ -12,7 +12,8 @@ import pytest
 
 from book.tooling.cache_key import CELL
 from tests.book.session import PHONE, WIDE, Session, open_session
-from tests.book.site import BOOK, chapters, served
+from tests.book.site import BOOK, SAMPLE_PAGES, chapters, served
+from tests.tiers import sampled
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
@@ -45,7 +46,9 @@ def laptop(browser: Browser, address: str) -> Iterator[Session]:
         session.errors.clear()  # each test has checked its own
 
 
-@pytest.mark.parametrize("name", chapters())
+@pytest.mark.parametrize(
+    "name", sampled(chapters(), *SAMPLE_PAGES, "puzzles", "instructors", "api_node")
+)
 def test_page_layout_figures_and_accessibility(laptop: Session, name: str) -> None:
     """Check the light theme at laptop width and the dark theme at phone width."""
     laptop.errors.clear()

@@ -8,6 +8,8 @@ import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import pytest
+
 from autograder.catalog import GIVEN, LABS, REPOSITORY
 from tests.book.session import WIDE, Session, open_session
 from tests.book.site import environment
@@ -61,6 +63,7 @@ def grade(directory: Path) -> dict[str, Any]:
     return {each["student"]: each for each in table["students"]}
 
 
+@pytest.mark.nightly
 def test_downloaded_lab_can_be_completed_and_graded(
     browser: Browser, address: str, tmp_path: Path
 ) -> None:

@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 from textwrap import indent
 from zipfile import ZipFile
 
+import pytest
+
 from autograder.catalog import GIVEN, REPOSITORY
 from tests.book.session import PYTHON_TIMEOUT
 from tests.book.site import environment
@@ -104,6 +106,7 @@ def graded(tab, directory):
     return {test["name"]: test["verdict"] == "PASS" for test in lab["tests"] if test["max_points"]}
 
 
+@pytest.mark.nightly
 def test_the_banner_agrees_with_the_grader(session, tmp_path):
     tab = Workspace(session.page, session.address, session.errors)
     page, typist = tab.page, Typist(tab)

@@ -135,6 +135,7 @@ def test_results_match_local_grading_despite_a_lost_worker(course: Path) -> None
     assert {page.parent.name for page in pages} == {"dan.pictures"}
 
 
+@pytest.mark.nightly
 def test_results_are_saved_when_the_scheduler_is_lost(course: Path) -> None:
     key, *_ = ON_SLURM.splitlines()
     with socket.create_server(("127.0.0.1", 0)) as free:

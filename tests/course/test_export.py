@@ -26,6 +26,7 @@ from tests.course.bytecode import reuse_bytecode
 from tests.course.classes import autograder, environment
 from tests.course.solution_lines import leaks, revealing_lines, revealing_runs
 from tests.mutants import mutants
+from tests.tiers import sampled
 
 ALL_LABS = list(LABS.values())
 
@@ -183,7 +184,7 @@ def run_in(folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("lab", LABS)
+@pytest.mark.parametrize("lab", sampled(LABS, "lock", "shards"))
 def test_suite_of_each_lab_runs_without_the_others(lab, tmp_path, monkeypatch):
     """For the tests that are only collected here, `tests/reference.py` checks which files they open."""
     monkeypatch.setattr(export, "check", lambda *_, **options: [])  # `make stubs` has checked them

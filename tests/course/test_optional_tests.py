@@ -124,6 +124,7 @@ def course(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.nightly
 def test_an_instructor_gives_points_to_a_test_on_own_layers(course):
     grade_class, table = f"grade-class submitted --lab {NAME} --jobs 1", f"results/{NAME}/class.csv"
     command(grade_class, 0)

@@ -149,6 +149,7 @@ def test_from_a_wrong_cell_to_a_validated_file(browser, lab, expect, port):
         expect(output.get_by_text("widget")).to_be_hidden()
 
 
+@pytest.mark.nightly
 def test_a_game_exposes_a_bug_and_replays_after_the_fix(browser, served, expect, port):
     solutions, cell = REPOSITORY / "solutions", "%%labfile clerk.py"
     mutant = mutants.read(mutants.HERE / "kv/retry_without_maybe.toml")

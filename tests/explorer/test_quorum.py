@@ -11,6 +11,7 @@ from autograder.explorer.search import search
 from autograder.explorer.simulator import Simulator
 from tests.mutants import mutants
 from tests.suites.alternatives import DESIGNS
+from tests.tiers import sampled
 
 SCENARIO = lab_scenarios("quorum")["concurrent_puts"]
 
@@ -32,7 +33,9 @@ def test_one_fault_at_most_exposes_a_mutant(name, rule, tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "solution", [mutants.SOLUTIONS, *sorted(DESIGNS.glob("quorum_*"))], ids=lambda path: path.name
+    "solution",
+    sampled([mutants.SOLUTIONS, *sorted(DESIGNS.glob("quorum_*"))], mutants.SOLUTIONS),
+    ids=lambda path: path.name,
 )
 def test_a_correct_solution_passes_every_single_fault(solution, tmp_path):
     shutil.copytree(solution / "quorum", tmp_path / "quorum")

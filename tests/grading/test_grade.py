@@ -20,6 +20,7 @@ from autograder.grading.tests import list_tests
 from autograder.suites.mapreduce import test_jobs
 from autograder.verdict import Verdict
 from tests.helpers import run_on
+from tests.tiers import sampled
 from tests.warm import run_module
 
 UNCHECKED = py_compile.PycInvalidationMode.UNCHECKED_HASH
@@ -65,7 +66,7 @@ def test_only_the_labs_own_files_are_needed(root: Path) -> None:
     assert "mapreduce: 100 of 100 points" in text
 
 
-@pytest.mark.parametrize("name", LABS)
+@pytest.mark.parametrize("name", sampled(LABS, "kv", "lock"))
 def test_stubs_score_zero_with_not_implemented_errors(name: str, tmp_path: Path) -> None:
     file = tmp_path / "verdict.json"
     stubs = shutil.copytree(REPOSITORY / "labs", tmp_path / "root")

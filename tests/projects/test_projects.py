@@ -14,6 +14,7 @@ from autograder.cluster.runner.runs import seeds_for
 from autograder.testing import Verdict, run_test, suite_of
 from tests.projects.projects import HERE, PROJECTS, assemble, traps_of
 from tests.test_public_api import _internal_imports
+from tests.tiers import sampled
 
 TRAPS = [(project, trap) for project in PROJECTS for trap in traps_of(project)]
 
@@ -31,7 +32,7 @@ def test_projects_import_only_public_names() -> None:
     assert _internal_imports("\n".join(file.read_text(encoding="utf-8") for file in files)) == []
 
 
-@pytest.mark.parametrize("project", PROJECTS)
+@pytest.mark.parametrize("project", sampled(PROJECTS, "reads"))
 def test_project_passes_its_own_tests_in_a_students_directory(tmp_path: Path, project: str) -> None:
     run_module("autograder", "start", "course", cwd=tmp_path)
     assemble(tmp_path / "course" / "labs", project)
@@ -39,6 +40,7 @@ def test_project_passes_its_own_tests_in_a_students_directory(tmp_path: Path, pr
     assert "skipped" not in run_module("pytest", tests, "--seeds=1", cwd=tmp_path / "course")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("project", "lab"), [("membership", "raft"), ("reads", "raft"), ("reads", "replicated")]
 )

@@ -134,14 +134,32 @@ def test_the_workflows_parts_together_are_the_whole_run(dry_run):
     workflow = yaml.safe_load((REPOSITORY / ".github/workflows/test.yml").read_bytes())
     parts = workflow["jobs"]["test"]["strategy"]["matrix"]["part"]
     everything = ["make scripts", "make test PYTHON=python", *PARTS]
-    everything += [f".ci/versions {each}" for each in ("labs new", "jupyter new", "lowest python")]
+    everything += [
+        f".ci/versions {each}" for each in ("sample new", "jupyter new", "lowest python")
+    ]
     everything += [".ci/pyodide"]
     assert list(checks()) == everything
     assert sorted(check for part in parts for check in checks(part)) == sorted(everything)
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("failing", ["labs", "jupyter", "lowest"])
+def test_all_adds_the_nightly_tier_and_whole_suites(dry_run):
+    assert " ALL= " in dry_run("book").stdout
+    everything = dry_run("--all").stdout
+    assert " ALL=1 " in everything
+    assert "ran .ci/versions labs new" in everything
+
+
+@pytest.mark.parametrize("name", ["soak", "release"])
+def test_the_nightly_and_release_workflows_run_everything(name):
+    workflow = yaml.safe_load((REPOSITORY / f".github/workflows/{name}.yml").read_bytes())
+    job = workflow["jobs"]["test"]
+    assert job["with"] == {"options": "--all"}
+    assert ".ci/run ${{ inputs.options }}" in (REPOSITORY / job["uses"]).read_text()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("failing", ["sample", "jupyter", "lowest"])
 def test_a_failure_on_other_versions_fails_the_run(dry_run, tmp_path, failing):
     fake(tmp_path / ".ci/versions", f'[ "$1" != {failing} ] || exit 7')
     assert dry_run("pythons", "lowest").returncode == 7

@@ -25,7 +25,9 @@ def sampled_stacks():
         for test in stack_tests(lab):
             for turn in (next(turns), next(turns)):
                 stack = "+".join(layer[turn % len(layer)] for layer in layers_of(lab))
-                yield pytest.param(lab, test, stack, marks=pytest.mark.lab(lab))
+                yield pytest.param(
+                    lab, test, stack, marks=[pytest.mark.lab(lab), pytest.mark.nightly]
+                )
 
 
 SLOW_STACK = "raft_near_limits+replicated_one_at_a_time"

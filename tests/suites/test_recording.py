@@ -1,4 +1,4 @@
-"""Recording state changes no run of a reference or an alternative solution.
+"""Recording state changes no run of a reference solution.
 
 Each solution runs its tests in an order that a hash chooses, until enough events have been compared.
 With `RECORD_ALL=1`, it runs all of them, however long they are.
@@ -8,9 +8,7 @@ from __future__ import annotations
 
 import os
 import zlib
-from contextlib import ExitStack, closing
-from dataclasses import replace
-from functools import cache
+from contextlib import closing
 from itertools import count
 from unittest.mock import patch
 
@@ -26,7 +24,7 @@ from autograder.suites.support.marks import needs_processes
 from autograder.testing import suite_of
 from tests.helpers import USUAL_SEED, first_difference, recording
 from tests.mutants.mutants import SOLUTIONS
-from tests.suites.alternatives import DESIGNS, TRIALS
+from tests.tiers import sampled
 
 pytestmark = pytest.mark.slow
 RECORD_ALL = bool(os.environ.get("RECORD_ALL"))
@@ -34,33 +32,12 @@ ENOUGH_EVENTS = 300
 TOO_MANY_EVENTS = 6_000
 
 
-def _solutions():
-    for name in LABS:
-        for host in ("process", "inline"):
-            yield pytest.param(SOLUTIONS, host, [*suite_of(name).values()], id=f"{name}-{host}")
-    designs = {}
-    for root, _, test in TRIALS.values():
-        designs.setdefault(root, []).append(test)
-    for root, tests in designs.items():
-        yield pytest.param(root, "process", tests, id=root.name)
-
-
-@pytest.fixture(scope="module")
-def runner_for(request):
-    """A function that returns a runner for a solution. Solutions share zygotes."""
-
-    @cache
-    def shared(around, host):
-        settings = Settings(around, GIVEN, host, around=around)
-        return stack.enter_context(closing(Runner(settings, worker_cpu(request.config))))
-
-    def select(root, host):
-        active = shared(SOLUTIONS if root == SOLUTIONS else DESIGNS, host)
-        active.settings = replace(active.settings, root=root)
-        return active
-
-    with ExitStack() as stack:
-        yield select
+@pytest.fixture(scope="module", params=["process", "inline"])
+def active(request):
+    """A runner on one host. All labs share its zygotes."""
+    settings = Settings(SOLUTIONS, GIVEN, request.param)
+    with closing(Runner(settings, worker_cpu(request.config))) as runner:
+        yield runner
 
 
 def _run_unless_too_long(active, test):
@@ -94,15 +71,15 @@ def _first_variant(test):
     return first
 
 
-@pytest.mark.parametrize(("root", "host", "tests"), list(_solutions()))
-def test_recording_changes_no_trace_or_history(root, host, tests, runner_for):
+@pytest.mark.parametrize("lab", sampled(LABS, "kv", "raft", "storage"))
+def test_recording_changes_no_trace_or_history(lab, active):
     def order(test):
-        return zlib.crc32(f"{root.name} {host} {test.__name__}".encode())
+        return zlib.crc32(f"{SOLUTIONS.name} {active.settings.host} {test.__name__}".encode())
 
+    tests = suite_of(lab).values()
     # Tests with this mark measure memory, which a recorder needs too.
     usable = [test for test in tests if needs_processes.mark not in getattr(test, "pytestmark", ())]
     compared = 0
-    active = runner_for(root, host)
     for test in [*sorted(usable, key=order), *map(_first_variant, usable)]:
         with recording(active) as runs:
             outcome = _run_unless_too_long(active, test)

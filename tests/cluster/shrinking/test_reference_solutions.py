@@ -12,9 +12,10 @@ from autograder.testing import suite_of
 from autograder.verdict import Verdict
 from tests.helpers import runner
 from tests.mutants.mutants import SOLUTIONS
+from tests.tiers import sampled
 
 
-@pytest.mark.parametrize("lab", LABS)
+@pytest.mark.parametrize("lab", sampled(LABS, "kv", "lock", "raft"))
 def test_reference_passes_with_an_empty_plan(lab: str) -> None:
     failed = {}
     with runner(SOLUTIONS, host="inline") as reference:

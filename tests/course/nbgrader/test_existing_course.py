@@ -75,6 +75,7 @@ def teach_ps1(course):
     )
 
 
+@pytest.mark.nightly
 def test_the_quickstart_course_is_the_same_with_and_without_a_lab(tmp_path):
     Clone(tmp_path).run("-m", "nbgrader", "quickstart", "cs451", "--autotest")
     plain = Clone(tmp_path / "cs451", ACTIVATED)
@@ -103,6 +104,7 @@ def test_the_quickstart_course_is_the_same_with_and_without_a_lab(tmp_path):
     assert any("class Lock" in cell.source for cell in released.cells)
 
 
+@pytest.mark.nightly
 def test_a_course_keeps_its_layout_exchange_graded_header_and_hints(tmp_path):
     pledge = nbformat.from_dict(added("pledge", "markdown", 5, True, "Sign here."))
     header = nbformat.writes(nbformat.v4.new_notebook(cells=[pledge]))
@@ -141,6 +143,7 @@ def test_a_course_keeps_its_layout_exchange_graded_header_and_hints(tmp_path):
     assert list(tmp_path.rglob(".autograding-*")) == []
 
 
+@pytest.mark.nightly
 def test_regenerating_after_grading_never_removes_the_release(tmp_path):
     course, regenerate = join(tmp_path), ["generate_assignment", "lock", "--force"]
     submit(course, "ada")

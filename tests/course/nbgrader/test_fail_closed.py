@@ -146,6 +146,7 @@ def test_a_lab_is_never_taken_for_homework(course):
     assert not (course.home / "ran").exists()
 
 
+@pytest.mark.nightly
 def test_the_formgrader_shows_the_message_until_it_is_corrected(course, browser):
     write_root(
         course.folder, EXCEL_DATE | {"other/nbgrader_config.py": "", "other/source/ps9/a": ""}

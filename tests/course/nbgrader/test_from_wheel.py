@@ -50,6 +50,7 @@ def account(site, tmp_path):
     return create
 
 
+@pytest.mark.nightly
 def test_a_lab_is_added_and_autograded(account):
     """The short cycle, without a browser, which `.ci/versions` repeats on other versions."""
     account(".").run("-m", "nbgrader", "quickstart", "cs451")
@@ -109,6 +110,7 @@ def test_the_whole_cycle(name, account, browser):
     assert "80 of 100 points" in feedback.read_text()
 
 
+@pytest.mark.nightly
 def test_the_validate_button_gives_only_labs_more_time(account, browser):
     student = account("ada")
     about = {"schema_version": 3, "grade_id": "a", "points": 1}

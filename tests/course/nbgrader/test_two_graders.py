@@ -47,6 +47,7 @@ def share_as_in_the_guide(directory):
     subprocess.run(["bash", "-ec", script], cwd=directory, check=True)
 
 
+@pytest.mark.nightly
 def test_either_account_can_repeat_every_step(top):
     config = CONFIG.format(exchange=top / "exchange")
     write_root(top, {"ada/nbgrader_config.py": config, "exchange/cs451/.keep": ""})

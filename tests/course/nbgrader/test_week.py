@@ -29,6 +29,7 @@ def submissions():
             yield ["submit", "lock", f"--student={student.login}", sent]
 
 
+@pytest.mark.nightly
 @pytest.mark.snapshot
 def test_the_ordinary_week(tmp_path, monkeypatch, request):
     course, students = Clone(tmp_path / "cs451"), Clone(tmp_path / "students")

@@ -284,6 +284,7 @@ def test_the_log_ends_with_the_submissions_to_review(course: Clone, tmp_path: Pa
     assert "Feedback for <b>dee</b>" in clone.feedback("dee")
 
 
+@pytest.mark.nightly
 def test_the_formgrader_supports_manual_grading_and_regrading(
     course: Clone, tmp_path: Path, browser: Browser
 ) -> None:

@@ -11,6 +11,7 @@ ADD = "-m", "autograder", "add-lab", "./vote"
 EXTRA = "from autograder.testing import points\n@points(5)\nasync def test_more(cluster): pass"
 
 
+@pytest.mark.nightly
 def test_each_refusal_names_a_remedy_that_works(course):
     solution = (course / "vote/elector.py").read_text()
     files = {"vote/test_more.py": EXTRA, "submitted/ada/vote/elector.py": solution}

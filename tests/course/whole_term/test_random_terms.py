@@ -19,6 +19,7 @@ from tests.course.whole_term.scripts import (
     term_with_mishaps,
     term_without_mishaps,
 )
+from tests.tiers import sampled
 
 pytestmark = pytest.mark.slow
 
@@ -33,11 +34,11 @@ def check(script: list[Step]) -> None:
         play(shorten(script))
 
 
-@pytest.mark.parametrize("seed", WITHOUT_MISHAPS)
+@pytest.mark.parametrize("seed", sampled(WITHOUT_MISHAPS, *WITHOUT_MISHAPS[:3]))
 def test_term_without_mishaps_has_no_holds(seed: int) -> None:
     check([*term_without_mishaps(seed)])
 
 
-@pytest.mark.parametrize("seed", WITH_MISHAPS)
+@pytest.mark.parametrize("seed", sampled(WITH_MISHAPS, *WITH_MISHAPS[:6]))
 def test_mishaps_cause_no_wrong_grade_and_no_lasting_hold(seed: int) -> None:
     check([*term_with_mishaps(seed)])

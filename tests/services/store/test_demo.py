@@ -49,6 +49,7 @@ def test_load_reports_its_speed_and_the_fsyncs_of_each_server() -> None:
     assert sum(fsyncs) >= int(line[1]) > 0  # the reference's leader syncs every operation
 
 
+@pytest.mark.nightly
 def test_history_has_the_faults_and_passes_check(tmp_path: Path) -> None:
     file = tmp_path / "history.jsonl"
     options = "--groups", 2, "--clients", 4, "--seconds", 3, "--kills", 1, "--history", file

@@ -123,6 +123,7 @@ def test_sharded_server_rejects_grpc() -> None:
     assert "--grpc cannot be used with --sharded" in result.stderr
 
 
+@pytest.mark.nightly
 def test_sharded_demo_sells_no_seat_twice() -> None:
     result = command("store", "demo", "--groups", 2, "--seconds", 8, "--kills", 1)
     assert result.returncode == 0, result.stdout + result.stderr
