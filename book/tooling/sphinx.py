@@ -91,9 +91,9 @@ def setup(app: Sphinx) -> dict[str, bool]:
 
 def select_book_directory(app: Sphinx, config: Config) -> None:
     """Make `jupyter-book build .` read `book/`, so that the pages' addresses do not start with `book/`."""
-    book = app.srcdir / "book"
+    book = Path(app.srcdir, "book")
     if (book / "_toc.yml").is_file():
-        app.srcdir = app.confdir = book
+        app.srcdir = app.confdir = type(app.srcdir)(book)  # a string in older Sphinx versions
         config.external_toc_path = (book / "_toc.yml").as_posix()
 
 
