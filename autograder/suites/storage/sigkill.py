@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 import os
 import time
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -31,7 +32,7 @@ from labs.node.messages import Envelope, decode_envelope
 _CLIENTS = 4
 _KEYS = ("a", "b", "c")
 _TIMEOUT = 10.0  # seconds for the server to start or to reply
-_MAX_UPTIME = 0.03  # seconds from the first request to the kill
+_MAX_UPTIME = 0.03  # seconds from the first reply to a put to the kill
 _STARTUP_KILL_SHARE = 0.25  # the share of kills that come while the server starts
 _CHECK_INTERVAL = 10  # incarnations between two checks of the history
 _INIT = -1  # the ID of the init message that starts an incarnation
@@ -78,6 +79,7 @@ class Server:
         source.close()
         sink.close()
         self._partial = b""
+        self._unread = deque[bytes]()  # a caller of `receive` may stop before the last reply
         self.send("crowd", "init", _INIT, node_id="server", node_ids=["server"])
 
     def send(self, src: str, name: str, number: int, **fields: Any) -> None:
@@ -92,11 +94,14 @@ class Server:
     def receive(self, seconds: float) -> Iterator[Envelope]:
         """Yield the replies that arrive within `seconds`. Raise `EOFError` if the server has exited."""
         until = time.monotonic() + seconds
-        while wait([self._replies], max(0.0, until - time.monotonic())):
+        while self._unread or wait([self._replies], max(0.0, until - time.monotonic())):
+            if self._unread:
+                yield decode_envelope(self._unread.popleft())
+                continue
             if not (data := os.read(self._replies.fileno(), 1 << 16)):
                 raise EOFError
             *lines, self._partial = (self._partial + data).split(b"\n")
-            yield from map(decode_envelope, lines)
+            self._unread.extend(lines)
 
     def kill(self) -> None:
         """Send SIGKILL and wait for the process to exit."""
@@ -213,10 +218,18 @@ def _drain(server: Server, seconds: float) -> None:
 
 
 def _run_clients(server: Server, clients: Clients, label: str, seconds: float) -> None:
-    """Let new clients, whose names end with `label`, use the server for `seconds`."""
+    """Let new clients, whose names end with `label`, use the server until `seconds` after a put.
+
+    Without that put, a busy machine could reach the kill before the server has anything to lose.
+    """
     _wait_for_start(server)
     for n in range(_CLIENTS):
         clients.send_next(server, f"{n + 1} of {label}")
+    answered = ""
+    while answered != "put":
+        reply = _next_reply(server.receive(_TIMEOUT))
+        clients.send_next(server, clients.record_reply(reply))
+        answered = clients.history[_request_id_of(reply)].name
     for reply in server.receive(seconds):
         clients.send_next(server, clients.record_reply(reply))
 

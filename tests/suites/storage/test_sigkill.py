@@ -82,3 +82,22 @@ def test_faulty_backend_is_detected(name: str, tmp_path: Path) -> None:
     config = ServerConfig((SOLUTIONS,), f"{root}/wrong.py:{name}", tmp_path / "disk")
     with pytest.raises(AssertionError, match=EXPECTED_MESSAGES[name]):
         kill_repeatedly(config, 30, seed=1)
+
+
+def test_lost_puts_are_detected_even_if_the_machine_is_too_busy_for_the_uptime(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("autograder.suites.storage.sigkill._MAX_UPTIME", 0)
+    slow = """
+        import time
+        from storage.memory import MemoryStorage
+
+        class Slow(MemoryStorage):
+            def get(self, key):
+                time.sleep(0.02)
+                return super().get(key)
+        """
+    root = write_root(tmp_path / "root", {"slow.py": slow})
+    config = ServerConfig((SOLUTIONS,), f"{root}/slow.py:Slow", tmp_path / "disk")
+    with pytest.raises(AssertionError, match=EXPECTED_MESSAGES["Late"]):
+        kill_repeatedly(config, 3, seed=1)
