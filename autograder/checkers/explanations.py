@@ -9,6 +9,7 @@ from autograder.checkers.history import Operation, error_name, short
 from autograder.checkers.model import Model
 
 _MAX_LISTED = 6  # the maximum number of operations that a message lists
+_NO_WAIT = 1  # microseconds by which a cluster separates a response from an immediate invocation
 
 
 class Wording(Protocol):
@@ -34,7 +35,7 @@ class Seconds(NamedTuple):
 
     def after(self, first: Operation, second: Operation) -> str:
         gap = second.invoked - (first.returned or 0)
-        return f"{duration(gap)} after" if gap else "right after"
+        return f"{duration(gap)} after" if gap > _NO_WAIT else "right after"
 
 
 def explain_counterexample(
@@ -77,7 +78,8 @@ def _describe(operation: Operation, model: Model, wording: Wording) -> str:
 
 def _decimal_places(evidence: tuple[Operation, ...]) -> int:
     """Return 3 if milliseconds distinguish all times in the evidence, and 6 otherwise."""
-    times = {t for op in evidence for t in (op.invoked, op.returned) if t is not None}
+    responses = {op.returned for op in evidence if op.returned is not None}
+    times = responses | {op.invoked for op in evidence if op.invoked - _NO_WAIT not in responses}
     return 3 if len({f"{time / 1e6:.3f}" for time in times}) == len(times) else 6
 
 

@@ -44,7 +44,8 @@ class Client:
         line = msgspec.json.encode(
             {"src": self.id, "dest": dest, "body": {**body, "msg_id": msg_id}}
         )
-        self._cluster.network.send(self._cluster.engine.now, self.id, msgspec.Raw(line))
+        now = self._cluster.history.recorded_time(self._cluster.engine.now)
+        self._cluster.network.send(now, self.id, msgspec.Raw(line))
         timer = loop.call_at(loop.time() + timeout, _expire, reply, dest, body)
         try:
             return await reply

@@ -11,8 +11,8 @@ from typing import Protocol
 
 from msgspec import Raw
 
-from autograder.checkers.history import History
 from autograder.cluster.engine import Engine
+from autograder.cluster.history import OrderedHistory
 from autograder.cluster.member import Member
 from autograder.cluster.state_log import StateLog
 from autograder.cluster.trace import Message, Trace
@@ -42,7 +42,7 @@ class Context(Protocol):
     seed: int
     engine: Engine
     trace: Trace
-    history: History
+    history: OrderedHistory
     members: dict[str, Member]
     endpoints: dict[str, Endpoint]
     must_stay_up: bool

@@ -9,11 +9,11 @@ from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
-from autograder.checkers.history import History
 from autograder.cluster import seeds
 from autograder.cluster.client import Client
 from autograder.cluster.context import Endpoint
 from autograder.cluster.engine import Engine
+from autograder.cluster.history import OrderedHistory
 from autograder.cluster.hosts.base import ExitStatus, Host
 from autograder.cluster.member import Member, State
 from autograder.cluster.network import Network
@@ -50,7 +50,7 @@ class Simulation:
         self.seed = seed
         self.root, self.given, self.folder, self.own = root, given, folder, own
         self.trace = Trace()
-        self.history = History()
+        self.history = OrderedHistory()
         self.invocations: Invocations = Invocations(self)
         self.replay = chance
         self.network: Network = Network(self, seeds.stream(seed, "network"), chance)

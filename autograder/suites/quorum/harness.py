@@ -46,7 +46,6 @@ STOP_LIMIT = 5.0  # seconds for which a finished operation may keep sending
 
 STALL = 2 * MAX_RETRY_INTERVAL + 0.5  # seconds without a quorum: enough for two retries
 CANCEL_AFTER = 0.5  # seconds after which an impatient client cancels an operation
-_GAP = 1e-5  # seconds after an operation, because events in the same microsecond are concurrent
 
 UNUSUAL_STRINGS = (
     "", " ", "x", "X", "x ", "a/b", "..", "a\nb", "a\x00b", 'a"\\', "é", "e\u0301", "\u2028",
@@ -150,7 +149,6 @@ class Pending(PendingOperation):
             needs_retry = self._store.replicas or any(event.kind == "heal" for event in events)
             broken = req.RESENDS if needs_retry else req.AVAILABLE
             raise self._broke(broken, overdue(seconds, f"it to return {when}", state))
-        await asyncio.sleep(_GAP)
         try:
             return self.task.result()
         except RPCError as error:

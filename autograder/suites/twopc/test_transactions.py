@@ -100,7 +100,6 @@ async def test_read_after_commit(cluster: Cluster) -> None:
     writer, reader = store.clients
     with lose(cluster, "B", "commit"):
         await store.must_commit(writer, store.append("alice", "bob"), "both groups can vote")
-        await asyncio.sleep(0.01)  # operations in the same microsecond would count as concurrent
         reading = store.begin(reader, read("bob"))
         await asyncio.sleep(2)
     await store.end(reading, f"{reader}'s get")

@@ -39,6 +39,9 @@ class WatchingLoop(VirtualLoop):
     """A node's event loop, which records the tasks from `create_task` that raise an exception."""
 
     failed: FailedTasks
+    # On a real machine, `await sleep(10)` always takes more than 10 s, and programs rely on that.
+    # This adds no delay, because the cluster begins a step at least a microsecond after its alarm.
+    lateness = 1
 
     def create_task(self, coro: Coroutine[Any, Any, T], **options: Any) -> asyncio.Task[T]:
         task = Task(coro, loop=self, **options)

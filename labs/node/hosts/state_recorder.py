@@ -239,8 +239,9 @@ class StateRecorder:
         """Return the due times of the pending timers, by their purpose and the line that set them."""
         pending = [timer for timer in self._loop._timers if not timer[2].cancelled()]
         times: dict[str, list[str]] = {}
-        for when, _, handle in sorted(pending)[:_MAX_WAITING]:
+        for due, _, handle in sorted(pending)[:_MAX_WAITING]:
             if name := self._timer_names.get(real_id(handle)):
+                when = due - self._loop.lateness
                 times.setdefault(name, []).append(f"{when / SECOND:.6f}")
         return {
             name: ", ".join(due[:_MAX_TIMES] + [CUT] * (len(due) > _MAX_TIMES)) + " s"

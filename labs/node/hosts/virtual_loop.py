@@ -46,6 +46,8 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
     the loop never calls the operating system. A run is therefore identical on every Python version.
     """
 
+    lateness = 0  # the microseconds by which a timer's time must have passed before it fires
+
     def __init__(self, on_error: Callable[[dict[str, Any]], None]) -> None:
         self.now = 0
         self.origin = 0  # the monotonic clock when the cluster started
@@ -107,7 +109,7 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
             heapq.heappop(timers)
         if self._ready:
             return self.now + POLL
-        return timers[0][0] if timers else None
+        return timers[0][0] - self.lateness if timers else None
 
     def time(self) -> float:
         """Return the node's monotonic clock: the seconds since its simulated machine booted."""
@@ -153,7 +155,8 @@ class VirtualLoop(AnyLoop):  # type: ignore[misc]
         context: Context | None,
     ) -> asyncio.TimerHandle:
         handle = asyncio.TimerHandle((when + self.origin) / SECOND, callback, args, self, context)
-        heapq.heappush(self._timers, (when, next(self._order), handle))
+        due = when + self.lateness if when > self.now else when
+        heapq.heappush(self._timers, (due, next(self._order), handle))
         return handle
 
     def _timer_handle_cancelled(self, handle: asyncio.TimerHandle) -> None:

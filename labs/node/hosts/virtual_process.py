@@ -135,7 +135,7 @@ class Stepped(Process):
 
     def sleep(self, seconds: float) -> None:
         """Block this node for virtual seconds. Incoming messages wait until it resumes."""
-        self.wait(Sleep(self.loop.now + microseconds(seconds)))
+        self.wait(Sleep(self.loop.now + microseconds(seconds) + self.loop.lateness))
 
 
 class VirtualProcess(Stepped):
