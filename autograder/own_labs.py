@@ -29,6 +29,8 @@ ORIGIN_FILE = "origin.json"  # in an added lab; see `course/settings/lab_origin.
 _FORMAT = 1
 _MARKER = re.compile(rb"#\s*BEGIN SOLUTION")
 
+_of_course: set[str] = set()  # the labs in `LABS` that `register_course` put there
+
 
 class LabRecord(msgspec.Struct, frozen=True):
     """The contents of `LAB_FILE`: the facts that a release no longer shows.
@@ -102,16 +104,26 @@ def register(directory: Path) -> Lab:
     """Read the lab in a trusted directory, and add it to `LABS`."""
     lab = read_lab(directory)
     LABS[lab.name] = lab
+    _of_course.discard(lab.name)
     return lab
 
 
-def register_course(course: Path) -> None:
-    """Add a course's added labs to `LABS`. A lab that the user named by its path takes precedence."""
-    for directory in _entries(course / ADDED_DIR, "[!.]*"):
-        known = LABS.get(directory.name)
+def register_course(*courses: Path) -> None:
+    """Make the added labs in `LABS` those of one course, which may be in several directories.
+
+    A process such as the formgrader can serve one course after another, so the added labs of any
+    other course are removed. A lab that the user named by its path stays, and takes precedence.
+    """
+    found = (each for course in courses for each in _entries(course / ADDED_DIR, "[!.]*"))
+    directories = {each.name: each for each in found if each.is_dir()}
+    for name in _of_course - directories.keys():
+        LABS.pop(name, None)
+        _of_course.discard(name)
+    for name, directory in directories.items():
+        known = LABS.get(name)
         is_named = known and known.directory and known.given_dir.parent.name != ADDED_DIR
-        if directory.is_dir() and not is_named:
-            register(directory)
+        if not is_named:
+            _of_course.add(register(directory).name)
 
 
 def released_files(lab: Lab) -> dict[str, bytes]:

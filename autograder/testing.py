@@ -48,6 +48,7 @@ from autograder.cluster.runner.recording import with_states
 from autograder.cluster.runner.runs import CLOCKS, Outcome, Runner, Settings, Test
 from autograder.cluster.runner.variants import GAPS, cases, pairwise, variants
 from autograder.cluster.runner.violation import Requirement, Violation, assert_linearizable
+from autograder.cluster.scripted_peer import ScriptedPeer
 from autograder.cluster.sessions import Session
 from autograder.cluster.trace import Event, Message, Trace
 from autograder.explorer.injector import no_faults
@@ -103,6 +104,7 @@ __all__ = [
     "Rule",
     "Run",
     "Scenario",
+    "ScriptedPeer",
     "Services",
     "Session",
     "SessionLost",

@@ -38,7 +38,8 @@ class Cluster(Simulation):
 
     Attributes:
         network: The `Network`, which injects message loss, delays and partitions.
-        history: The operations that the sessions from `clients` have invoked.
+        history: The operations that the sessions from `clients` have invoked. Each one follows
+            the operations that had returned when it began, even if the test did not wait in between.
         trace: The `Trace` of every message and fault so far.
         random: The seeded generator that the test must use for its random choices.
         seed: The seed of this run.
@@ -131,7 +132,7 @@ class Cluster(Simulation):
     def attach(self, id: str, endpoint: Endpoint) -> None:
         """Deliver messages addressed to `id` to `endpoint`, a function in the test's own process.
 
-        Use this to fake a peer. The function can reply with `Network.send`.
+        The function can reply with `Network.send`. To fake a peer, `ScriptedPeer` is simpler.
         """
         self.endpoints[id] = endpoint
 

@@ -88,10 +88,10 @@ def _check_file_names(directory: Path, key: str) -> None:
                 )
 
 
-def register_added_labs(course: Path) -> None:
-    """Add a course's own labs to `LABS`, or raise `SettingsError`."""
+def register_added_labs(*courses: Path) -> None:
+    """Call `register_course`, but raise `SettingsError` for an unusable lab."""
     try:
-        register_course(course)
+        register_course(*courses)
     except LabError as error:
         raise SettingsError(str(error)) from None
 

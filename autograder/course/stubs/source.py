@@ -50,7 +50,7 @@ class Block:
     def is_public(self) -> bool:
         """Whether declarations in this block belong to the file's public interface."""
         local = any(isinstance(scope, Function) for scope in self.scopes[:-1])
-        return not local and all(map(_is_public, self.scopes))
+        return not local and all(_is_public_name(scope.name) for scope in self.scopes)
 
     def name_of(self, *inner: str) -> str:
         return ".".join([*(scope.name for scope in self.scopes), *inner])
@@ -154,7 +154,7 @@ def _reject_hidden_name(cut: Cut) -> None:
 def _public_names(node: ast.AST) -> Iterator[tuple[int, str]]:
     """Yield the line and name of each public declaration in a statement. Imports do not count."""
     if isinstance(node, Scope):
-        if _is_public(node):
+        if _is_public_name(node.name):
             yield node.lineno, node.name
     elif isinstance(node, ast.Name):
         if isinstance(node.ctx, ast.Store) and _is_public_name(node.id):
@@ -162,16 +162,6 @@ def _public_names(node: ast.AST) -> Iterator[tuple[int, str]]:
     elif not isinstance(node, InlineScope):
         for child in ast.iter_child_nodes(node):
             yield from _public_names(child)
-
-
-def _is_public(scope: Scope) -> bool:
-    """Return whether a class or function is public. A message handler is, regardless of its name."""
-    return _is_public_name(scope.name) or any(map(_is_handler, scope.decorator_list))
-
-
-def _is_handler(decorator: ast.expr) -> bool:
-    function = decorator.func if isinstance(decorator, ast.Call) else decorator
-    return ast.unparse(function).split(".")[-1] == "handler"
 
 
 def _is_public_name(name: str) -> bool:

@@ -1,9 +1,12 @@
 """`autograder new-lab`, and `add-lab` with a directory."""
 
 import shutil
+from unittest.mock import patch
 
 import pytest
 
+from autograder.catalog import LABS
+from autograder.own_labs import register, register_course
 from tests.course.own_labs.steps import NEVER_FORGETS, contents, edit, run
 from tests.helpers import write_root
 
@@ -126,3 +129,14 @@ def test_three_files_are_enough(tmp_path, marker, stub):
     write_root(tmp_path / "idle", files)
     (tmp_path / "course.toml").write_text("[labs.idle.weights]\ntest_starts = 7")
     assert f"all 7 points, and the stub earns {stub}" in run(tmp_path, "autograder add-lab idle")
+
+
+def test_a_process_has_only_the_added_labs_of_its_current_course(course, tmp_path):
+    with patch.dict(LABS):
+        register_course(course)
+        assert "vote" in LABS
+        register_course(tmp_path)
+        assert "vote" not in LABS
+        register(course / "added-labs/vote")  # named by its path
+        register_course(tmp_path)
+        assert "vote" in LABS

@@ -240,8 +240,7 @@ PUBLIC = {
     "a": "_x, (*a, _b) = 1, (2, 3)",
     "nested": "if _x:\n    nested = 1",
     "__all__": "__all__ = []",
-    "_get": "@handler\nasync def _get(self, request): ...",
-    "_put": "@node.handler(1)\nasync def _put(self, request): ...",
+    "get": "@handler\nasync def get(self, request): ...",
 }
 
 
@@ -255,6 +254,12 @@ def test_a_region_may_not_hide_a_public_name(name: str) -> None:
     assert f"hides {name}," in rejection(region(PUBLIC[name])).sentence
     method = rejection("class Public:\n    x = 1\n" + region(PUBLIC[name], "    "))
     assert f"hides Public.{name}," in method.sentence
+
+
+def test_a_region_may_hide_a_private_protocol() -> None:
+    message = region("@dataclass(frozen=True)\nclass _Beat(Message): ...")
+    handler = region("@handler\nasync def _beat(self, message: _Beat) -> None: ...", "    ")
+    assert "beat" not in stub(f"{message}class Public:\n    x = 1\n{handler}").lower()
 
 
 @pytest.mark.parametrize("name", PUBLIC)
