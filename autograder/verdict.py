@@ -65,6 +65,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         enforces: The keys of the lab's rules that the test enforces.
         code: Some lines that the student's program ran before the failure, if they were recorded.
         findings: The broken requirements of rules that the test does not enforce, even if it passed.
+        charged: Whether the test failed only to pay for a safety violation among its `findings`.
     """
 
     __test__ = False
@@ -89,6 +90,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     enforces: tuple[str, ...] = ()
     code: str = ""
     findings: tuple[AuditFinding, ...] = ()
+    charged: bool = False
 
     @property
     def expected(self) -> str:

@@ -280,6 +280,7 @@ def _build_verdict(
         events=0 if passed else reported.length,
         enforces=enforced_rules(item.obj, lab_name(item.path)),
         findings=_distinct_findings(session, item, outcomes),
+        charged=reported.is_excused and not passed,
     )
 
 

@@ -23,14 +23,19 @@ _CHARGED = (
 def charge_findings(tests: list[TestVerdict], binding: Container[str] = ()) -> list[TestVerdict]:
     """Fail the cheapest test that found a safety violation, unless a test has failed for it already.
 
-    Only tests with points take part, and after them the optional tests named in `binding`.
+    Only tests with points take part, and after them the optional tests named in `binding`. Earlier
+    charges are refunded first, so the result depends only on the present weights and selection.
     """
+    earlier = {test.name: test for test in tests if test.charged}
+    tests = [_refunded(test) if test.charged else test for test in tests]
     counted = {test.name: test for test in tests if test.max_points or test.name in binding}
     passed = [test for test in counted.values() if test.verdict is Verdict.PASS]
     for test in sorted(passed, key=lambda test: (test.optional, test.points, test.name)):
         failures = [each.failure for each in counted.values() if each.failure]
         if unpaid := [each for each in test.findings if _is_unpaid(each.failure, failures)]:
-            counted[test.name] = _failed(test, unpaid[0])
+            old = earlier.get(test.name)  # it may have the code and the state of a replay
+            is_same = old and old.failure and _is_unpaid(old.failure, failures)
+            counted[test.name] = old if old and is_same else _failed(test, unpaid[0])
     return [counted.get(test.name, test) for test in tests]
 
 
@@ -48,6 +53,22 @@ def _failed(test: TestVerdict, finding: AuditFinding) -> TestVerdict:
         failure=finding.failure,
         seed=finding.seed,
         command=finding.command,
+        charged=True,
+    )
+
+
+def _refunded(test: TestVerdict) -> TestVerdict:
+    return msgspec.structs.replace(
+        test,
+        points=test.max_points,
+        verdict=Verdict.PASS,
+        evidence="",
+        failure=None,
+        events=0,
+        code="",
+        state="",
+        smaller="",
+        charged=False,
     )
 
 
@@ -74,7 +95,7 @@ class ChargedFindings:
 def _charge(config: pytest.Config, reports: dict[str, pytest.TestReport]) -> None:
     binding = [name for name in reports if BINDING_PROPERTY in dict(reports[name].user_properties)]
     for verdict in charge_findings([*filter(None, map(verdict_of, reports.values()))], binding):
-        if verdict.findings and verdict.failure and reports[verdict.name].passed:
+        if verdict.charged and reports[verdict.name].passed:
             _log_failure(config, reports[verdict.name], verdict)
 
 

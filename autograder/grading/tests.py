@@ -146,9 +146,17 @@ def lab_verdict(
     If it does not count, it is omitted.
     """
     tests = [decided.get(test.name) or undecided(test, why(test.name)) for test in list_tests(lab)]
-    tests = charge_findings([weighted(lab, test) for test in tests])
     others = (test.name for test in all_tests(lab) if not test.counts and test.name in decided)
-    return sum_up(lab.name, tests, [with_weight(decided[name], 0) for name in others])
+    optional = [with_weight(decided[name], 0) for name in others]
+    return score(lab.name, tests, dict(lab.weights), optional)
+
+
+def score(
+    lab: str, tests: list[TestVerdict], weights: Mapping[str, int], optional: list[TestVerdict]
+) -> LabVerdict:
+    """Apply weights to all of a lab's tests that count, charge their findings, and add them up."""
+    tests = [with_weight(t, weights[t.name]) if t.name in weights else t for t in tests]
+    return sum_up(lab, charge_findings(tests), optional)
 
 
 def sum_up(lab: str, tests: list[TestVerdict], optional: list[TestVerdict]) -> LabVerdict:

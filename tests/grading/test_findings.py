@@ -6,6 +6,7 @@ import sys
 import tomllib
 from html import unescape
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -72,6 +73,17 @@ def test_another_test_pays_if_the_course_drops_the_one_that_failed(setting):
     settings = parse_settings(tomllib.loads(f"labs.lock.{setting.format(FIRST.name)}"), ".")
     [lab] = apply_weights(settings, Grade("labs", [graded(UNSAFE, UNSAFE)])).labs
     assert lab.max_points - lab.points == CHEAPEST.points
+
+
+@pytest.mark.parametrize("weight", [0, 30])
+def test_the_charge_moves_to_the_cheapest_test_by_the_courses_weights(weight):
+    settings = parse_settings({"labs": {"lock": {"weights": {CHEAPEST.name: weight}}}}, ".")
+    stored = json.loads(msgspec.json.encode(Grade("labs", [graded(UNSAFE)])))
+    [lab] = apply_weights(settings, msgspec.convert(stored, Grade)).labs
+    others = [test for test in PASSED if test is not CHEAPEST]
+    payer = min(others, key=lambda test: (test.points, test.name))
+    assert failed(lab.tests) == {payer.name}
+    assert lab.max_points - lab.points == payer.points
 
 
 def test_an_optional_test_pays_only_if_it_can_fail_pytest():

@@ -49,8 +49,7 @@ from autograder.course.settings.suites import (
     register_added_labs,
 )
 from autograder.course.settings.suites import check_name as _check_name
-from autograder.grading.findings import charge_findings
-from autograder.grading.tests import all_tests, list_tests, listing_command, sum_up
+from autograder.grading.tests import all_tests, list_tests, listing_command, score
 from autograder.grading.tests import with_weight as with_weight
 from autograder.shell import display_path
 from autograder.text_files import NotText, floats_to_ints, parse_toml
@@ -385,14 +384,10 @@ def apply_weights(settings: CourseSettings, grade: Grade) -> Grade:
 
 
 def _apply_lab_weights(settings: LabSettings, lab: LabVerdict) -> LabVerdict:
-    tests = [
-        with_weight(test, settings.weights.get(test.name, test.max_points))
-        for test in lab.tests
-        if test.name not in settings.left_out
-    ]
     left_out = {*settings.left_out}
+    tests = [test for test in lab.tests if test.name not in left_out]
     optional = [t for t in lab.optional if left_out.isdisjoint((t.name, original_name(t.name)))]
-    return sum_up(lab.lab, charge_findings(tests), optional)
+    return score(lab.lab, tests, settings.weights, optional)
 
 
 class LoadedSettings(NamedTuple):
@@ -433,8 +428,7 @@ def find_settings(
     if not files:
         for directory in folders:
             reject_misnamed_settings(directory)
-        for directory in reversed(folders):
-            register_added_labs(directory)
+        register_added_labs(*reversed(folders))
         return LoadedSettings(
             CourseSettings(), f"There is no {_FILE_NAME}, so the default settings and points apply."
         )
