@@ -8,7 +8,7 @@ own labs. They may be absent after `-p autograder.plugin`.
 Examples:
     pytest solutions/            all labs, against the reference solutions
     pytest labs/mapreduce        one lab, against a student's files
-    pytest labs/mapreduce -k crash --seed 7 --host inline
+    pytest labs/mapreduce -k crash --seed 6 --host inline
 """
 
 from __future__ import annotations
@@ -24,6 +24,7 @@ from typing import Any
 import pytest
 
 from autograder.catalog import GIVEN, LABS, LabError
+from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.runs import CLOCKS
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
@@ -227,6 +228,15 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
     if getattr(option, "usepdb", False):
         lines.append("--pdb stops in the autograder. To debug a node, use --break-at instead")
     return lines
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_sessionstart(session: pytest.Session) -> None:
+    """Explain a quiet seed below pytest's header. Unlike the header, this also appears with `-q`."""
+    option = lab_options(session.config)
+    terminal = session.config.pluginmanager.get_plugin("terminalreporter")
+    if terminal and not option.plan and (notice := describe_quiet_seed(option.seed, option.seeds)):
+        terminal.write_line(notice)
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:

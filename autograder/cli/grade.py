@@ -24,6 +24,7 @@ from autograder.cli.options import Output, option_with_default
 from autograder.cli.own_labs import is_path, own_lab_advice, register_own_labs
 from autograder.cli.runtime import InputError, input_errors
 from autograder.cluster.errors import ASSERTIONS_DISABLED
+from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import CAN_FORK, default_jobs
 from autograder.cluster.runner.secret import PUBLIC, course_secret
 from autograder.cluster.sandbox import BEST, SANDBOX_LEVELS
@@ -183,6 +184,8 @@ def grade_command(
         else:
             result, advice = _grade_to_html(request, console, html_file, on_verdict)
     notes = [Text(note) for practice in practices for note in practice.notes]
+    if quiet := describe_quiet_seed(seed, seeds):
+        notes.append(Text(quiet))
     differences = [
         line(warning, MAX_SENTENCE)
         for lab in labs

@@ -24,6 +24,13 @@ class NetworkProfile(enum.Enum):
         return cls(seed % len(cls))
 
 
+def describe_quiet_seed(seed: int | None, runs: int | None) -> str:
+    """Return a notice if a user's seed is that of the only run, and turns the random faults off."""
+    if seed is None or (runs or 1) > 1 or NetworkProfile.of(seed) is not NetworkProfile.QUIET:
+        return ""
+    return "This seed turns the random network faults off. A multiple of 3 has them."
+
+
 def seed_for_run(seed: int, number: int) -> int:
     """Return a seed near `seed` that gives a test's run `number` (from 0) its network profile.
 

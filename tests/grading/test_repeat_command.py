@@ -5,7 +5,10 @@ import shlex
 import subprocess
 import sys
 
+import pytest
+
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.warm import run_pytest
 
 
 def test_command_works_inside_a_lab_outside_the_clone(tmp_path):
@@ -16,3 +19,13 @@ def test_command_works_inside_a_lab_outside_the_clone(tmp_path):
         run = subprocess.run(words, cwd=root / "lock", capture_output=True, text=True, check=False)
         assert run.returncode == 1, run.stdout + run.stderr
         [command] = re.findall(r"^repeat +(.*)", run.stdout, re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("options", "count"), [("--seed 7", 1), ("--seed 6", 0), ("--seed 7 --seeds 2", 0)]
+)
+def test_a_seed_without_random_faults_gets_one_line(options, count):
+    test = "solutions/kv::test_unreliable_network"
+    done = run_pytest(test, "-q", "--host=inline", *options.split())
+    assert done.returncode == 0, done.stdout
+    assert done.stdout.count("This seed turns the random network faults off") == count

@@ -12,6 +12,7 @@ from pathlib import Path
 import msgspec
 
 from autograder.catalog import Lab
+from autograder.cluster.network_profile import describe_quiet_seed
 from autograder.cluster.runner.cpu_affinity import default_jobs
 from autograder.grading.notebook import kernel
 from autograder.grading.notebook.check_run import CannotCheck, CheckRun
@@ -68,6 +69,8 @@ def show_checks(
             screen.show(run.details(test.name))
     if output and not table.outputs:
         print("The nodes printed nothing.")
+    if quiet := describe_quiet_seed(seed, seeds):
+        print(quiet)
     for test in table.failed if pictures else ():
         if (page := Path(pictures, f"{name}.{test.name}.html")).exists():
             print(f"diagram   {page}")
