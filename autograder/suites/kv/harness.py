@@ -40,8 +40,8 @@ RECOVERY_LIMIT = MAX_RETRY_INTERVAL + 1.0  # seconds for an operation after the 
 OUTAGE = 20.0  # seconds for which the server is unreachable
 # The outcomes of a retried put that receives PutOk. Only `test_lost_request` rejects a needless Maybe.
 RETRIED = Result.APPLIED, Result.MAYBE
-# The outcomes of a put that is sent once with a wrong version. Only `test_doubt_ends_with_its_put`
-# rejects a clerk that always raises Maybe for it.
+# The outcomes of a put that is sent once with a wrong version. Only the tests of `Maybe` reject a
+# clerk that always raises Maybe for it.
 STALE = Result.REJECTED, Result.MAYBE
 # Many tests enforce the rules of these slips, so each slip fails only the tests that name it.
 _SLIPS = {
@@ -94,6 +94,15 @@ class Store:
         tolerated = _SLIPS - {*slips}
         if mistake := most_serious(each for each in mistakes if each.requirement not in tolerated):
             raise mistake.violation()
+
+    async def check_plain_rejection(self, clerk: Clerk, key: str) -> Result:
+        """Check that a put of an existing key with version 0 raises no `Maybe` if it is sent once.
+
+        Otherwise the test's other results would prove nothing, since every rejection may be a `Maybe`.
+        """
+        result = await clerk.must_put(key, "refused", 0, *STALE)
+        self.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY)
+        return result
 
     async def verify(self) -> None:
         """End the faults, read the last keys from the student's server, and check the history."""

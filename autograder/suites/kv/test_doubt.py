@@ -44,10 +44,14 @@ FAILED_ATTEMPTS = (Attempt.UNAVAILABLE, Attempt.REQUEST_LOST, Attempt.REPLY_LOST
 @points(3)
 @enforces(4)
 async def test_lost_refusal(cluster: Cluster) -> None:
-    """A put whose rejection is lost raises `Maybe`, because the clerk can't tell whether it was applied."""
+    """A put whose rejection is lost raises `Maybe`, because the clerk can't tell whether it was applied.
+
+    A put whose rejection arrives does not.
+    """
     store = await start_clerks(cluster)
     [clerk] = store.clerks
     await clerk.must_put("x", "a", 0)
+    await store.check_plain_rejection(clerk, "x")
     for version in (0, 2):
         with cluster.network.rule(First(1, is_reply)):
             await clerk.must_put("x", "b", version, Result.MAYBE)
@@ -57,10 +61,14 @@ async def test_lost_refusal(cluster: Cluster) -> None:
 @points(3)
 @enforces(4)
 async def test_overtaken_put(cluster: Cluster) -> None:
-    """A put raises `Maybe` if its first request is lost or delayed and another put is applied first."""
+    """A put raises `Maybe` if its first request is lost or delayed and another put is applied first.
+
+    Without such a fault, it raises `PreconditionFailed`.
+    """
     store = await start_clerks(cluster, clerks=2)
     one, two = store.clerks
     await two.must_put("x", "old", 0)
+    await store.check_plain_rejection(one, "x")
     for version, theirs in enumerate(("mine", "theirs"), 1):  # an equal value proves nothing
         lost = First(1, is_request)
         cluster.network.rule(lost)
@@ -155,7 +163,7 @@ async def test_clerks_of_one_node_are_apart(cluster: Cluster) -> None:
     store = await start_clerks(cluster, clerks=3, processes=1)
     one, two, three = store.clerks
     await three.must_put("y", "a", 0)
-    usual = await three.must_put("y", "b", 0, *STALE)
+    usual = await store.check_plain_rejection(three, "y")
     cluster.network.rule(First(4, is_put_of_x), what="the next 4 puts of x are lost")
     puts = [asyncio.create_task(clerk.put("x", clerk.id, 0)) for clerk in (one, two)]
     for n in range(30):

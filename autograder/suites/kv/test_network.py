@@ -115,13 +115,12 @@ async def test_far_server(cluster: Cluster) -> None:
     store = await start_clerks(cluster)
     [clerk] = store.clerks
     await clerk.must_put("x", "a", 0)
-    usual = await clerk.must_put("x", "refused", 0, *STALE)
+    await store.check_plain_rejection(clerk, "x")
     for seconds in LATENCIES:
         slow = First(DELAYED, lambda message: True, delays=(seconds,))
         with cluster.network.rule(slow, what=f"the next {DELAYED} messages take {seconds:g} s"):
             await clerk.must_put("x", "refused", 0, *STALE)
-    if usual is Result.REJECTED:
-        store.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY)
+    store.audit_clerks(req.NO_MAYBE_WITHOUT_RETRY)
     await clerk.must_get("x", "a", 1)
 
 

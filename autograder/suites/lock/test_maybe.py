@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
+from autograder.suites.lock import requirements as req
 from autograder.suites.lock.critical_sections import PROGRESS_LIMIT, start
 from autograder.suites.lock.schedule import LockSchedule
 from autograder.suites.lock.sweeps import lose_races, sweep_pauses
@@ -131,6 +132,11 @@ async def test_release_was_done(cluster: Cluster) -> None:
         store.policy = always_maybe
         await sections.leave(client, "a")
         store.policy = no_faults
+    req.RELEASE_FREES.check(
+        any(request.applied for request in store.requests),
+        "four calls each of acquire and release returned, but the store applied no put; "
+        "expected it to record who holds the lock",
+    )
 
 
 @points(6)

@@ -95,7 +95,10 @@ def _check_is_offered_work(job: Job, idle: Member) -> None:
 @enforces(5)
 @needs_crash_points
 async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
-    """An idle worker takes over the task of a crashed worker within fifteen seconds, every time."""
+    """An idle worker takes over the task of a crashed worker within fifteen seconds, every time.
+
+    The assignment of another task in the meantime does not postpone that.
+    """
     job = Job(cluster, texts(cluster, 2), lenient=True)
     await job.start(3, map=0.5, reduce=0.1)
     for kind in ("map", "reduce"):
@@ -105,6 +108,24 @@ async def test_task_is_reassigned_after_ten_seconds(cluster: Cluster) -> None:
     await job.finish()
     for _ in scenarios(cluster):
         await _lose_two_tasks_repeatedly(cluster)
+    for _ in scenarios(cluster):
+        await _assign_another_task_meanwhile(cluster)
+
+
+async def _assign_another_task_meanwhile(cluster: Cluster) -> None:
+    job = await start_small_job(cluster, n_map=2, n_reduce=1)
+    first = await join(job, map=SLOW_MAP)
+    await job.begun_on(first)
+    await kill(job, first)
+    lost_at = cluster.now
+    await asyncio.sleep(BEFORE_TIMEOUT)
+    busy = await join(job, map=SLOW_MAP)
+    await job.begun_on(busy)
+    idle = await join(job, map=SLOW_MAP)
+    await check_take_over(job, idle, lost_at)
+    await kill(job, busy, idle)
+    await asyncio.sleep(OVERDUE)
+    await finish(job)
 
 
 async def _lose_two_tasks_repeatedly(cluster: Cluster) -> None:

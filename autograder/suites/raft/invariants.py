@@ -74,6 +74,7 @@ class Figure3:
         # By index, the latest term in which the entry may have been committed.
         self._applied_in: dict[int, int] = {}
         self.machines = {server: Machine() for server in servers}
+        self.has_restored = False  # whether any server has restored a snapshot
         self.last_led: dict[str, int] = {}
         self._term = 0  # the latest term that had a leader
         self._cluster = cluster
@@ -280,6 +281,7 @@ class Figure3:
     def _check_restore(self, server: str, index: int, snapshot: str) -> None:
         machine = self.machines[server]
         machine.restore(server, index, snapshot)
+        self.has_restored = True
         expected = [self.applied[n][1] for n in sorted(self.applied) if n <= index]
         if machine.commands != expected:
             raise req.TRUE_SNAPSHOT.broken(

@@ -1,4 +1,4 @@
-"""The check that a restarted server has restored its snapshot."""
+"""The checks that a restarted server has restored its snapshot."""
 
 from __future__ import annotations
 
@@ -36,6 +36,21 @@ async def must_have_restored(harness: Harness, index: int, event: str) -> None:
         f"{event}; at its restart, it {calls}; expected one call with the index {index}",
         details={"index": index, "action": "restored"},
         moment=moment,
+    )
+
+
+async def must_have_taken_a_snapshot(harness: Harness) -> None:
+    """Restart the server and require any snapshot, because without one a scenario has tested nothing."""
+    await harness.settle()
+    await harness.restart()
+    req.COMPACTS.check(restored_indexes(harness), no_snapshot(harness.server.id))
+
+
+def no_snapshot(server: str) -> str:
+    """Describe a server on which `compact` has had no lasting effect."""
+    return (
+        f"{server}'s state machine called `compact`, but after a restart {server} did not call "
+        "`restore`; expected a snapshot on its disk"
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.group import start
+from autograder.suites.raft.restores import no_snapshot
 from autograder.testing import Cluster, enforces, points, rules
 
 _SNAPSHOT_INTERVAL = 10  # commands between two snapshots
@@ -64,3 +65,8 @@ async def test_all_crash_with_snapshots(cluster: Cluster) -> None:
             await cluster.lose_power(*group.servers)
             await cluster.restart(*group.servers)
     await group.settle()
+    if not group.invariants.has_restored:  # the faults may have left too few commands
+        for _ in range(_SNAPSHOT_INTERVAL + 1):
+            await group.agree()
+        await cluster.restart(victim)
+        req.COMPACTS.check(group.invariants.has_restored, no_snapshot(victim.id))

@@ -21,7 +21,11 @@ from autograder.suites.raft.all_scenarios import CHECKS
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
-from autograder.suites.raft.restores import must_have_restored, restored_indexes
+from autograder.suites.raft.restores import (
+    must_have_restored,
+    must_have_taken_a_snapshot,
+    restored_indexes,
+)
 from autograder.suites.raft.scripted_peers import ReceivedRequest, agree, attempt, silence
 from autograder.suites.raft.stale_reply_scenarios import stale_replies
 from autograder.suites.raft.starting_states import COMPACTED, Check, Scenario
@@ -170,6 +174,7 @@ async def test_snapshot_changes_no_vote(cluster: Cluster) -> None:
     await harness.must_accept("n2", 99, *new, after=(_EVERY, 1), commit=newest)
     await harness.settle()  # the snapshot ends in term 98, and the log in term 99
     await harness.must_accept("n2", 99, after=(newest - 1, 98), commit=newest)
+    await must_have_taken_a_snapshot(harness)
 
 
 _IN_EVERY_STATE: dict[str, Check] = CHECKS | {
@@ -231,6 +236,7 @@ async def _crash_while_compacting(cluster: Cluster) -> None:
         await harness.must_hold([*range(1, length + 1)])
         if survived:
             break
+    await must_have_taken_a_snapshot(harness)
 
 
 def _crash_while_installing(build: term_scenarios.RequestBuilder) -> Scenario:

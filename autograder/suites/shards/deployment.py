@@ -59,6 +59,7 @@ class Deployment:
         self._apps = apps
         self._clerks: list[Clerk] = []
         self._workload: Workload | None = None
+        self._joined: set[str] = set()
         verify_at_end(cluster, self._verify, is_audit=False)
 
     async def _verify(self) -> None:
@@ -67,6 +68,7 @@ class Deployment:
         for key in sorted({operation.args[0] for operation in self.cluster.history}):
             await self._clerks[0].get(key)
         self.check()
+        self.config_store.check_that_shards_moved(self._joined)
         if self._workload:
             self._workload.must_overlap_faults()
 
@@ -108,6 +110,8 @@ class Deployment:
             self.config_store.slow_from.pop(mover.id, None)
             for timer in timers:
                 timer.cancel()
+        if name == "join":
+            self._joined.add(group)
 
     async def clients(self, number: int) -> list[Clerk]:
         """Start `number` of the student's clerks."""

@@ -15,8 +15,9 @@ import msgspec
 
 from autograder.checkers import MAYBE
 from autograder.checkers.history import format_call, short
+from autograder.checkers.labels import join_names
 from autograder.suites.shards import requirements as req
-from autograder.suites.shards.config_history import diagnose_controllers
+from autograder.suites.shards.config_history import diagnose_controllers, stored_configs
 from autograder.suites.shards.configs import KEY, SHARDS, Config, shard_of
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.fake_store import (
@@ -106,6 +107,16 @@ class ConfigStore:
             files=req.CONTROLLER_FILES,
         )
         return config
+
+    def check_that_shards_moved(self, joined: Collection[str]) -> None:
+        """Require that a shard has changed groups if several have joined, or else nothing was tested."""
+        owners = {owner for _, config in stored_configs(self.store) for owner in config.owners}
+        req.BALANCED.check(
+            len(joined) < 2 or len(owners - {""}) > 1,
+            f"groups {join_names(sorted(joined))} joined, but no shard ever moved from one group to "
+            "another; expected each group to receive its share",
+            files=req.ASSIGNMENT_FILES,
+        )
 
     async def write(self, config: Config) -> None:
         """Store a configuration, as a controller does."""

@@ -99,6 +99,7 @@ async def test_dead_group_is_awaited(cluster: Cluster) -> None:
         harness.check(groups_after("AB", name, "C"), before)
     for type in cases(cluster, {f"the store's {t} is late": t for t in ("get_ok", "put_ok")}):
         await _change_with_late_reply(harness, controller, type)
+    harness.config_store.check_that_shards_moved("ABC")
 
 
 async def _change_with_late_reply(
@@ -133,6 +134,7 @@ async def test_no_step_is_left_out(cluster: Cluster) -> None:
     harness.groups.silent = set()
     await await_backoff(cluster, controller, leaving)
     await leaving.expect(OK, within=CHANGE_LIMIT)
+    harness.config_store.check_that_shards_moved("ABCD")
 
 
 def maybe_at_first() -> Policy:
