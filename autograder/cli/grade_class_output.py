@@ -108,6 +108,7 @@ def print_summary(
     if summary.absent:
         lines.append(f"No submission ({len(summary.absent)}): {', '.join(summary.absent)}")
     lines += _describe_grades(summary.ledger, config) if summary.ledger else ()
+    lines += summary.uncapped
     lines += _describe_other_records(summary)
     lines.append(f"Wrote {store.folder / CSV_FILE} and the reports in {store.folder / 'students'}.")
     if not can_write():

@@ -26,6 +26,7 @@ from autograder.grading.tests import lab_verdict, list_tests
 from autograder.report.summary import describe_total
 from autograder.verdict import Verdict
 from tests.course.classes import LOCK, result
+from tests.course.evidence.steps import run
 from tests.course.gradescope_mock import Gradescope, user
 from tests.course.term import write
 from tests.course.test_holds import follow_advice, graded, marks
@@ -195,3 +196,19 @@ def test_notebook_caps_only_the_whole_assignment():
     part = ResultsTable("lock", [], points, verdicts, "done", safety_cap=70)
     assert f"{EARNED} of 100 points; breaks mutual exclusion, which caps" in part.summary()
     assert f"70 of 100 points ({EARNED} before" in replace(part, is_whole=True).summary()
+
+
+@pytest.mark.parametrize(
+    ("text", "failure", "count"),
+    [
+        ("", UNSAFE, 1),
+        (CAP, UNSAFE, 0),
+        ("", Failure(Kind.PROGRESS), 0),
+        (f"labs.lock.weights.{FAILED.name} = 50", UNSAFE, 0),
+    ],
+)
+def test_without_a_cap_the_summary_counts_unsafe_high_scores(text, failure, count, failures):
+    configure(text)
+    failures[:] = [failure]
+    summary = " ".join(run("grade-class submitted --lab lock").output.split())
+    assert summary.count("1 submission broke a safety guarantee but scored above 90%") == count

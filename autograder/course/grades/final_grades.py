@@ -19,7 +19,14 @@ from autograder.course.errors import CourseError
 from autograder.course.files import EMPTY_SUBMISSION_HASH
 from autograder.course.grades.arrivals import Arrivals
 from autograder.course.grades.ledger import Ledger, last_reported
-from autograder.course.grades.nbgrader_scores import DATABASE, VERDICTS, Score, Scores, read_scores
+from autograder.course.grades.nbgrader_scores import (
+    DATABASE,
+    VERDICTS,
+    Score,
+    Scores,
+    read_class_list,
+    read_scores,
+)
 from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Policy, load_policy
 from autograder.course.grades.review import review_rows
@@ -85,13 +92,13 @@ def open_term(
     )
 
 
-def current_grades(term: Term) -> Ledger:
+def current_grades(term: Term, class_list: Sequence[str] = ()) -> Ledger:
     """Derive the grades, and raise `CourseError` if the tables and reports show different ones.
 
     Manual grading in nbgrader is exempt, because its database is the report. The end of a hold for
     a doubt or an unknown time is not.
     """
-    ledger, old = term.grades(), term.reported
+    ledger, old = term.grades(class_list), term.reported
 
     def is_manual(name: str) -> bool:
         was, safety = old.statements[name], term.safety(name)
@@ -149,7 +156,7 @@ def final_grades(
         _require_agreement(rows, theirs.scores, lab)
         query = partial(query_file, database or Path(DATABASE))
         require_one_due_date(lab.assignment, theirs.arrivals.policy.rules.due, query)
-        grades = list(_entries(theirs, people))
+        grades = list(_entries(theirs, people, read_class_list(database or Path(DATABASE))))
         agreed = f", which agrees with {file} on the tests" if rows else ""
         return grades, f"The grades are from nbgrader's {database}{agreed}."
     if source == NBGRADER:
@@ -175,17 +182,19 @@ def check_policy(
     policy = load_policy(settings, lab.assignment, results) or Policy(settings, lab.assignment)
     students = {*last_reported(results / lab.assignment).statements}
     if database and source != GRADE_CLASS:
-        students.update(read_scores(database, lab.assignment).students)
+        students.update(read_class_list(database))
     for batch in batches_of(results, lab.assignment):
         students.update(name for name, each in read_log(batch, lab).students.items() if each.listed)
     return policy.warnings(students)
 
 
-def _entries(term: Term, people: Iterable[Person]) -> Iterator[FinalGrade]:
+def _entries(
+    term: Term, people: Iterable[Person], class_list: Sequence[str] = ()
+) -> Iterator[FinalGrade]:
     """Yield the current grades, each with its holds, or with the rows and notes to review."""
     statuses = {folder_name(person.key): status_of(person) for person in people}
     term = replace(term, arrivals=replace(term.arrivals, statuses=statuses))
-    ledger = current_grades(term)
+    ledger = current_grades(term, class_list)
     for name, grade in ledger.statements.items():
         score = term.scores.students.get(name, Score()) if term.scores else Score()
         if ledger.has_policy or term.has_our_penalties:

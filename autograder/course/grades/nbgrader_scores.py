@@ -104,13 +104,20 @@ class Scores:
 
 def read_scores(database: Path, lab: str) -> Scores:
     """Read a lab's scores. Raises `CourseError` if the file is not a readable nbgrader database."""
+    return build_scores(_query(database, MAXIMA, lab=lab), _query(database, NOTEBOOKS, lab=lab))
+
+
+def read_class_list(database: Path) -> list[str]:
+    """Return the students for whom `nbgrader export` writes a row, whether or not they submitted."""
+    return [id for (id,) in _query(database, "SELECT id FROM student ORDER BY id")]
+
+
+def _query(database: Path, statement: str, **parameters: str) -> list[Any]:
     try:
         with closing(sqlite3.connect(f"{database.resolve().as_uri()}?mode=ro", uri=True)) as db:
-            maxima = db.execute(MAXIMA, {"lab": lab}).fetchall()
-            notebooks = db.execute(NOTEBOOKS, {"lab": lab}).fetchall()
+            return db.execute(statement, parameters).fetchall()
     except sqlite3.Error as error:
         raise CourseError(f"{database} cannot be read as an nbgrader database: {error}.") from None
-    return build_scores(maxima, notebooks)
 
 
 def build_scores(maxima: Sequence[Any], notebooks: Sequence[Any]) -> Scores:

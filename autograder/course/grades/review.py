@@ -51,6 +51,8 @@ def _submission_rows(
         yield ReviewRow("no points", "0", *arrival)
     elif student in policy.rules.submitted_at:
         yield ReviewRow("no penalty", "", *arrival)
+    if grade.earned < grade.max_points and (missing := term.missing_files(student)):
+        yield ReviewRow("missing file", "", "", f"the stub replaced {', '.join(missing)}")
     if policy.checkoff.get(student) == 0:
         yield ReviewRow("check-off", "0", "", "checkoff_scores")
 

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
+from autograder.checkers.labels import counted
 from autograder.grading.course_points import cap_points
+
+_HIGH_SCORE = 90  # percent
 
 
 class Safety(NamedTuple):
@@ -31,3 +34,13 @@ class Safety(NamedTuple):
 
 
 SAFE = Safety()
+
+
+def describe_uncapped(scores: Iterable[Safety]) -> list[str]:
+    """Return a notice if, without a cap, any unsafe solutions score as well as a harmless slip."""
+    count = sum(bool(each.broken and each.excess(_HIGH_SCORE)) for each in scores)
+    notice = (
+        f"{counted(count, 'submission')} broke a safety guarantee but scored above {_HIGH_SCORE}%. "
+        "To limit such scores, set safety_cap in course.toml."
+    )
+    return [notice] if count else []

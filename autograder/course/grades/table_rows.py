@@ -118,9 +118,9 @@ def row_cells(row: Row) -> list[str | float]:
 
 
 def _cell_value(value: object) -> str | float:
-    """Return a number unchanged, and any other value as one line of text."""
+    """Return a number without a needless `.0`, and any other value as one line of text."""
     if type(value) is int or type(value) is float:
-        return value
+        return int(value) if value % 1 == 0 else value
     return line(_cell_text(value), MAX_CELL_LENGTH)
 
 

@@ -64,6 +64,7 @@ class ClassSummary:
     damaged: list[str] = field(default_factory=list)  # unreadable records from earlier runs
     ledger: Ledger | None = None  # the grades
     changes: list[str] = field(default_factory=list)  # since the tables were last written
+    uncapped: list[str] = field(default_factory=list)  # a notice about unsafe solutions' scores
     only_enrolled: int = 0  # students without a directory, who do not affect the exit code
 
     def add(self, row: Row) -> None:
@@ -106,6 +107,7 @@ class Tables:
         ledger = term.grades()
         ledger.settings, ledger.suite = self.settings_file, suite_version()
         summary = ClassSummary(ledger=ledger, changes=[*ledger.changes(term.reported).values()])
+        summary.uncapped = term.uncapped()
         header = header_row(included_tests(self.settings, self.lab), self.policy is not None)
         with (
             atomic_write(folder / CSV_FILE) as csv_file,

@@ -7,13 +7,13 @@ to `Policy.apply`. Points that were reported earlier are never an input, so they
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from functools import cached_property
 from pathlib import Path
 
-from autograder.catalog import Lab
+from autograder.catalog import NO_CAP, Lab
 from autograder.checkers.labels import counted
 from autograder.course.files import EMPTY_SUBMISSION_HASH, hash_files, portable_path
 from autograder.course.grades.arrivals import Arrivals
@@ -22,12 +22,13 @@ from autograder.course.grades.nbgrader_scores import Score, Scores
 from autograder.course.grades.penalty_source import penalties_are_ours
 from autograder.course.grades.policy import Hold, Statement, collect_again
 from autograder.course.grades.remedies import Remedies
-from autograder.course.grades.safety_cap import SAFE, Safety
+from autograder.course.grades.safety_cap import SAFE, Safety, describe_uncapped
 from autograder.course.grades.verdicts import Origin, Points, read_points
 from autograder.course.lms import report
 from autograder.course.lms.gradebook import FinalGrade, held_back
 from autograder.course.runner.result_store import RunSettings, run_settings
 from autograder.course.settings.deadlines import format_time, hours_late
+from autograder.course.submission_files.selection import collect
 from autograder.course.submissions import collection_times
 from autograder.course.submissions.batches import Located
 from autograder.course.submissions.findings import DISTANT_PAST
@@ -79,11 +80,15 @@ class Term:
         migrate = not self.scores and (self.is_grading or self.reported.suite == suite_version())
         return read_points(self.directory, self.lab, self.arrivals.settings, migrate)
 
-    def grades(self) -> Ledger:
-        """Derive each student's grade with its explanation, or the reasons to hold it back."""
+    def grades(self, class_list: Sequence[str] = ()) -> Ledger:
+        """Derive each student's grade with its explanation, or the reasons to hold it back.
+
+        `class_list` adds the students whom only nbgrader knows, because they submitted nothing.
+        """
         policy, located = self.arrivals.policy, self.arrivals.located
         ledger = Ledger(has_policy=policy.rules.has_policy)
         graded = [*self.scores.students, *policy.enrolled] if self.scores else [*self.points]
+        graded += class_list
         known = {*graded, *located}
         doubted = [
             n
@@ -145,6 +150,17 @@ class Term:
         else:
             return SAFE
         return Safety(round(earned + overrides, 6), most, broken if earned < most else ())
+
+    def uncapped(self) -> list[str]:
+        """Return a notice if the lab has no safety cap, and unsafe solutions have high scores."""
+        if self.arrivals.policy.rules.safety_cap != NO_CAP:
+            return []
+        return describe_uncapped(map(self.safety, self.points))
+
+    def missing_files(self, name: str) -> Sequence[str]:
+        """Return the lab's files that a student did not submit, and that were graded as stubs."""
+        found = self.arrivals.located.get(name)
+        return collect(found.directory, self.lab).missing if found else ()
 
     def _unknown_safety(self, name: str) -> Iterator[Hold]:
         """Yield a hold if the grade depends on the kind of a failure that has no record."""

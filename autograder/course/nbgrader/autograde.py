@@ -61,6 +61,7 @@ from autograder.course.nbgrader.points import (
 from autograder.course.nbgrader.policy import (
     apply_policy,
     find_policy,
+    open_term,
     prepare_ledger,
 )
 from autograder.course.nbgrader.preprocessors import (
@@ -155,6 +156,9 @@ class SuiteAutograde(LabConverter, LiteralNameConverter, Autograde):  # type: ig
             final,
             held,
         )
+        with Gradebook(self.coursedir.db_url, self.coursedir.course_id) as gradebook:
+            for notice in open_term(self.coursedir, self.lab.assignment, gradebook).uncapped():
+                self.log.info("%s: %s", self.lab.assignment, notice)
 
     def log_review_list(self) -> None:
         """List the submissions that need review, at the end of the log where they will be noticed."""

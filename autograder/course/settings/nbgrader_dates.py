@@ -19,6 +19,7 @@ from autograder.course.settings.policy import PolicySettings, SettingsError
 
 DATABASE = "gradebook.db"
 COPY_MICROSECOND = 999_999  # marks a due date in nbgrader as a copy of `due`
+COPY_SUFFIX = ".0"  # marks it in SQLite instead; see `nbgrader/due_dates.py`
 Query = Callable[[str], Sequence[Any]]  # returns the rows of an SQL statement
 
 # An assignment with notebooks but no checks is the course's own, even if it has a lab's name.
@@ -79,8 +80,12 @@ def require_one_due_date(name: str, due: datetime | None, query: Query) -> None:
 
 
 def _entered_dates(query: Query) -> dict[str, datetime]:
-    dates = {name: _time(value) for name, value in query(_DUE_DATES)}
-    return {name: due for name, due in dates.items() if due.microsecond != COPY_MICROSECOND}
+    return {name: _time(value) for name, value in query(_DUE_DATES) if not is_copy(value)}
+
+
+def is_copy(stored: object) -> bool:
+    """Return whether a due date, as the database stores it, is a copy of `due`."""
+    return str(stored).endswith((COPY_SUFFIX, f".{COPY_MICROSECOND}"))
 
 
 def add_extensions(policies: Mapping[str, PolicySettings], query: Query) -> None:

@@ -60,12 +60,14 @@ class Submission:
         folder: The lab's directory. `write` creates it even without files, so that each test
             reports the missing file instead of a missing directory.
         answers: The text of the notebook cells that an instructor added for nbgrader, by ID.
+        missing: The lab's files that were replaced by their stubs.
     """
 
     files: dict[str, bytes]
     warnings: list[str]
     folder: str = field(default="", compare=False)
     answers: dict[str, str] = field(default_factory=dict, compare=False)
+    missing: tuple[str, ...] = field(default=(), compare=False)
 
 
 def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submission:
@@ -84,8 +86,9 @@ def collect(folder: Path, lab: Lab, excluded: Collection[str] = ()) -> Submissio
         if chosen is not None:
             files[file] = chosen.text
     warnings += [*_describe_origin(candidates, lab), *contents.warnings, *candidates.warnings]
-    files = _fill_in_stubs(files, contents, lab, warnings)
-    return Submission(files, _limit_warnings(warnings), lab.name, candidates.answers)
+    complete = _fill_in_stubs(dict(files), contents, lab, warnings)
+    missing = tuple(file for file in complete if file not in files)
+    return Submission(complete, _limit_warnings(warnings), lab.name, candidates.answers, missing)
 
 
 def _find_candidates(contents: Contents, lab: Lab) -> Candidates:

@@ -5,9 +5,16 @@ from __future__ import annotations
 from pathlib import Path
 
 import pytest
+from msgspec.structs import replace
 
 from autograder.catalog import LABS
+from autograder.cli import grade_class
+from autograder.course.files import hash_files
 from autograder.course.grades.final_grades import final_grades
+from autograder.course.runner.grade_one import build_partial_grade
+from autograder.grading.tests import list_tests, undecided
+from autograder.verdict import Verdict
+from tests.course.classes import result
 from tests.course.evidence.steps import (
     BKIM,
     EXTENDED,
@@ -20,6 +27,7 @@ from tests.course.evidence.steps import (
     run,
     zipped,
 )
+from tests.course.term import write
 
 NOON = "2020-11-10 12:00 UTC"
 
@@ -53,3 +61,27 @@ def test_review_rows(files, entry, row):
     run("grade-class submitted --lab lock")
     [alee, *_], _ = final_grades(LABS["lock"], Path("results"), None, None)
     assert alee.review == ((row,) if row else ())
+
+
+@pytest.mark.parametrize(
+    ("files", "verdict", "is_listed"),
+    [
+        (["server.py"], Verdict.FAIL, True),
+        (["server.py"], Verdict.PASS, False),
+        (["server.py", "clerk.py"], Verdict.FAIL, False),
+    ],
+)
+def test_a_stub_that_may_have_cost_points_has_a_row(files, verdict, is_listed, monkeypatch):
+    def grade(submission, lab, *_):
+        tests = [undecided(test, "") for test in list_tests(lab)]
+        decided = {t.name: replace(t, verdict=Verdict.PASS, points=t.max_points) for t in tests}
+        if verdict is Verdict.FAIL:
+            decided[tests[0].name] = replace(tests[0], verdict=verdict)
+        made = result(hand_in=hash_files(submission.files))
+        return replace(made, lab=lab.name, grade=build_partial_grade(lab, decided))
+
+    monkeypatch.setattr(grade_class, "grade_files", grade)
+    write(Path("submitted/alee/kv"), dict.fromkeys(files, GOOD))
+    run("grade-class submitted --lab kv")
+    [alee], _ = final_grades(LABS["kv"], Path("results"), None, None)
+    assert alee.review == (("missing file", "", "", "the stub replaced kv/clerk.py"),) * is_listed

@@ -109,10 +109,15 @@ def test_only_a_copied_due_date_is_replaced(tmp_path):
 
     with Gradebook(configure(tmp_path, "").db_url, "ds") as gradebook:
         gradebook.add_assignment("lock-a")
-        assert synced(DUE) == datetime(2026, 11, 10, 4, 59, 59, 999_999)
+        copy = datetime(2026, 11, 10, 4, 59, 59)  # the formgrader cannot show a fraction
+        assert synced(DUE) == copy
+        gradebook.update_or_create_assignment("lock-a", duedate=copy.isoformat())  # saved unchanged
         assert synced("due = 2026-11-10").day == 11
+        released = copy.replace(microsecond=999_999)
+        gradebook.update_or_create_assignment("lock-a", duedate=released)
         assert synced("") is None
-        own = datetime(2026, 11, 10, 4, 59)
+        assert synced("due = 2026-11-10").day == 11
+        own = copy  # as if the instructor changed only the day in the formgrader
         gradebook.update_or_create_assignment("lock-a", duedate=own)
         with pytest.raises(ExchangeError, match="two due dates"):
             collect(tmp_path, lines="due = 2026-11-10")

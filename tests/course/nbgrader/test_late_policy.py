@@ -1,5 +1,7 @@
 """Due dates that were entered in nbgrader, conflicting policies, and the course's own exporter."""
 
+import re
+
 import pytest
 from nbgrader.api import Gradebook
 
@@ -32,7 +34,7 @@ ZERO = "--LateSubmissionPlugin.penalty_method=zero"
 
 def test_exports_follow_nbgraders_due_date(tmp_path):
     course = join(tmp_path, settings=PENALTY)
-    write_root(tmp_path, {"campus.py": EXPORTER, "lms.csv": "Name,Username,Lock\nA,ada,\n"})
+    write_root(tmp_path, {"campus.py": EXPORTER, "lms.csv": "Name,Username,Lock\nA,ada,\nZ,zoe,\n"})
     submit(course, "ada")
     _a_conflict_or_a_hold_affects_only_its_own_assignment(course)
     _every_exporter_sees_the_current_penalty(course, tmp_path)
@@ -56,12 +58,18 @@ def _every_exporter_sees_the_current_penalty(course, tmp_path):
         "54.0",
     ]
     assert "only those in course.toml count" not in log
-    course.run("-m", "autograder", "marks", "--into", "lms.csv", "--lab", "lock")
-    assert (tmp_path / "lms.csv").read_text().splitlines()[1] == "A,ada,54"
+    course.run("-m", "nbgrader", "db", "student", "add", "zoe")
+    course.steps(["export", "--to=5"])
+    review = course.run("-m", "autograder", "marks", "--into", "lms.csv", "--lab", "lock")
+    assert scores(course, "5")["lock", "zoe"] == "0.0"
+    assert (tmp_path / "lms.csv").read_text().splitlines()[1:] == ["A,ada,54", "Z,zoe,0"]
+    assert re.search(r"zoe +0 +no submission", review)
     (tmp_path / "autograded/.verdicts/lock/policy.json").unlink()
     settings = tmp_path / "course.toml"
     settings.write_text(settings.read_text().replace(PENALTY, ""))
-    (grade,), _ = final_grades(LABS["lock"], tmp_path / "results", tmp_path / "gradebook.db", None)
+    (grade, *_), _ = final_grades(
+        LABS["lock"], tmp_path / "results", tmp_path / "gradebook.db", None
+    )
     assert (grade.points, grade.pending) == (60, "")
     settings.write_text(settings.read_text() + "due = 2020-11-01T00:00:00Z")
     marks = course.run("-m", "autograder", "marks", "--into", "lms.csv", "--lab", "lock", code=2)
