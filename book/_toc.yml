@@ -109,35 +109,37 @@ parts:
       - file: from_go
       - file: glossary
       - file: readings
-  - caption: For instructors
+  - caption: "For instructors: Getting started"
     chapters:
       - file: instructors
-        sections:
-          - file: instructors_weekly
-          - file: instructors_canvas
-          - file: instructors_moodle
-          - file: instructors_git
-          - file: instructors_directories
-          - file: instructors_nbgrader
-          - file: instructors_gradescope
-          - file: instructors_handout
-          - file: instructors_collect
-          - file: instructors_grading
-          - file: instructors_deadlines
-          - file: instructors_grades
-          - file: instructors_feedback
-          - file: instructors_milestones
-          - file: instructors_own_tests
-          - file: instructors_own_lab
-          - file: instructors_cluster
-          - file: instructors_solutions
-          - file: instructors_checkoff
-          - file: instructors_similarity
-          - file: instructors_language_models
-          - file: instructors_exams
-          - file: instructors_book
-          - file: instructors_settings
-          - file: instructors_messages
+      - file: instructors_weekly
+      - file: instructors_collect
+      - file: instructors_grading
+      - file: instructors_feedback
+      - file: instructors_deadlines
+  - caption: "For instructors: Your platform"
+    chapters:
+      - file: instructors_canvas
+      - file: instructors_moodle
+      - file: instructors_git
+      - file: instructors_directories
+      - file: instructors_nbgrader
+      - file: instructors_gradescope
+  - caption: "For instructors: Teaching"
+    chapters:
       - file: syllabus
+      - file: instructors_own_tests
+      - file: instructors_own_lab
+      - file: instructors_language_models
+      - file: instructors_solutions
+      - file: instructors_similarity
+      - file: instructors_exams
+      - file: instructors_checkoff
+      - file: instructors_book
+  - caption: "For instructors: Reference"
+    chapters:
+      - file: instructors_settings
+      - file: instructors_messages
+      - file: instructors_cluster
       - file: promises
       - file: guarantees

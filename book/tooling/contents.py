@@ -17,7 +17,7 @@ from sphinx.application import Sphinx
 from autograder.course.stubs.notebook import pages_in
 from autograder.main_path import MAIN_PATH, Stage
 
-REFERENCE_PARTS = ("Reference", "For instructors")  # captions in `_toc.yml`
+REFERENCE_PARTS = ("Reference", "For instructors")  # captions in `_toc.yml`, up to a colon
 _MAIN_PAGES = {page for stage in MAIN_PATH for page in stage.pages}
 Contents = Mapping[str, Any]
 Part = dict[str, Any]
@@ -82,10 +82,15 @@ def stages_in(contents: Contents) -> Iterator[Stage]:
             yield Stage(stage.title, chapters)
 
 
+def fold_of(part: Part) -> str:
+    """Return the name of a reference part's fold. "For instructors: Teaching" is a group within one."""
+    return str(part["caption"]).partition(": ")[0]
+
+
 def other_parts(contents: Contents) -> tuple[list[Part], list[Part]]:
     """Return the parts with the extras, and the reference parts."""
     parts = without_pages(contents, _MAIN_PAGES).get("parts", [])
-    reference = [part for part in parts if part["caption"] in REFERENCE_PARTS]
+    reference = [part for part in parts if fold_of(part) in REFERENCE_PARTS]
     return [part for part in parts if part not in reference], reference
 
 

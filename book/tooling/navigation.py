@@ -8,13 +8,21 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 from html import escape
+from itertools import groupby
 from typing import Any
 
 from sphinx.application import Sphinx
 
 from autograder.course.stubs.notebook import pages_in
 from autograder.main_path import WARM_UP_PAGE, Chapter, Stage
-from book.tooling.contents import Part, built_contents, other_parts, reading_paths, stages_in
+from book.tooling.contents import (
+    Part,
+    built_contents,
+    fold_of,
+    other_parts,
+    reading_paths,
+    stages_in,
+)
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
@@ -61,7 +69,10 @@ class _Sidebar:
         contents = built_contents(self.app)
         extras, reference = other_parts(contents)
         stages = "".join(map(self._stage, stages_in(contents)))
-        folds = [("Extras", extras), *((part["caption"], [part]) for part in reference)]
+        folds = [
+            ("Extras", extras),
+            *((name, [*parts]) for name, parts in groupby(reference, fold_of)),
+        ]
         rest = "".join(self._fold(title, parts) for title, parts in folds if parts)
         return f'<div class="main-path">{stages}</div>{rest}'
 
@@ -84,7 +95,8 @@ class _Sidebar:
         body = ""
         for part in parts:
             if part["caption"] != title:
-                body += f"<p>{escape(part['caption'])}</p>"
+                group = part["caption"].removeprefix(f"{title}: ")
+                body += f"<p>{escape(group)}</p>"
             body += self._list(part["chapters"])
         state = " open" if self.current in pages_in({"parts": parts}) else ""
         summary = f"<summary>{escape(title)}</summary>"

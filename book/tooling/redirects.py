@@ -19,8 +19,13 @@ MOVED = {
     "working": ("after_passing", {}),
     "case_studies": ("spanner", {"spanner-waiting-out-the-clock-s-error": "why-wait"}),
 }
-# For each page that no longer exists: the page that has its content.
-MOVED_PAGES = {"references": "readings"}
+# For each page that no longer exists: the page that has its content, and the section if it is only one.
+MOVED_PAGES = {
+    "references": "readings",
+    "instructors_handout": "instructors_collect#hand-out-a-lab",
+    "instructors_milestones": "instructors_deadlines#milestones",
+    "instructors_grades": "instructors_grading#return-the-grades",
+}
 # The sections of `references` that only a chapter's Sources cover. These follow its key terms.
 MOVED_SOURCES = {
     "system-models-and-failure-detectors": "failure_models",
@@ -37,9 +42,9 @@ SCRIPT = """for (const type of ["DOMContentLoaded", "hashchange"]) addEventListe
 # The script keeps the anchor, which a refresh would drop.
 FORWARDING_PAGE = """<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><title>{title}</title>
-<script>location.replace("{address}" + location.search + location.hash);</script>
-<noscript><meta http-equiv="refresh" content="0; url={address}"></noscript>
-</head><body><p>This page has moved to <a href="{address}">{title}</a>.</p></body></html>
+<script>location.replace("{address}" + location.search + (location.hash || "{anchor}"));</script>
+<noscript><meta http-equiv="refresh" content="0; url={address}{anchor}"></noscript>
+</head><body><p>This page has moved to <a href="{address}{anchor}">{title}</a>.</p></body></html>
 """
 
 
@@ -53,14 +58,16 @@ def setup(app: Sphinx) -> dict[str, bool]:
 def _write_forwarding_pages(app: Sphinx, error: Exception | None) -> None:
     if error is not None or app.builder.name != "html":
         return
-    for page, new_page in MOVED_PAGES.items():
+    for page, target in MOVED_PAGES.items():
+        new_page, mark, section = target.partition("#")
         if page in app.env.found_docs:  # an edition has its own page with this name
             continue
         file = Path(app.outdir, f"{page}.html")
         if new_page in app.env.found_docs:
             title = escape(app.env.titles[new_page].astext())
             address = app.builder.get_relative_uri(page, new_page)
-            file.write_text(FORWARDING_PAGE.format(title=title, address=address), encoding="utf-8")
+            text = FORWARDING_PAGE.format(title=title, address=address, anchor=mark + section)
+            file.write_text(text, encoding="utf-8")
         else:
             file.unlink(missing_ok=True)  # from an earlier build
 

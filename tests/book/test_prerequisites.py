@@ -5,12 +5,12 @@ import re
 import pytest
 
 from autograder.course.stubs.notebook import pages_in
-from book.tooling.contents import REFERENCE_PARTS, is_extra
+from book.tooling.contents import REFERENCE_PARTS, fold_of, is_extra
 from book.tooling.prerequisites import PREREQUISITES
 from tests.book.site import BOOK, contents
 from tests.book.test_syllabus import section
 
-PARTS = [part for part in contents()["parts"] if part["caption"] not in REFERENCE_PARTS]
+PARTS = [part for part in contents()["parts"] if fold_of(part) not in REFERENCE_PARTS]
 CHAPTERS = [name for name in pages_in({"parts": PARTS}) if not name.endswith("_lab")]
 
 

@@ -14,6 +14,7 @@ FILES = {
     "conf.py": 'extensions = ["book.tooling.redirects"]\n',
     "index.rst": "Front\n=====\n",
     "readings.rst": "Readings\n========\n",
+    "instructors_grading.rst": "Grading\n=======\n",
     "storage.rst": "Storage\n=======\n",
     **{f"{name}.rst": "Lesson\n======\n\nBoth\n----\n" for name in LESSONS},
     **{f"{name}_lab.rst": "Lab\n===\n\nStep\n----\n\nBoth\n----\n" for name in LESSONS},
@@ -24,6 +25,8 @@ LINKS = {
     "references.html#storage": "storage.html#key-terms",
     "references.html#partitioning": "readings.html#partitioning",  # that chapter is omitted
     **{f"{name}.html#step": f"{name}_lab.html#step" for name in LESSONS},
+    "instructors_grades.html": "instructors_grading.html#return-the-grades",
+    "instructors_grades.html#which-cells-change": "instructors_grading.html#which-cells-change",
     "raft_log.html#both": "raft_log.html#both",
 }
 

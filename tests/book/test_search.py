@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 
 from autograder.course.stubs.notebook import pages_in
-from book.tooling.contents import REFERENCE_PARTS
+from book.tooling.contents import REFERENCE_PARTS, fold_of
 from tests.book.site import contents
 
 SUBJECTS = {
@@ -86,7 +86,7 @@ FIRST_RESULTS = """(queries) => {
 
 
 def test_every_teaching_chapter_has_subjects():
-    parts = [part for part in contents()["parts"] if part["caption"] not in REFERENCE_PARTS]
+    parts = [part for part in contents()["parts"] if fold_of(part) not in REFERENCE_PARTS]
     assert {name for name in pages_in({"parts": parts}) if not name.endswith("_lab")} == {*SUBJECTS}
 
 

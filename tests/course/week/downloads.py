@@ -21,8 +21,15 @@ from tests.course.whole_term.platforms import moodle_duration, touch, write_file
 from tests.mutants import mutants
 
 ROSTERS = {"canvas": "gradebook.csv", "moodle": "worksheet.csv", "directories": "roster.csv"}
-# With `use_tiny_lock_suite`, these tests are enough to catch both mutants.
-REAL_TESTS = ("test_acquire_was_refused", "test_release_by_another", "test_release_twice")
+# With `use_tiny_lock_suite`, these run in full. The mutants pass all others, so the scores are real.
+REAL_TESTS = (
+    "test_many_clients_and_an_unreliable_store",
+    "test_every_put_is_a_maybe",
+    "test_acquire_was_refused",
+    "test_wait_given_up",
+    "test_release_by_another",
+    "test_release_twice",
+)
 CORRECT, TRUSTS_MAYBE, FREES_ANY = "", "maybe_taken_for_acquired", "release_frees_whoever_holds"
 
 

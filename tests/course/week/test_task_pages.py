@@ -30,20 +30,20 @@ def grades(course: Path) -> dict[str, str]:
 
 def test_repeating_the_routine_changes_no_grade(course: Path, pytestconfig: pytest.Config) -> None:
     (course / "gradebook.csv.1.bak").replace(course / "gradebook.csv")
-    for topic, code in ("collect", 0), ("grading", 1), ("grades", 0):
-        assert exit_codes(topic, course, pytestconfig) == [code]
+    assert exit_codes("collect", course, pytestconfig) == [0, 0]
+    assert {"labs", "autograder"} <= {path.name for path in (course / "to-students").iterdir()}
+    assert exit_codes("grading", course, pytestconfig) == [1, 0]
     assert grades(course) == GRADES
 
 
 def test_regrade_and_hold(course: Path, pytestconfig: pytest.Config) -> None:
     assert [code for code in exit_codes("weekly", course, pytestconfig) if code] == [1, 3, 1]
-    assert grades(course) == GRADES | {"cdiaz": "99"}
+    assert grades(course) == GRADES | {"cdiaz": "84"}
 
 
 def test_other_commands(course: Path, pytestconfig: pytest.Config) -> None:
-    for topic in "handout", "gradescope", "similarity":
+    for topic in "gradescope", "similarity":
         assert exit_codes(topic, course, pytestconfig) == [0]
-    assert {"labs", "autograder"} <= {path.name for path in (course / "to-students").iterdir()}
     with ZipFile(course / "lock.zip") as package:
         assert package.read("secret") == (course / "secret-of-autumn").read_bytes()
 

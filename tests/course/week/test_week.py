@@ -11,12 +11,13 @@ from zipfile import ZipFile
 import pytest
 
 from tests.course.guide import follow
-from tests.course.week.downloads import STUDENTS, download
+from tests.course.week.downloads import FREES_ANY, STUDENTS, TRUSTS_MAYBE, download
+from tests.mutants.prices import committed_rows
 
 pytestmark = [pytest.mark.slow, pytest.mark.snapshot]
 
 GRADES = {each.login: "100" for each in STUDENTS}
-GRADES |= {"cdiaz": "94", "jnovak": "94", "hsato": "92", "dwu": "90", "gberg": "0", "krao": "0"}
+GRADES |= {"cdiaz": "79", "jnovak": "79", "hsato": "80", "dwu": "90", "gberg": "0", "krao": "0"}
 
 
 def column(file: Path, key: str, title: str) -> dict[str, str]:
@@ -50,6 +51,15 @@ def test_canvas_needs_only_the_late_time(canvas: Path) -> None:
     assert [code for code in json.loads((canvas / "exit-codes.json").read_text()) if code] == [3, 1]
     assert column(canvas / "exceptions.csv", "student", "submitted_at").keys() == {"dwu"}
     assert recipients(canvas, 48201) == GRADES.keys() - {"gberg", "krao"}
+
+
+def test_the_examples_scores_are_those_of_the_whole_suite(canvas: Path) -> None:
+    points, prices = (
+        column(canvas / "results/lock/class.csv", "student", "points"),
+        committed_rows(),
+    )
+    for student, mutant in ("cdiaz", TRUSTS_MAYBE), ("hsato", FREES_ANY):
+        assert f"| {points[student]} |" in prices[f"lock/{mutant}"]
 
 
 def test_moodle_needs_no_time(canvas: Path, tmp_path: Path, pytestconfig: pytest.Config) -> None:
