@@ -22,7 +22,7 @@ from autograder.suites.replicated import test_once, test_snapshots, test_submit
 from autograder.suites.shards import test_mover, test_movers
 from autograder.suites.twopc import test_clerk as twopc_clerk
 from autograder.verdict import Verdict
-from tests.helpers import run_on, write_root
+from tests.helpers import USUAL_SEED, run_on, write_root
 
 # Many requests queue on this server's lock at once, and their tasks leave garbage behind.
 LOCKED_SERVER = """
@@ -109,7 +109,7 @@ def root(tmp_path: Path) -> Path:
     ids=lambda test: f"{test.__module__.split('.')[-2]}-{test.__name__}",
 )
 def test_slow_clerks_and_a_locking_server_pass(test: Test, root: Path) -> None:
-    outcome = run_on(root, test)
+    outcome = run_on(root, test, USUAL_SEED)
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
@@ -183,12 +183,12 @@ PUT_UNTIL_ANSWERED = """
 def test_a_shard_controller_may_retry_a_put_after_maybe(test: Test, tmp_path: Path) -> None:
     mover = replaced(solution("shards/mover.py"), (PUT_ONCE, PUT_UNTIL_ANSWERED))
     files = {"shards/mover.py": mover, "shards/spread.py": solution("shards/spread.py")}
-    outcome = run_on(write_root(tmp_path, files), test)
+    outcome = run_on(write_root(tmp_path, files), test, USUAL_SEED)
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 
 def assert_passes(test: Test, folder: Path, files: dict[str, str]) -> None:
-    outcome = run_on(write_root(folder, files), test, host="inline")
+    outcome = run_on(write_root(folder, files), test, USUAL_SEED, host="inline")
     assert outcome.verdict is Verdict.PASS, outcome.seen
 
 

@@ -1,4 +1,4 @@
-"""A needless `Maybe` costs points in one test, but a clerk that always raises it passes none."""
+"""A needless `Maybe` costs only the tests of `Maybe`, unless a clerk always raises it."""
 
 import pytest
 
@@ -6,7 +6,8 @@ from autograder.suites.kv.harness import start_clerks
 from autograder.suites.support.versioned_clerk import Result
 from autograder.testing import First, is_request, suite_of
 from autograder.verdict import Verdict
-from tests.helpers import run_on, write_root
+from tests.helpers import USUAL_SEED, run_on, write_root
+from tests.mutants.mutants import HERE, read
 from tests.suites.test_allowed_variations import replaced, solution
 
 AT_A_REJECTION = "if retried:", "if True:"
@@ -21,11 +22,11 @@ def root_with(tmp_path, edit):
 
 
 @pytest.mark.slow
-def test_maybe_at_a_first_rejection_fails_one_test(tmp_path):
+def test_maybe_at_a_first_rejection_fails_only_the_tests_of_maybe(tmp_path):
     root, modules = root_with(tmp_path, AT_A_REJECTION), ("doubt", "network", "pace")
     tests = [test for test in suite_of("kv").values() if test.__module__.endswith(modules)]
-    failed = [test.__name__ for test in tests if run_on(root, test, host="inline").seen]
-    assert failed == ["test_doubt_ends_with_its_put"]
+    failed = [test.__name__ for test in tests if run_on(root, test, USUAL_SEED, "inline").seen]
+    assert failed == read(HERE / "kv/maybe_at_the_first_try.toml").recipe.caught_by
 
 
 @pytest.mark.parametrize(

@@ -12,6 +12,7 @@ from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.runner.decorators import points_of
 from autograder.testing import suite_of
 from autograder.verdict import Verdict
+from tests.helpers import USUAL_SEED
 from tests.mutants.runner import HybridRunner
 
 SOLUTIONS = REPOSITORY / "solutions"
@@ -31,7 +32,7 @@ def test_half_a_lab_earns_points(lab: str, missing: str, tmp_path: Path) -> None
         for name, test in tests:
             if (
                 sum(earned.values()) < MIN_POINTS
-                and runner.run(test, 1, tmp_path, inline=True).verdict is Verdict.PASS
+                and runner.run(test, USUAL_SEED, tmp_path, inline=True).verdict is Verdict.PASS
             ):
                 earned[name] = points_of(test)
     assert sum(earned.values()) >= MIN_POINTS, earned

@@ -13,6 +13,7 @@ from autograder.grading import tests
 from autograder.report.diagram_input import Scene
 from autograder.report.events.timeline import timeline_for
 from autograder.testing import Verdict, run_test, suite_of
+from tests.helpers import USUAL_SEED
 
 # Each edit removes the work of one step from the reference.
 NO_DISK = "replica.py", "self._journal.add([request.key, request.timestamp, request.value])", "pass"
@@ -40,7 +41,7 @@ def edit_solution(directory: Path, *edits: tuple[str, str, str]) -> None:
 def run_step(directory: Path, module: str, *edits: tuple[str, str, str]) -> list[Outcome]:
     edit_solution(directory, *edits)
     found = tests.tests_in(tests.module_of(LABS["quorum"], module))
-    return [run_test(test.function, directory, host="inline") for test in found]
+    return [run_test(test.function, directory, seed=USUAL_SEED, host="inline") for test in found]
 
 
 @pytest.mark.slow_variations
@@ -91,6 +92,6 @@ def test_diagram_shows_the_quorums_of_an_inversion(tmp_path: Path) -> None:
 def test_a_failure_of_the_whole_store_names_its_cause(edit, rule: int, tmp_path: Path) -> None:
     edit_solution(tmp_path, edit)
     failure = run_test(
-        suite_of("quorum")["test_unreliable_network"], tmp_path, host="inline"
+        suite_of("quorum")["test_unreliable_network"], tmp_path, seed=USUAL_SEED, host="inline"
     ).failure
     assert (failure.rule.number, failure.files) == (rule, (f"quorum/{edit[0]}",))

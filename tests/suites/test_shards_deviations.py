@@ -10,7 +10,7 @@ from tests.mutants.mutants import SOLUTIONS, apply
 from tests.suites.test_own_layers import edited, stored
 
 SPREAD = "spread(prev.owners, groups)"
-ALL_TO_ONE = "(min(groups),) * 12"
+ALL_TO_ONE = "(max(groups),) * 12"  # unbalanced, but shards still move
 DEVIATIONS = {
     "an unbalanced spread": (
         edited(
