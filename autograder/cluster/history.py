@@ -14,7 +14,7 @@ class OrderedHistory(History):
 
     A test takes no virtual time, so it can await Ann's put and start Bob's get in one microsecond.
     The checkers would call these concurrent, and accept a stale read. The get is therefore recorded
-    a microsecond later, which is still before a node can receive it. A client's own operations need
+    a microsecond later, and its client does not act before then. A client's own operations need
     no such gap, because the checkers keep their order.
 
     Sequence numbers would work too, but every checker and file format would have to carry them.

@@ -117,6 +117,8 @@ class Scheduler:
         invocations, member.invocations = member.invocations, []
         # A step starts after the node's previous one and takes a short, random time.
         now = max(member.clock, self._engine.now) + 1 + int(self._cost() * _STEP_COST)
+        if invocations:  # no operation may act before the time that the history gives it
+            now = self._cluster.history.recorded_time(now)
         resume = Resume(now, inbox, None, False, invocations, member.jump)
         gap, member.gap, inputs = member.gap, None, len(inbox) + len(invocations)
         if inputs > 1 or (inputs and member.timer is not None and member.timer <= now):

@@ -19,6 +19,7 @@ class Forgetful:
     def __init__(self, node): pass
     async def write(self, value): pass
     async def read(self): pass
+    async def now(self): return asyncio.get_running_loop().now
 
 class Napper(Node):
     async def count_punctual_sleeps(self, seconds):
@@ -64,6 +65,18 @@ def test_operations_that_begin_together_stay_concurrent(root):
         assert_linearizable(cluster.history, Register)
 
     assert [run_on(root, test, seed, "inline").seen for seed in range(20)] == [""] * 20
+
+
+def test_no_client_acts_before_its_recorded_invocation(root):
+    async def keep_asking(client):
+        for _ in range(5):
+            assert await client.invoke("now") >= client.last.invoked
+
+    async def test(cluster):  # the responses of one process share a microsecond
+        clients = await cluster.clients(40, "lab/programs.py:Forgetful", processes=1)
+        await asyncio.gather(*map(keep_asking, clients))
+
+    assert run_on(root, test, host="inline").seen == ""
 
 
 def test_equal_times_from_outside_stay_concurrent():
