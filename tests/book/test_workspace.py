@@ -220,6 +220,7 @@ def _reload_restores_results(tab):
     assert "Repeat the seed to see the diagram again." in tab.text("#details")
 
 
+@pytest.mark.nightly
 def test_debugging_without_a_terminal(session):
     tab = Workspace(session.page, session.address, session.errors)
     tab.enter("first.html")

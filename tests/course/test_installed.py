@@ -161,6 +161,7 @@ def _gossip_test_runs_a_students_node(site: Path, work: Path) -> None:
     assert "echo: valid" in done.stdout
 
 
+@pytest.mark.nightly
 def test_package_installs_from_a_git_repository(tmp_path: Path) -> None:
     if not (REPOSITORY / ".git").exists():
         pytest.skip("not a Git clone")

@@ -58,6 +58,7 @@ def run_pytest(directory: Path, arguments: str, code: int) -> str:
     return done.stdout
 
 
+@pytest.mark.nightly
 def test_pytest_reports_a_failure_on_the_own_raft_and_passes(tmp_path):
     solution(tmp_path / "labs", "faulty")
     output = run_pytest(tmp_path, "labs/replicated -k own_raft --seeds 1 --pictures out", 0)
@@ -76,6 +77,7 @@ def test_pytest_reports_a_failure_on_the_own_raft_and_passes(tmp_path):
     ("raft", "reason"),
     [("stub", "Raft.__init__ is still a stub"), ("missing", "raft/raft.py is missing")],
 )
+@pytest.mark.nightly
 def test_an_unwritten_raft_is_not_attempted(tmp_path, monkeypatch, capsys, raft, reason):
     monkeypatch.chdir(solution(tmp_path / "labs", raft))
     assert f"not attempted: {reason}" in run_pytest(
@@ -198,6 +200,7 @@ def test_an_optional_test_with_points_runs_before_those_without(course):
     assert names[-2:] == [TWIN, UNAIDED]
 
 
+@pytest.mark.nightly
 def test_a_student_sees_the_points_that_the_course_gives(tmp_path):
     small = "test_snapshot_stays_small"
     write(tmp_path, {"course.toml": f"[labs.replicated]\nweights.{small} = 4\nweights.{TWIN} = 0"})

@@ -136,6 +136,7 @@ def test_all_routes_give_the_same_grades(course: Path) -> None:
     assert "alee: 16 -> 19" in command(f"marks --lab {NAME} --into gradebook.csv", 2).output
 
 
+@pytest.mark.nightly
 def test_nbgrader_holds_code_that_it_cannot_see(course: Path) -> None:
     shutil.rmtree(course / "submitted")
     (course / "course.toml").write_text("seeds = 1\n[labs.lock]\nleft_out = []")
@@ -152,6 +153,7 @@ def test_nbgrader_holds_code_that_it_cannot_see(course: Path) -> None:
     assert "to nbgrader's submitted/bkim/lock" in log
 
 
+@pytest.mark.nightly
 def test_nbgrader_follows_later_changes(course: Path) -> None:
     shutil.rmtree(course / "submitted" / "bkim")
     hidden = 'seeds = 1\nhidden_tests = "hidden"\ntimezone = "UTC"\nlate_penalty = "50%"\n'

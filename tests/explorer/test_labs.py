@@ -41,6 +41,7 @@ def test_the_reference_passes(lab, name):
 
 
 @pytest.mark.parametrize(("design", "lab"), DESIGNS.values(), ids=DESIGNS)
+@pytest.mark.nightly
 def test_an_alternative_solution_passes(design, lab, tmp_path):
     for source in (SOLUTIONS, design):
         shutil.copytree(source, tmp_path, dirs_exist_ok=True)

@@ -8,6 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from typing import Any
 
+import pytest
+
 from autograder.catalog import LABS, REPOSITORY
 from autograder.maelstrom.load_config import Load
 from autograder.maelstrom.options import Program, RunConfig
@@ -53,6 +55,7 @@ def run(
     )
 
 
+@pytest.mark.nightly
 def test_no_reference_solution_is_invalid() -> None:
     """The runs are parallel because they mostly wait.
 

@@ -109,6 +109,7 @@ def test_mapreduce_asks_about_both_programs(sandbox):
     assert {q.topic for q in questions if q.evidence} >= {"Atomic output", "Task timeouts"}
 
 
+@pytest.mark.nightly
 def test_raft_questions_have_different_topics_and_functions(sandbox):
     questions = reference_sheet("raft", sandbox).questions
     assert len({question.topic for question in questions}) == QUESTIONS
@@ -127,6 +128,7 @@ def test_raft_questions_have_different_topics_and_functions(sandbox):
         ("twopc", "test_stale_version_gets_no", "participant.py"),
     ],
 )
+@pytest.mark.nightly
 def test_only_the_tests_of_the_course_yield_questions(lab, test, file, sandbox):
     used = {test, *read_topics(LABS[lab]).smoke}
     [question] = reference_sheet(lab, sandbox, suite_of(lab).keys() - used).questions[:1]

@@ -68,6 +68,7 @@ def test_a_lab_is_added_and_autograded(account):
 
 @pytest.mark.usefixtures("tiny_lock_suite")
 @pytest.mark.parametrize("name", os.environ.get("CYCLE_LABS", "lock").split())
+@pytest.mark.nightly
 def test_the_whole_cycle(name, account, browser):
     account(".").run("-m", "nbgrader", "quickstart", "cs451")
     course, ada, bob = map(account, ("cs451", "ada", "bob"))

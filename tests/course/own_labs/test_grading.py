@@ -97,6 +97,7 @@ def test_nodes_cannot_read_the_solution_or_the_hidden_tests(course):
     assert points(course) == (100, 100)
 
 
+@pytest.mark.nightly
 def test_a_changed_test_makes_the_results_stale(course, forged):
     marks = "autograder marks --lab vote --into gradebook.csv"
     (course / "gradebook.csv").write_text("Username,vote\nbob,\n")
@@ -142,6 +143,7 @@ def test_gradescope_gets_the_lab(course, forged, tmp_path):
         (".", "pytest labs/vote -n 2"),
     ],
 )
+@pytest.mark.nightly
 def test_a_student_needs_only_the_release(course, tmp_path, place, command):
     here = write_wrong_program(course, tmp_path / "home").parent / place
     shutil.rmtree(course)

@@ -41,6 +41,7 @@ def publish(server: Path, course: Path) -> None:
     (course / "repositories.txt").write_text("".join(f"{e.as_uri()}\n" for e in server.iterdir()))
 
 
+@pytest.mark.nightly
 def test_git_needs_only_the_late_time(
     canvas: Path, tmp_path: Path, pytestconfig: pytest.Config, monkeypatch: pytest.MonkeyPatch
 ) -> None:

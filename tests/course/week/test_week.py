@@ -72,6 +72,7 @@ def test_moodle_needs_no_time(canvas: Path, tmp_path: Path, pytestconfig: pytest
     assert recipients(tmp_path, 812300) == GRADES.keys()
 
 
+@pytest.mark.nightly
 def test_directories_need_only_the_late_time(
     canvas: Path, tmp_path: Path, pytestconfig: pytest.Config
 ) -> None:

@@ -34,11 +34,11 @@ def check(script: list[Step]) -> None:
         play(shorten(script))
 
 
-@pytest.mark.parametrize("seed", sampled(WITHOUT_MISHAPS, *WITHOUT_MISHAPS[:3]))
+@pytest.mark.parametrize("seed", sampled(WITHOUT_MISHAPS, *WITHOUT_MISHAPS[:1]))
 def test_term_without_mishaps_has_no_holds(seed: int) -> None:
     check([*term_without_mishaps(seed)])
 
 
-@pytest.mark.parametrize("seed", sampled(WITH_MISHAPS, *WITH_MISHAPS[:6]))
+@pytest.mark.parametrize("seed", sampled(WITH_MISHAPS, *WITH_MISHAPS[:2]))
 def test_mishaps_cause_no_wrong_grade_and_no_lasting_hold(seed: int) -> None:
     check([*term_with_mishaps(seed)])

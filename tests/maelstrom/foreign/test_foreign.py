@@ -33,6 +33,7 @@ def test_correct_program_is_valid(
 
 
 @pytest.mark.parametrize(("program", "wrong"), VARIANTS, ids=name_of)
+@pytest.mark.nightly
 def test_buggy_variant_is_invalid(
     program: Foreign, wrong: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -91,6 +91,7 @@ def test_missing_lmdb_is_reported_before_any_run(config: Path, monkeypatch) -> N
     assert "pip install lmdb" in message
 
 
+@pytest.mark.nightly
 def test_all_backends_are_compared(tmp_path: Path, config: Path) -> None:
     result = stress(config, "--storage", "all", "--json", tmp_path / "found.json")
     assert result.exit_code == 0, result.output

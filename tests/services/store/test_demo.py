@@ -94,6 +94,7 @@ def test_lost_puts_fail_the_demo_and_check(tmp_path: Path) -> None:
     ],
     ids=["raft", "clerk", "shard server"],
 )
+@pytest.mark.nightly
 def test_stub_is_named(tmp_path: Path, file: str, groups: int, message: str) -> None:
     root = solution(tmp_path, file)
     result = command("store", "demo", "--root", root, "--groups", groups, "--seconds", 3_600)

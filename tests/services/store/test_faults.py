@@ -254,6 +254,7 @@ def test_a_directory_remembers_its_group_and_mode(group: Group) -> None:
 
 @on_linux
 @pytest.mark.parametrize("design", ["reference", "raft_with_pre_votes", "raft_in_one_file"])
+@pytest.mark.nightly
 def test_a_leader_with_a_full_disk_gives_way(group: Group, design: str, tmp_path: Path) -> None:
     group.start(NAMES, "--root", root_with(design, tmp_path))
     group.put({"before": "1"})
@@ -291,6 +292,7 @@ def test_status_fails_if_a_majority_cannot_write(group: Group) -> None:
 
 @on_linux
 @pytest.mark.parametrize("design", ["reference", "raft_with_pre_votes"])
+@pytest.mark.nightly
 def test_a_group_resumes_after_all_disks_were_full(
     group: Group, design: str, tmp_path: Path
 ) -> None:
@@ -349,6 +351,7 @@ def test_a_follower_catches_up_on_a_large_snapshot(group: Group) -> None:
 @on_linux
 @alone
 @pytest.mark.parametrize("design", ["reference", "replicated_with_retries"])
+@pytest.mark.nightly
 def test_bytes_written_grow_linearly(group: Group, design: str, tmp_path: Path) -> None:
     group.start(("n1",), "--max-log", 2_000, "--root", root_with(design, tmp_path))
 
