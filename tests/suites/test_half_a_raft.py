@@ -12,6 +12,7 @@ import pytest
 from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.grading import tests as suites
 from autograder.verdict import Verdict
+from tests.helpers import USUAL_SEED
 from tests.mutants.runner import HybridRunner
 
 pytestmark = pytest.mark.lab("raft")
@@ -55,7 +56,7 @@ def test_a_step_passes_before_the_next_is_begun(steps: int, tmp_path: Path) -> N
     try:
         for name in names:
             for test in suites.tests_in(suites.module_of(LABS["raft"], name)):
-                outcome = stage.run(test.function, 1, root, inline=True)
+                outcome = stage.run(test.function, USUAL_SEED, root, inline=True)
                 assert outcome.verdict is Verdict.PASS, f"{test.name}: {outcome.seen}"
     finally:
         stage.close()

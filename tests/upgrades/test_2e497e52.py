@@ -153,9 +153,13 @@ def test_nbgrader_keeps_grades_comments_and_penalties(
         ["export", "--to=regraded.csv"],
         ["grades", "regraded.json"],
     )
+    released = rows(clone.folder / "grades.csv")
+    for row in released:  # a copied due date loses the mark that the formgrader could not show
+        assert row["duedate"].endswith(":59.999999")
+        row["duedate"] = row["duedate"].removesuffix(".999999")
     for name in ("stored.csv", "regraded.csv"):
         exported = sorted(rows(clone.folder / name), key=lambda row: row["student_id"])
-        assert lost(rows(clone.folder / "grades.csv"), exported) == []
+        assert lost(released, exported) == []
     regraded = clone.grades("regraded.json")
     for student, before in clone.grades("gradebook.json").items():
         assert regraded[student]["comments"] == before["comments"]

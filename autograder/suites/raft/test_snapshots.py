@@ -236,7 +236,8 @@ async def _crash_while_compacting(cluster: Cluster) -> None:
         await harness.must_hold([*range(1, length + 1)])
         if survived:
             break
-    await must_have_taken_a_snapshot(harness)
+    if length:  # a minimized run may skip every round
+        await must_have_taken_a_snapshot(harness)
 
 
 def _crash_while_installing(build: term_scenarios.RequestBuilder) -> Scenario:
