@@ -28,12 +28,12 @@ pytestmark = pytest.mark.usefixtures("short_lock_suite")
 
 
 def test_examples_in_the_guide(tmp_path: Path) -> None:
-    def block(page: str, language: str) -> str:
+    def block(page: str, language: str, number: int = 0) -> str:
         text = (REPOSITORY / f"book/instructors_{page}.md").read_text(encoding="utf-8")
-        return re.findall(rf"```{language}\n(.*?)```", text, re.DOTALL)[0]
+        return re.findall(rf"```{language}\n(.*?)```", text, re.DOTALL)[number]
 
     assert block("own_tests", "python").strip() == VISIBLE.strip()
-    write(tmp_path, {"course.toml": block("milestones", "toml")})
+    write(tmp_path, {"course.toml": block("deadlines", "toml", 1)})
     milestone = read_settings(tmp_path / "course.toml").assignment("raft-elections")
     modules = {test.function.__module__.rpartition(".")[2] for test in list_tests(milestone)}
     assert modules == {"test_elections", "test_leaders"}
