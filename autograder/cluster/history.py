@@ -6,23 +6,20 @@ from typing import Any
 
 from autograder.checkers.history import History
 
-_SEVERAL = ""  # in place of a client's name
-
 
 class OrderedHistory(History):
     """A history in which an operation follows every operation that had returned when it began.
 
     A test takes no virtual time, so it can await Ann's put and start Bob's get in one microsecond.
     The checkers would call these concurrent, and accept a stale read. The get is therefore recorded
-    a microsecond later, and its client does not act before then. A client's own operations need
-    no such gap, because the checkers keep their order.
+    a microsecond later, and its client does not act before then.
 
     Sequence numbers would work too, but every checker and file format would have to carry them.
     """
 
     def __init__(self) -> None:
         super().__init__()
-        self._responded: dict[int, str] = {}  # the client that got a response at each time
+        self._responses: set[int] = set()  # their times
         self._delayed = range(0)  # from the latest invocation's given time up to its recorded one
 
     def recorded_time(self, now: int) -> int:
@@ -31,14 +28,12 @@ class OrderedHistory(History):
 
     def begin(self, client: str, name: str, args: tuple[Any, ...], now: int, node: str = "") -> int:
         invoked = self.recorded_time(now)
-        while self._responded.get(invoked, client) != client:
+        while invoked in self._responses:
             invoked += 1
         self._delayed = range(now, invoked)
         return super().begin(client, name, args, invoked, node)
 
     def end(self, number: int, now: int, result: Any = None, error: int | None = None) -> None:
-        operation = self[number]
-        returned = max(self.recorded_time(now), operation.invoked)
-        if self._responded.setdefault(returned, operation.client) != operation.client:
-            self._responded[returned] = _SEVERAL
+        returned = max(self.recorded_time(now), self[number].invoked)
+        self._responses.add(returned)
         super().end(number, returned, result, error)

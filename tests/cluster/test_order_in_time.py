@@ -97,12 +97,9 @@ def test_recorded_times_give_exactly_the_order_of_the_calls(seed):
             preceding.append({*range(len(history))} - {*pending.values()})
             pending[client] = history.begin(client, "read", (), now)
     for (n, first), (m, second) in combinations(enumerate(history), 2):
-        if first.client == second.client:
-            assert first.invoked <= first.returned <= second.invoked
-        else:
-            is_earlier = first.returned is not None and first.returned < second.invoked
-            assert is_earlier == (n in preceding[m])
-            assert second.returned is None or second.returned >= first.invoked
+        is_earlier = first.returned is not None and first.returned < second.invoked
+        assert is_earlier == (n in preceding[m])
+        assert second.returned is None or second.returned >= first.invoked
 
 
 @pytest.mark.parametrize("host", ["process", "inline"])

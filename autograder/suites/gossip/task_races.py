@@ -54,7 +54,6 @@ async def race_log_updates(script: Script) -> None:
             for client, offset in zip(clients, offsets, strict=False)
         )
         await race(cluster, node, gap, *commits)
-        await asyncio.sleep(_ROUND_TRIP)  # the log's checker orders operations by time alone
         await script.ask(clients[0], "list_committed_offsets", (key,))
 
 
