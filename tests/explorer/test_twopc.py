@@ -11,20 +11,19 @@ from autograder.explorer.search import search
 from autograder.explorer.simulator import Simulator
 from tests.explorer.test_labs import DESIGNS, SOLUTIONS, assert_passes
 from tests.mutants import mutants
-from tests.tiers import sampled
 
 SCENARIO = lab_scenarios("twopc")["overtaking"]
 CORRECT = [SOLUTIONS, *(root for root, lab in DESIGNS.values() if lab == "twopc")]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("program", sampled(CORRECT, SOLUTIONS), ids=lambda root: root.name)
+@pytest.mark.nightly
+@pytest.mark.parametrize("program", CORRECT, ids=lambda root: root.name)
 def test_a_correct_program_passes_every_single_fault(program, tmp_path):
     shutil.copytree(program / "twopc", tmp_path / "twopc")
     assert_passes(tmp_path, SCENARIO, 1, 0)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("name", "kinds", "seen"),
     [

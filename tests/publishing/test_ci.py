@@ -125,7 +125,7 @@ def dry_run(tmp_path):
 @pytest.mark.slow
 def test_the_workflows_parts_together_are_the_whole_run(dry_run):
     def checks(*parts):
-        done = dry_run(*parts)
+        done = dry_run("--all", *parts)
         assert done.returncode == 0, done.stderr
         for command, slow in re.findall(r"^ran (.*?)(?:PART=(.*))?$", done.stdout, re.M):
             if "environment" not in command:
@@ -134,20 +134,18 @@ def test_the_workflows_parts_together_are_the_whole_run(dry_run):
     workflow = yaml.safe_load((REPOSITORY / ".github/workflows/test.yml").read_bytes())
     parts = workflow["jobs"]["test"]["strategy"]["matrix"]["part"]
     everything = ["make scripts", "make test PYTHON=python", *PARTS]
-    everything += [
-        f".ci/versions {each}" for each in ("sample new", "jupyter new", "lowest python")
-    ]
+    everything += [f".ci/versions {each}" for each in ("labs new", "jupyter new", "lowest python")]
     everything += [".ci/pyodide"]
     assert list(checks()) == everything
     assert sorted(check for part in parts for check in checks(part)) == sorted(everything)
 
 
 @pytest.mark.slow
-def test_all_adds_the_nightly_tier_and_whole_suites(dry_run):
-    assert " ALL= " in dry_run("book").stdout
-    everything = dry_run("--all").stdout
-    assert " ALL=1 " in everything
-    assert "ran .ci/versions labs new" in everything
+def test_the_gate_omits_the_nightly_tier_and_samples_other_versions(dry_run):
+    gate = dry_run().stdout
+    assert f" ALL= PART={' '.join(PARTS)}\n" in gate
+    assert re.findall(r"^ran \.ci/(.*)", gate, re.M) == ["versions sample new"]
+    assert " ALL=1 " in dry_run("--all").stdout
 
 
 @pytest.mark.parametrize("name", ["soak", "release"])
@@ -159,10 +157,10 @@ def test_the_nightly_and_release_workflows_run_everything(name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("failing", ["sample", "jupyter", "lowest"])
+@pytest.mark.parametrize("failing", ["labs", "jupyter", "lowest"])
 def test_a_failure_on_other_versions_fails_the_run(dry_run, tmp_path, failing):
     fake(tmp_path / ".ci/versions", f'[ "$1" != {failing} ] || exit 7')
-    assert dry_run("pythons", "lowest").returncode == 7
+    assert dry_run("--all", "pythons", "lowest").returncode == 7
 
 
 @pytest.mark.slow
@@ -171,7 +169,7 @@ def test_run_names_the_versions_that_it_did_not_test(dry_run, tmp_path):
     fake(tmp_path / "micromamba", "true")
     output = dry_run("pythons", "lowest").stdout
     assert "The lowest versions were not tested" in output
-    assert output.endswith("not tested: 3.11 3.13 3.15.\n")
+    assert output.endswith("not tested: 3.11 3.13 3.14 3.15.\n")
 
 
 def test_a_mistyped_part_runs_nothing(dry_run):
