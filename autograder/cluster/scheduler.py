@@ -279,7 +279,8 @@ class Scheduler:
         """Apply the file rules to an operation, and return False if they crash the node."""
         access = FileAccess.of(member.id, waits)
         kind = "disk" if isinstance(waits, DiskOperation) else "file"
-        self._trace.add(self._engine.now, kind, member.id, detail=access.description)
+        now = self._cluster.history.recorded_time(self._engine.now)  # not before its invocation
+        self._trace.add(now, kind, member.id, detail=access.description)
         for rule in self.file_rules:
             decision = rule(access)
             if decision.size is not None and member.handle is not None:

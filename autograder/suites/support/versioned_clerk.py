@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import enum
-from itertools import takewhile
 from typing import Any, NamedTuple
 
 from autograder.checkers import MAYBE, Operation
@@ -154,7 +153,7 @@ def is_harmless_maybe(cluster: Cluster, put: Operation) -> bool:
     """
     if put.name != "put" or put.error != MAYBE:
         return False
-    recent = [*takewhile(lambda event: event.now >= put.invoked, reversed(cluster.trace.events))]
+    recent = (event for event in cluster.trace.events if event.now >= put.invoked)
     own = [(e.kind, e.message) for e in recent if e.message and e.node == put.node]
     puts = (message for kind, message in own if (kind, message.type) == ("send", "put"))
     attempts = {message.msg_id for message in puts if message.body.get("key") == put.args[0]}
