@@ -231,12 +231,11 @@ def pytest_report_header(config: pytest.Config) -> list[str]:
 
 
 @pytest.hookimpl(trylast=True)
-def pytest_sessionstart(session: pytest.Session) -> None:
-    """Explain a quiet seed below pytest's header. Unlike the header, this also appears with `-q`."""
-    option = lab_options(session.config)
-    terminal = session.config.pluginmanager.get_plugin("terminalreporter")
-    if terminal and not option.plan and (notice := describe_quiet_seed(option.seed, option.seeds)):
-        terminal.write_line(notice)
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    """Explain a quiet seed below the points, which it may have raised."""
+    option = lab_options(terminalreporter.config)
+    if not option.plan and (notice := describe_quiet_seed(option.seed, option.seeds)):
+        terminalreporter.line(notice)
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
