@@ -157,10 +157,11 @@ def test_the_nightly_and_release_workflows_run_everything(name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("failing", ["labs", "jupyter", "lowest"])
+@pytest.mark.parametrize("failing", ["sample", "labs", "jupyter", "lowest"])
 def test_a_failure_on_other_versions_fails_the_run(dry_run, tmp_path, failing):
     fake(tmp_path / ".ci/versions", f'[ "$1" != {failing} ] || exit 7')
-    assert dry_run("--all", "pythons", "lowest").returncode == 7
+    options = () if failing == "sample" else ("--all",)
+    assert dry_run(*options, "pythons", "lowest").returncode == 7
 
 
 @pytest.mark.slow
