@@ -17,7 +17,7 @@ from raft.messages import Entry
 class Log:
     """The persistent state of Figure 2: `current_term`, `voted_for` and the log, indexed from 1.
 
-    `snapshot` replaces the entries up to and including `snapshot_index`. From step 3 on, a method
+    `snapshot` replaces the entries up to and including `snapshot_index`. From part 3C on, a method
     that changes the state returns only after the change is durable.
     """
 
@@ -25,7 +25,7 @@ class Log:
         self.current_term = 0
         self.voted_for: str | None = None
         self.snapshot_index, self.snapshot_term, self.snapshot = 0, 0, ""
-        # BEGIN SOLUTION: Step 1 needs nothing more. Step 2 adds entries, and step 3 the journal.
+        # BEGIN SOLUTION: Part 3A needs nothing more. 3B adds entries, and 3C the journal.
         self._entries: list[Entry] = []  # the entries after the snapshot
         self._snapshot_size = 0  # bytes on disk
         self._journal = Journal(disk)

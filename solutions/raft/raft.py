@@ -136,7 +136,7 @@ class Raft(Part):
     @handler
     async def request_vote(self, request: RequestVote) -> Vote:
         """Vote for the first candidate of a term whose log is at least as up-to-date as ours."""
-        # BEGIN SOLUTION: Check the term and the vote. From step 2 on, compare logs too (§5.4.1).
+        # BEGIN SOLUTION: Check the term and the vote. From part 3B on, compare logs too (§5.4.1).
         self._observe_term(request.term)
         own_last = self._log.last_term, self._log.last_index
         up_to_date = (request.last_log_term, request.last_log_index) >= own_last  # §5.4.1
@@ -296,7 +296,7 @@ class Raft(Part):
     @handler
     async def append_entries(self, request: AppendEntries) -> Appended:
         """Handle the leader's heartbeat or entries; reject them if the consistency check fails."""
-        # BEGIN SOLUTION: Step 1 needs only the term and the timer; step 2, all of Figure 2.
+        # BEGIN SOLUTION: Part 3A needs only the term and the timer; 3B, all of Figure 2.
         if request.term < self.term:
             return Appended(self.term, False)
         self._accept_leader(request.term)
