@@ -1,0 +1,1 @@
+"""Tests that follow the steps of each lab with half-written programs."""
