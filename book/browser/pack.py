@@ -34,7 +34,7 @@ PARTS = (
 # Packages of the autograder that cannot run in a browser.
 LEFT_OUT = ("cli", "course", "services")
 UNUSED_FILES = (
-    "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml",
+    "*.ipynb", "*.md", "*.proto", "*.pyi", "checkoff.toml", "steps.json",
     # Only commands import these.
     "__main__.py", "report/terminal.py", "grading/debugger.py",
     "notebook/nbval_support.py", "hosts/stdio.py",

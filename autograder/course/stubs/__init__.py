@@ -12,7 +12,7 @@ Inside a function, a region is replaced by a `NotImplementedError` that names th
 class or module, it is replaced by a comment. The hint after the colon also becomes a comment.
 Everything outside regions is copied unchanged. A region may not hide a public signature or docstring.
 
-Start with `build` in `generate.py`, which also generates each lab's notebook and hints file. The result
+Start with `build` in `generate.py`, which also generates each lab's notebook, hints and steps. The result
 is committed, and a test regenerates it.
 """
 

@@ -15,6 +15,7 @@ from autograder.course.stubs.source import stub_source
 from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.project import install_command
+from autograder.steps import STEPS_FILE
 
 _DESIGN_NOTES = "DESIGN.md"  # explains a solution, so students must not get it
 _NOT_GENERATED = frozenset({"node"})  # directories in labs/
@@ -55,7 +56,7 @@ class Change:
 def build(solutions: Path, labs: Path) -> list[Change]:
     """Regenerate the lab directories in `labs` from `solutions`, and return the changes.
 
-    A lab with a chapter in `book/`, next to `solutions`, also gets a notebook and a hints file. Other
+    A lab with a chapter in `book/`, next to `solutions`, also gets a notebook, hints and steps. Other
     files in a lab's directory are removed. If `labs/fingerprints.json` exists, the new fingerprints are
     added to it. The node library, other files directly in `labs`, and directories without a solution
     are left alone.
@@ -72,7 +73,7 @@ def build(solutions: Path, labs: Path) -> list[Change]:
 def check(solutions: Path, labs: Path, notebooks: bool = True) -> list[str]:
     """Return a message for each change that `build` would make and each directory without a solution.
 
-    Without `notebooks`, the notebooks and hints files are not checked.
+    Without `notebooks`, the notebooks, hints and steps are not checked.
 
     Raises:
         StubsError: If a source is invalid.
@@ -102,7 +103,10 @@ def _changes(solutions: Path, labs: Path, notebooks: bool = True) -> list[Change
     if notebooks:
         derived |= _notebooks(solutions.parent / "book", labs, derived)
     else:
-        derived |= {f: found[f] for f in found if f.name in (HINTS_FILE, f"{f.parent.name}.ipynb")}
+        from_book = (
+            f for f in found if f.name in (HINTS_FILE, STEPS_FILE, f"{f.parent.name}.ipynb")
+        )
+        derived |= {file: found[file] for file in from_book}
     if (table := labs / FINGERPRINTS_FILE).is_file():
         found[table] = table.read_bytes()
         derived[table] = _updated_fingerprints(table, derived)
@@ -126,7 +130,7 @@ def _updated_fingerprints(table: Path, derived: Mapping[Path, bytes]) -> bytes:
 
 
 def _notebooks(book: Path, labs: Path, derived: Mapping[Path, bytes]) -> dict[Path, bytes]:
-    """Build the notebooks and hints files of the labs that have a chapter in `book`."""
+    """Build the notebooks, hints and steps of the labs that have a chapter in `book`."""
     if not book.is_dir():
         return {}
     if message := missing_for_notebooks(book):

@@ -7,13 +7,14 @@ from __future__ import annotations
 
 import functools
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import FENCE
 
+BOOK_ONLY_TAG = "book"  # of a cell that depends on features of the book
 _FRONT_MATTER = re.compile(r"\A---\n(.*?)^---\n", re.MULTILINE | re.DOTALL)
 _OPTIONS = re.compile(r"\A((?::.*\n)+)")
 _FENCE_OR_BREAK = re.compile(FENCE % "`~" + r"|^\+\+\+(?P<metadata>.*)", re.MULTILINE)
@@ -25,11 +26,18 @@ _REFERENCE = re.compile(
 
 
 class PageCell(NamedTuple):
-    """A code cell of a page, or the text between two code cells or `+++` lines."""
+    """A code cell of a page, or the text between two code cells or `+++` lines.
+
+    Attributes:
+        fills: For a `check` cell, the stubs that its step fills in; see `steps.py`.
+        page: The name of the cell's page, if that is known.
+    """
 
     is_code: bool
     source: str
     tags: list[str]
+    fills: Sequence[str] = ()
+    page: str = ""
 
 
 @functools.cache
@@ -46,11 +54,11 @@ def load_yaml(text: str) -> Any:
     return mapping
 
 
-def _tags_in(metadata: str) -> list[str]:
-    tags = load_yaml(metadata).get("tags") or []
-    if not isinstance(tags, list):
-        raise StubsError(f"a cell's tags must be a list such as [book], not {tags!r}.")
-    return tags
+def _list_in(metadata: str, option: str) -> list[str]:
+    values = load_yaml(metadata).get(option) or []
+    if not isinstance(values, list):
+        raise StubsError(f"a cell's {option} must be a list in square brackets, not {values!r}.")
+    return values
 
 
 def cells_of(page: str) -> Iterator[PageCell]:
@@ -61,7 +69,7 @@ def cells_of(page: str) -> Iterator[PageCell]:
         if match["fence"] and not match["info"].startswith("{code-cell}"):
             continue
         if text := page[start : match.start()].strip():
-            yield PageCell(False, text, _tags_in(metadata))
+            yield PageCell(False, text, _list_in(metadata, "tags"))
         if match["fence"]:
             yield _code_cell(match["body"])
         start, metadata = match.end(), match["metadata"] or ""
@@ -69,8 +77,8 @@ def cells_of(page: str) -> Iterator[PageCell]:
 
 def _code_cell(body: str) -> PageCell:
     if options := _FRONT_MATTER.match(body) or _OPTIONS.match(body):
-        tags = _tags_in(re.sub(r"(?m)^:", "", options[1]))
-        return PageCell(True, body[options.end() :].strip(), tags)
+        metadata, source = re.sub(r"(?m)^:", "", options[1]), body[options.end() :].strip()
+        return PageCell(True, source, _list_in(metadata, "tags"), _list_in(metadata, "fills"))
     return PageCell(True, body.strip(), [])
 
 

@@ -23,15 +23,22 @@ from typing import Any
 from autograder.catalog import BUILT_IN, REPOSITORY, Lab, given_file
 from autograder.course.stubs.excerpts import bold_headings, design_notes, select_rules
 from autograder.course.stubs.markers import StubsError
-from autograder.course.stubs.myst import PageCell, cells_of, load_yaml, without_references
+from autograder.course.stubs.myst import (
+    BOOK_ONLY_TAG,
+    PageCell,
+    cells_of,
+    load_yaml,
+    without_references,
+)
 from autograder.course.stubs.outlines import DESIGN_TITLE, encode_notebook
 from autograder.course.stubs.pictures import FIGURE_TAG, render_picture
 from autograder.course.stubs.steps import (
     RULES_DIRECTIVE,
-    Step,
+    Section,
     check_call,
     find_steps,
     fold,
+    list_steps,
     parse_check,
     render_help,
     render_hints_file,
@@ -43,9 +50,9 @@ from autograder.grading.notebook.cells import check_id, expected_ids, file_id, f
 from autograder.grading.notebook.magics import MAGIC
 from autograder.grading.tests import OWN_LAYERS, tests_of
 from autograder.main_path import MAIN_LABS
+from autograder.steps import STEPS_FILE, encode_steps
 
 _NBGRADER_SCHEMA = 3
-_BOOK_ONLY_TAG = "book"
 # Syntax that Jupyter cannot render: directives, roles, and links without text.
 _MYST_SYNTAX = re.compile(r"^ *:::|^ *(?:```|~~~)\{|\{[a-z:-]+\}`|\[\]\(", re.MULTILINE)
 _INCLUDED = re.compile(  # a page may fold the file
@@ -70,13 +77,15 @@ def build_notebook(lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes]) -
     Raises:
         StubsError: Unless each file and each test module has exactly one cell, in the expected order.
     """
-    return _lab_files(lab, pages, stubs, REPOSITORY / "book")[f"{lab.name}.ipynb"]
+    return _lab_files(lab, (("", page) for page in pages), stubs, REPOSITORY / "book")[
+        f"{lab.name}.ipynb"
+    ]
 
 
 def _lab_files(
-    lab: Lab, pages: Iterable[str], stubs: Mapping[str, bytes], book: Path
+    lab: Lab, pages: Iterable[tuple[str, str]], stubs: Mapping[str, bytes], book: Path
 ) -> dict[str, bytes]:
-    """Return a lab's notebook and hints file, by their names."""
+    """Return a lab's notebook, hints and steps by file name. `pages` has names and sources."""
     sources = list(_page_cells(lab, pages))
     handout = stubs.get(f"{lab.name}/README.md", b"").decode().replace("\r\n", "\n")
     handout = without_references(handout, book)
@@ -94,6 +103,7 @@ def _lab_files(
     return {
         f"{lab.name}.ipynb": _encode(lab, cells, stubs),
         HINTS_FILE: render_hints_file(lab, steps).encode(),
+        STEPS_FILE: encode_steps(list_steps(lab, steps, stubs)),
     }
 
 
@@ -123,11 +133,11 @@ def _encode(lab: Lab, cells: list[Cell], stubs: Mapping[str, bytes]) -> bytes:
 
 
 def build_notebooks(book: Path, stubs: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Build the notebook and hints file of each lab that has a chapter, by their paths in `labs/`."""
+    """Build the notebook, hints and steps of each lab that has a chapter, by their paths in `labs/`."""
     return {
         f"{lab.name}/{name}": content
         for lab in BUILT_IN.values()
-        if (texts := [path.read_text(encoding="utf-8") for path in pages_of(lab.name, book)])
+        if (texts := [(path.stem, path.read_text("utf-8")) for path in pages_of(lab.name, book)])
         for name, content in _lab_files(lab, texts, stubs, book).items()
     }
 
@@ -156,11 +166,11 @@ def pages_in(contents: Mapping[str, Any]) -> Iterator[str]:
 # --- cells ----------------------------------------------------------------------------------------
 
 
-def _page_cells(lab: Lab, pages: Iterable[str]) -> Iterator[PageCell]:
+def _page_cells(lab: Lab, pages: Iterable[tuple[str, str]]) -> Iterator[PageCell]:
     """Yield the cells of a lab's pages, in the notebook's order."""
     chapter: list[PageCell] = []
-    for page in pages:
-        cells = list(cells_of(page))
+    for name, page in pages:
+        cells = [cell._replace(page=name) for cell in cells_of(page)]
         if lab.name in MAIN_LABS and not any(check_call(cell.source) for cell in cells):
             chapter += cells
         else:
@@ -171,7 +181,7 @@ def _page_cells(lab: Lab, pages: Iterable[str]) -> Iterator[PageCell]:
 
 def _background(chapter: Sequence[PageCell]) -> Iterator[PageCell]:
     """Yield a chapter's text as one folded cell, followed by its main figure."""
-    shown = (cell for cell in chapter if _BOOK_ONLY_TAG not in cell.tags)
+    shown = (cell for cell in chapter if BOOK_ONLY_TAG not in cell.tags)
     if parts := [f"```python\n{c.source}\n```" if c.is_code else c.source for c in shown]:
         text = bold_headings("\n\n".join(parts))
         yield PageCell(False, fold("Background from the book", text), [])
@@ -195,7 +205,7 @@ def _expand(lab: Lab, text: str, handout: str, book: Path) -> str:
 def _build_cells(
     lab: Lab,
     sources: Sequence[PageCell],
-    steps: Sequence[Step],
+    steps: Sequence[Section],
     stubs: Mapping[str, bytes],
     book: Path,
 ) -> Iterator[Cell]:
@@ -206,7 +216,7 @@ def _build_cells(
         if FIGURE_TAG in cell.tags:
             text, attachments = render_picture(book, lab.name)
             parts = [_new_cell("markdown", text) | {"id": "figure", "attachments": attachments}]
-        elif _BOOK_ONLY_TAG in cell.tags:
+        elif BOOK_ONLY_TAG in cell.tags:
             parts = []
         elif cell.is_code and "open_lab(" in cell.source:
             text = _SETUP_TEXT.read_text(encoding="utf-8").replace("@LAB@", lab.name).strip()
@@ -223,7 +233,7 @@ def _build_cells(
         yield from help_cells.get(position, ())
 
 
-def _help_cells(lab: Lab, step: Step, number: int) -> Iterator[Cell]:
+def _help_cells(lab: Lab, step: Section, number: int) -> Iterator[Cell]:
     for kind, text in render_help(step):
         yield _new_cell("markdown", _require_plain_markdown(lab, text)) | {"id": f"{kind}-{number}"}
 

@@ -1,7 +1,11 @@
-"""The hints and rules of a lab's steps, as Markdown for its notebook and its hints file.
+"""The steps in a lab's pages, from which its list of steps, its hints file and its notebook derive.
 
-As in the book's workspace, a step is a section that directly contains `check` cells. Its hints are
-its dropdowns titled "Hint: ...", and its rules are the parts of the handout that its tests cite.
+A step is a section that directly contains `check` cells. Its name is the number in its heading, or else
+the part that it checks. Its hints are its dropdowns titled "Hint: ...", and its rules are the parts
+of the handout that its tests cite.
+
+A stub belongs to the first step that edits its file, unless a later step's check has an option such as
+`:fills: [Log.append]`. A check with the tag `review` marks a step that adds no feature.
 """
 
 from __future__ import annotations
@@ -9,7 +13,7 @@ from __future__ import annotations
 import ast
 import html
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -17,15 +21,22 @@ from autograder.catalog import Lab
 from autograder.cluster.runner.decorators import citations_of
 from autograder.course.stubs.excerpts import rule_body, select_rules
 from autograder.course.stubs.markers import StubsError
-from autograder.course.stubs.myst import PageCell, without_references
+from autograder.course.stubs.myst import BOOK_ONLY_TAG, PageCell, without_references
+from autograder.course.stubs.tasks import files_named, paragraphs_in
 from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
 from autograder.grading.notebook.runner import SelectionError, select_tests
-from autograder.grading.tests import OWN_LAYERS, ListedTest
+from autograder.grading.progress.unwritten import stubs_in
+from autograder.grading.tests import ListedTest
+from autograder.steps import Step
 
+_NUMBER = re.compile(r"\w+ (\d[\w.]*):")  # as in "Step 3A.2: vote"
+_REVIEW_TAG = "review"  # of a check in a step that adds no feature
+_INTERACTIVE_TAGS = frozenset({"demo", "play"})
+_SHOWN_FILE = re.compile(r"(?m)^```\{literalinclude\} \.\./labs/(\S+)\n```$")
 _HINT = re.compile(r" *\{dropdown\} +(Hint: .*?) *")
 RULES_DIRECTIVE = re.compile(r"```\{rules\} \w+ (?P<names>.+)\n(?P<folded>:folded:\n)?```")
 _INTRODUCTION = """\
-The book and the notebook `{lab}.ipynb` describe these steps in full, and [the handout](README.md) has
+`autograder next {lab}` shows the task of the step that you have reached, and [the handout](README.md) has
 the rules. Each hint gives away more than the one before, so try the step first, and then read one hint
 at a time. A Markdown preview keeps the hints folded.
 
@@ -33,49 +44,135 @@ The commands are for a course directory, which contains `labs/`. Elsewhere, use 
 
 
 @dataclass
-class Step:
-    """A step of a lab.
+class Section:
+    """A section of a lab's page.
 
     Attributes:
-        position: The index of the cell with the step's last check or hint.
-        commands: The terminal's equivalent of each check.
+        page: The name of the page.
+        parent: The enclosing section, unless that is the whole page.
+        name: The step's name, if the section is a step.
+        position: The index of the cell with the section's last check or hint.
+        task: The paragraphs that describe the work, and need no notebook.
+        shown: The files that the section includes.
         hints: The folded hints.
-        included: The rules that the step's text includes.
+        included: The rules that the section's text includes.
     """
 
     title: str
+    page: str = ""
+    parent: Section | None = None
+    name: str = ""
     position: int = 0
+    task: list[str] = field(default_factory=list)
+    shown: list[str] = field(default_factory=list)
     tests: list[ListedTest] = field(default_factory=list)
-    commands: list[str] = field(default_factory=list)
+    fills: list[str] = field(default_factory=list)
+    is_review: bool = False
     hints: list[str] = field(default_factory=list)
     rules: list[Rule] = field(default_factory=list)
     included: list[Rule] = field(default_factory=list)
 
 
-def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) -> list[Step]:
-    """Return the steps in the cells of a lab's pages, or raise `StubsError` if a check is invalid."""
-    sections = [Step(lab.title)]
+def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) -> list[Section]:
+    """Return the steps in the cells of a lab's pages, or raise `StubsError` if one is invalid."""
+    sections = [Section(lab.title)]
     for position, cell in enumerate(cells):
-        if cell.is_code:
-            if (check := parse_check(cell.source)) and any(check[1:]):  # the total is not a step
-                _add_check(sections[-1], lab, *check)
-                sections[-1].position = position
-            continue
-        for block in FENCE_OR_HEADING.finditer(cell.source):
-            if block["heading"]:
-                sections.append(Step(block["heading"]))
-            elif directive := RULES_DIRECTIVE.fullmatch(block[0]):
-                sections[-1].included += select_rules(handout, directive["names"])
-            elif hint := _HINT.fullmatch(block["info"]):
-                text = re.sub(r"\A(:[\w-]+:.*\n)*", "", block["body"])  # the dropdown's options
-                sections[-1].hints.append(fold(hint[1], without_references(text.strip(), book)))
-                sections[-1].position = position
+        if not cell.is_code:
+            for heading, text in _split_at_headings(cell.source):
+                sections += [_new_section(heading, cell.page, sections[-1])] if heading else []
+                if _add_directives(sections[-1], text, handout, book):
+                    sections[-1].position = position
+                if BOOK_ONLY_TAG not in cell.tags:
+                    sections[-1].task += paragraphs_in(text)
+        elif (check := parse_check(cell.source)) and any(check[1:]):  # the total is not a step
+            _add_check(sections[-1], lab, *check)
+            sections[-1].position = position
+            sections[-1].fills += cell.fills
+            sections[-1].is_review |= _REVIEW_TAG in cell.tags
+        elif _INTERACTIVE_TAGS & {*cell.tags} and BOOK_ONLY_TAG not in cells[position - 1].tags:
+            del sections[-1].task[-1:]  # the paragraph that introduces this cell
     rules = list(rules_in(handout))
     steps = [section for section in sections if section.tests]
     for step in steps:
         citations = {each for test in step.tests for each in citations_of(test.function)}
         step.rules = [rule for rule in rules if any(map(rule.is_cited_by, citations))]
+        if [each.name for each in steps].count(step.name) > 1:
+            raise StubsError(f"several steps of {lab.name} have the name {step.name!r}.")
     return steps
+
+
+def _split_at_headings(text: str) -> Iterator[tuple[str, str]]:
+    """Yield each heading's line with the text below it. The text above the first has the line ""."""
+    heading, start = "", 0
+    for match in (each for each in FENCE_OR_HEADING.finditer(text) if each["heading"]):
+        yield heading, text[start : match.start()]
+        heading, start = match[0], match.end()
+    yield heading, text[start:]
+
+
+def _new_section(heading: str, page: str, previous: Section) -> Section:
+    marks, _, title = heading.partition(" ")
+    parent = (previous.parent or previous) if len(marks) > len("##") else None
+    return Section(title, page, parent, number[1] if (number := _NUMBER.match(title)) else "")
+
+
+def _add_directives(section: Section, text: str, handout: str, book: Path) -> bool:
+    """Record the files, rules and hints in a section's text, and return whether it has a hint."""
+    count = len(section.hints)
+    section.shown += _SHOWN_FILE.findall(text)
+    for block in FENCE_OR_HEADING.finditer(text):
+        if directive := RULES_DIRECTIVE.fullmatch(block[0]):
+            section.included += select_rules(handout, directive["names"])
+        elif hint := _HINT.fullmatch(block["info"]):
+            body = re.sub(r"\A(:[\w-]+:.*\n)*", "", block["body"])  # the dropdown's options
+            section.hints.append(fold(hint[1], without_references(body.strip(), book)))
+    return len(section.hints) > count
+
+
+def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]) -> list[Step]:
+    """Return the list of steps that is shipped with a lab. `stubs` has its files' contents by name.
+
+    The first step in an enclosing section begins with that section's text. A step edits the files that
+    it shows, or else those that it names, or else those of the step before it.
+    """
+    unfilled = [f"{file}:{name}" for file in lab.files for name in stubs_in(stubs[file].decode())]
+    claimed = {section.name: _claim_stubs(section, unfilled) for section in sections}
+    steps: list[Step] = []
+    for section, previous in zip(sections, [None, *sections], strict=False):
+        is_first = section.parent and not (previous and previous.parent is section.parent)
+        parts = [section.parent, section] if section.parent and is_first else [section]
+        text = "\n\n".join(paragraph for part in parts for paragraph in part.task)
+        shown = [file for part in parts for file in part.shown if file in lab.files]
+        named = [file for file in files_named(text, lab.files) if file in shown or not shown]
+        files = (*dict.fromkeys([*named, *shown]),) or (steps[-1].files if steps else lab.files)
+        others = [stub for stub in unfilled if stub.partition(":")[0] in files]
+        unfilled = [stub for stub in unfilled if stub not in others]
+        steps.append(
+            Step(
+                section.name,
+                section.title,
+                section.page,
+                text,
+                files,
+                (*claimed[section.name], *others),
+                tuple(dict.fromkeys(test.name for test in section.tests)),
+                tuple(rule.label for rule in section.rules),
+                section.is_review,
+            )
+        )
+    return steps
+
+
+def _claim_stubs(section: Section, unfilled: list[str]) -> list[str]:
+    """Remove the stubs in a step's `fills` from `unfilled`, and return them."""
+    claimed = []
+    for name in section.fills:
+        matches = [stub for stub in unfilled if stub.endswith(f":{name}")]
+        if len(matches) != 1:
+            raise StubsError(f"{section.title!r} fills {name}, which is not one remaining stub.")
+        unfilled.remove(matches[0])
+        claimed += matches
+    return claimed
 
 
 def check_call(source: str) -> ast.Call | None:
@@ -100,25 +197,18 @@ def parse_check(source: str) -> tuple[str, str, list[str]] | None:
     return arguments["lab"], arguments.get("part", ""), list(arguments.get("tests", []))
 
 
-def _add_check(step: Step, lab: Lab, checked_lab: str, part: str, names: list[str]) -> None:
+def _add_check(step: Section, lab: Lab, checked_lab: str, part: str, names: list[str]) -> None:
     if checked_lab != lab.name:
         raise StubsError(f"the notebook of {lab.name} checks {checked_lab!r}.")
     try:
         modules = select_tests(lab, part, names)
     except SelectionError as error:
         raise StubsError(str(error)) from None
-    tests = [test for module in modules.values() for test in module]
-    if part == OWN_LAYERS:
-        targets = [f"labs/{lab.name} --own-layers"]
-    elif [path.stem for path in modules] == [f"test_{part}"]:
-        targets = [f"{lab.name}/test_{part}.py"]
-    else:
-        targets = [f"labs/{lab.name}::{test.name}" for test in tests]
-    step.tests += tests
-    step.commands.append(" ".join(["pytest", *targets]))
+    step.tests += [test for module in modules.values() for test in module]
+    step.name = step.name or part or names[0]
 
 
-def render_help(step: Step) -> Iterator[tuple[str, str]]:
+def render_help(step: Section) -> Iterator[tuple[str, str]]:
     """Yield the kind and the source of a step's notebook cells: one for rules, and one for hints."""
     if rules := [rule for rule in step.rules if rule not in step.included]:
         title = "Other rules" if step.included else "Rules"
@@ -127,7 +217,7 @@ def render_help(step: Step) -> Iterator[tuple[str, str]]:
         yield "hints", "\n\n".join(["**Hints**", *step.hints])
 
 
-def render_hints_file(lab: Lab, steps: Sequence[Step]) -> str:
+def render_hints_file(lab: Lab, steps: Sequence[Section]) -> str:
     """Return the text of the hints file, for students who work without the notebook."""
 
     def paragraphs() -> Iterator[str]:
@@ -135,7 +225,7 @@ def render_hints_file(lab: Lab, steps: Sequence[Step]) -> str:
         yield _INTRODUCTION.format(lab=lab.name)
         for step in steps:
             yield f"## {step.title}"
-            yield "\n".join(["```sh", *step.commands, "```"])
+            yield f"```sh\npytest labs/{lab.name} --step {step.name}\n```"
             if step.rules:
                 yield "These tests check:"
                 yield "\n".join(f"- {rule.label}" for rule in step.rules)

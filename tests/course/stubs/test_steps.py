@@ -106,7 +106,7 @@ def test_pages_have_the_same_cells_as_in_jupytext() -> None:
     )
     pages = [page.read_text("utf-8") for lab in LABS for page in pages_of(lab, BOOK)]
     for text in (unusual, *pages):
-        assert list(cells_of(text)) == [
+        assert [cell[:3] for cell in cells_of(text)] == [
             (cell.cell_type == "code", cell.source.strip(), cell.metadata.get("tags", []))
             for cell in jupytext.reads(text, fmt="md:myst").cells
         ]

@@ -1,0 +1,1 @@
+"""A student's progress through the steps of a lab."""
