@@ -1091,7 +1091,7 @@ NAMES: dict[str, str] = {
         Journey=Transmission body=decode_body end_of=end_time journeys=find_transmissions""",
     "report.shards": """
         ASKED=_CLIENT_REQUESTS GIVEN=_INSTALLED ShardsAccount=ShardsTimeline TAKEN=_FROZEN
-        UNNAMED=_WRONG_GROUP_LABEL WORD=autograder.report.events.model:WORD
+        WORD=autograder.report.events.model:WORD
         is_moving=has_shard_moves""",
     "report.story": """
         CLAIM=_MIN_CLAIM FOLDER=_QUOTED_PATH WORD=autograder.report.events.model:WORD
@@ -1118,7 +1118,8 @@ NAMES: dict[str, str] = {
     "report.words": """
         BRIEF=SHORT_VERSION FULL=_MAX_FULL LAST=_LIST_TAIL LIST=_MAX_LIST MICROS=_MAX_MICRO_OPS
         SHORT=_MAX_VALUE SPELLED=LONG_VERSION SPOKEN=_DISPLAY_NAMES asked=describe_call
-        brief=_short_repr definite=is_definite duration=format_duration ending=_describe_read
+        brief=_short_repr definite=autograder.checkers.calls:is_definite
+        duration=format_duration ending=_describe_read
         error=describe_error full=_full_repr in_full=describe_in_full micro=_describe_micro_op
         micros=describe_micro_ops moment=format_time outcome=describe_outcome
         result=format_result said=describe shown=_safe_repr spoken=operation_name

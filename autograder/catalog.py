@@ -56,6 +56,7 @@ class Lab:
         safety_cap: The highest percentage of the points that an unsafe solution can get.
         directory: The directory of an instructor's own lab, or "" for a built-in lab.
         modules: The names of an own lab's visible test modules.
+        uses_errors_of: The earlier labs whose errors a built-in lab's programs also raise or receive.
     """
 
     name: str
@@ -73,6 +74,7 @@ class Lab:
     safety_cap: float = NO_CAP
     directory: str = ""
     modules: tuple[str, ...] = ()
+    uses_errors_of: tuple[str, ...] = ()
 
     @property
     def given_dir(self) -> Path:
@@ -193,12 +195,14 @@ BUILT_IN = {
             "Lock",
             "mutual exclusion, even when a put's outcome is unknown",
             ("lock/lock.py",),
+            uses_errors_of=("kv",),
         ),
         Lab(
             "lease",
             "Lease, an extension of the lock",
             "an extension: a crashed holder does not block other clients forever",
             ("lease/lease.py",),
+            uses_errors_of=("kv",),
         ),
         Lab(
             "exactly_once",
@@ -211,6 +215,7 @@ BUILT_IN = {
             "Storage",
             "acknowledged writes survive crashes and power failures",
             ("storage/file.py",),
+            uses_errors_of=("kv",),
         ),
         Lab(
             "gossip",
@@ -255,18 +260,21 @@ BUILT_IN = {
                 "replicated/clerk.py",
                 "replicated/once.py",
             ),
+            uses_errors_of=("kv", "exactly_once"),
         ),
         Lab(
             "shards",
             "Shards",
             "keys move between replica groups while clients keep writing",
             ("shards/spread.py", "shards/server.py", "shards/clerk.py", "shards/mover.py"),
+            uses_errors_of=("replicated",),
         ),
         Lab(
             "twopc",
             "Two-phase commit",
             "a transaction takes effect at all of its replica groups or at none",
             ("twopc/participant.py", "twopc/coordinator.py", "twopc/clerk.py"),
+            uses_errors_of=("replicated",),
         ),
     )
 }

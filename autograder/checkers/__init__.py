@@ -23,7 +23,6 @@ Example:
 """
 
 from autograder.checkers.check import check
-from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.checkers.finding import Dependency, Finding, InvalidHistory, Judgement
 from autograder.checkers.history import History, Operation
 from autograder.checkers.model import Model
@@ -34,6 +33,7 @@ from autograder.checkers.models.lock import Lock
 from autograder.checkers.models.registers import CasRegister, Register
 from autograder.checkers.models.versioned_store import VersionedStore
 from autograder.checkers.transactions import judge_transactions
+from autograder.error_codes import MAYBE
 from autograder.verdict import Verdict
 
 __all__ = [

@@ -7,7 +7,8 @@ from typing import Any
 
 import msgspec
 
-from labs.node.errors import CallTimeout, RPCError
+from autograder.error_codes import error_name
+from labs.node.errors import CallTimeout
 
 
 class Operation(msgspec.Struct, frozen=True, gc=False):
@@ -55,12 +56,6 @@ def short(value: Any) -> str:
 def quote_key(key: Any) -> str:
     """Return `repr(key)`. Readers search for keys, so only a huge one is abbreviated."""
     return short(key) if len(repr(key)) > 1_000 else repr(key)
-
-
-def error_name(code: int) -> str:
-    """Return the class name for an error code, or "error N" if the code is not registered."""
-    known = RPCError.by_code.get(code)
-    return known.__name__ if known else f"error {code}"
 
 
 def no_answer(operation: Operation, what: str) -> str:

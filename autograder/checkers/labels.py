@@ -8,10 +8,9 @@ from typing import Any
 
 import msgspec
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.checkers.history import Operation
+from autograder.error_codes import current_table
 from autograder.sanitize import block, line
-from labs.node.errors import RPCError
 
 _MAX_VALUE = 24  # characters in a key or value
 _MAX_LIST = 44  # characters in a list
@@ -111,18 +110,13 @@ def describe_outcome(operation: Operation, of: str = SHORT_VERSION) -> str:
 
 
 def describe_error(code: int) -> str:
-    """Return an error's name, with a note if the operation may have been applied anyway."""
-    if code == MAYBE:
-        return "Maybe"
-    known = RPCError.by_code.get(code)
-    name = known.__name__ if known else f"error {code}"
-    return name if is_definite(code) else f"{name}: may have happened or not"
+    """Return an error's name, with a note if the operation may have been applied anyway.
 
-
-def is_definite(code: int) -> bool:
-    """Return whether an error guarantees that the operation was not applied."""
-    known = RPCError.by_code.get(code)
-    return known is not None and known.definite
+    A lab's own error gets no note, because the lab's handout gives its exact meaning.
+    """
+    table = current_table()
+    is_clear = table.has_no_effect(code) or table.declared(code)
+    return table.name(code) if is_clear else f"{table.name(code)}: may have happened or not"
 
 
 def format_result(found: Any, of: str = SHORT_VERSION) -> str:

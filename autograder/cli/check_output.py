@@ -16,9 +16,9 @@ from autograder.checkers.histories.operations import Record
 from autograder.checkers.histories.result import Judged
 from autograder.checkers.histories.steps import TXN
 from autograder.checkers.histories.values import brief, render
-from autograder.checkers.history import error_name
 from autograder.checkers.labels import counted
 from autograder.checkers.model import ABORTED, MISSING
+from autograder.error_codes import ErrorTable, error_name
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import Verdict
 
@@ -228,5 +228,6 @@ def diagram_page(judged: Judged, title: str) -> str:
         operations=operations,
         evidence=[operations[judged.position(each)] for each in judged.evidence],
         cycle=finding.cycle,
+        errors=ErrorTable("kv") if judged.model and judged.model.doubts else ErrorTable(),
     )
     return draw(scene).page()

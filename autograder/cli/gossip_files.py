@@ -133,6 +133,7 @@ def draw_failure(folder: Path, result: Mapping[str, Any], trial: Trial) -> Path 
         names=readable_names(trial.cluster.trace.names),
         cycle=trial.judgement.finding.cycle if not trial.outcome.evidence else (),
         failure=trial.outcome.failure,
+        errors=trial.cluster.trace.errors,
     )
     folder.mkdir(parents=True, exist_ok=True)
     page = folder / "picture.html"

@@ -145,6 +145,8 @@ class Cluster(Simulation):
         if name in self.members:
             raise HarnessFault(f"node {name} already exists; restart it instead")
         member = self.members[name] = Member(name, program)
+        for part in program.parts:
+            self.trace.errors.add_program(part, self.root)
         await self._launch_and_wait(member)
         return member
 

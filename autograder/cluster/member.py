@@ -13,6 +13,7 @@ from autograder.cluster.backlog import Backlog
 from autograder.cluster.disk import SimulatedDisk
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle
 from labs.node.hosts.control import FailedTask, Invocation, Note, SessionSpec
+from labs.node.hosts.load import programs_in
 
 
 class State(enum.Enum):
@@ -32,6 +33,14 @@ class Program:
     options: dict[str, Any] = field(default_factory=dict)
     sessions: SessionSpec | None = None
     clients: tuple[str, ...] = ()  # the IDs of the sessions
+
+    @property
+    def parts(self) -> list[str]:
+        """The class of the node or of its sessions, and the programs that its options name."""
+        main = self.sessions.program if self.sessions else self.path
+        options = self.sessions.options if self.sessions else self.options
+        named = (each for each in options.values() if isinstance(each, str) and ".py:" in each)
+        return [main, *programs_in(options), *named]
 
 
 @dataclass(eq=False)

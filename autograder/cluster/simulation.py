@@ -114,7 +114,8 @@ class Simulation:
 
     def run(self, test: Coroutine[Any, Any, ResultT]) -> ResultT:
         """Run a test's coroutine to completion and return its result."""
-        return self.engine.run(test)
+        with self.trace.errors.in_use():
+            return self.engine.run(test)
 
     def close(self) -> None:
         """Kill every node, drop all waiters and trace watchers, and release the host."""

@@ -9,6 +9,8 @@ from typing import Any
 
 import msgspec
 
+from autograder.error_codes import ErrorTable
+
 
 class Message(msgspec.Struct, frozen=True, gc=False):
     """A message in the network.
@@ -71,6 +73,7 @@ class Trace:
     Attributes:
         events: The events, in the order in which they were recorded.
         names: The diagram labels of nodes and clients, by ID.
+        errors: The names of the error codes of the programs that have been started.
         watchers: Functions to call with each new event.
         labels: The labels of the active variant and cases; see `variants`.
         glossary: The meaning of each name that the test has invented, such as "T7", for failure messages.
@@ -89,6 +92,7 @@ class Trace:
     def __init__(self) -> None:
         self.events: list[Event] = []
         self.names: dict[str, str] = {}
+        self.errors = ErrorTable()
         self.watchers: list[Callable[[Event], None]] = []
         self.labels: list[str] = []
         self.glossary: dict[str, str] = {}

@@ -32,6 +32,7 @@ class Narrator:
         self._positions = {each.message.number: n for n, each in enumerate(transmissions)}
         self._points = {point.name: point for point in execution.points}
         self._clients = execution.clients
+        self._errors = outcome.trace.errors
 
     def message(self, point: ChoicePoint) -> str:
         """Describe a message, as in `c1's request to n1 (put x=a, version 0)`."""
@@ -39,7 +40,8 @@ class Narrator:
         src, dest = (line(self._clients.get(id, id), 24) for id in (message.src, message.dest))
         kind = "request" if message.msg_id is not None else "message"
         kind = "reply" if message.in_reply_to is not None else kind
-        label = line(self._index.describe(self._positions[message.number]), _MAX_LABEL)
+        with self._errors.in_use():
+            label = line(self._index.describe(self._positions[message.number]), _MAX_LABEL)
         return f"{src}'s {kind} to {dest} ({label})"
 
     def sentence(self, fault: Fault) -> str:
@@ -82,6 +84,7 @@ def scene_of(scenario: Scenario, execution: Execution, seen: str = "", command: 
         operations=list(outcome.history),
         evidence=outcome.evidence,
         cycle=outcome.cycle,
+        errors=outcome.trace.errors,
         names=readable_names(outcome.trace.names),
         rule=failure.rule.citation if failure and failure.rule else "",
         failure=failure and replace(failure, faults=()),  # the story lists all of them

@@ -1,6 +1,6 @@
 """Message diagrams of runs, as static SVG, interactive HTML or notebook output.
 
-Example: `draw(Scene("test_put", events=outcome.trace.events, operations=[*history])).page()`
+Example: `draw(Scene("test_put", events=trace.events, errors=trace.errors)).page()`
 """
 
 from __future__ import annotations

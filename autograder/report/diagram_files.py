@@ -31,6 +31,7 @@ def failure_scene(verdict: TestVerdict, outcome: Outcome) -> Scene:
         cycle=outcome.cycle,
         names=readable_names(outcome.trace.names),
         states=outcome.states,
+        errors=outcome.trace.errors,
     )
 
 

@@ -13,6 +13,7 @@ from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
+from autograder.error_codes import ErrorTable
 from autograder.failure import Failure, case_prefix
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.verdict import Verdict
@@ -40,6 +41,7 @@ class Scene:
         states: The nodes' state after each step, if it was recorded.
         fields: The names of the only fields to show, for a figure. By default, the reader chooses.
         failure: The record of the failure, if there is one.
+        errors: The names of error codes, usually `Trace.errors`.
     """
 
     title: str
@@ -57,6 +59,7 @@ class Scene:
     states: States | None = None
     fields: Sequence[str] = ()
     failure: Failure | None = None
+    errors: ErrorTable = field(default_factory=ErrorTable, compare=False)
 
     @property
     def at_fault(self) -> str:

@@ -4,6 +4,7 @@ import json
 
 from autograder.cluster.states import States
 from autograder.cluster.trace import Message
+from autograder.error_codes import ErrorTable
 from autograder.testing import Verdict
 from book.figures.drawing import Tone
 from book.figures.exchanges import Exchange, exchanges
@@ -12,7 +13,7 @@ from book.figures.rpc_drawing import Arrow, Rpc, Server, draw_rpcs
 from book.figures.runs import Run
 
 SERVER = Server(x=248, width=160)
-OLD_REQUEST = 1002  # an error code of the lab `exactly_once`
+_ERRORS = ErrorTable("exactly_once")
 
 
 def journal_rpcs(run: Run) -> Figure:
@@ -83,6 +84,6 @@ def _request(call: Exchange, calls: list[Exchange]) -> Arrow:
 
 
 def _reply_label(reply: Message) -> str:
-    if reply.body.get("code") == OLD_REQUEST:
-        return "OldRequest"
+    if reply.type == "error":
+        return _ERRORS.name(reply.body["code"])
     return reply.type.title().replace("_", "")

@@ -24,6 +24,7 @@ from autograder.checkers import Model, Operation, Register
 from autograder.checkers import labels as words
 from autograder.checkers.calls import Call
 from autograder.checkers.model import REFUSED, Refused
+from autograder.error_codes import ErrorTable
 from autograder.sanitize import script_json
 from autograder.verdict import Verdict
 from book.figures.axis import Axis, Bar, axis_of
@@ -31,6 +32,7 @@ from book.figures.orders import WAITS, Orders, State, orders_of
 from book.figures.page import Figure, assets, text
 from labs.node.errors import RPCError
 
+_ERRORS = ErrorTable("kv")
 RULE = (
     "Each operation takes effect at one instant between its call and its return, "
     "so its linearization point must be inside its bar."
@@ -187,7 +189,7 @@ def given(operation: Operation, model: Model) -> str:
     if operation.returned is None:
         return "no reply"
     if operation.error is not None:
-        return words.describe_outcome(operation).removesuffix(": may have happened or not")
+        return _ERRORS.name(operation.error)
     return response(model.response(operation), operation, model)
 
 
@@ -196,7 +198,7 @@ def response(answer: Any, operation: Operation, model: Model) -> str:
     if answer is WAITS:
         return "no reply yet"
     if isinstance(answer, Refused):
-        return words.describe_error(answer.code)
+        return _ERRORS.name(answer.code)
     if answer is None and operation.name in model.reads:
         return "nothing"
     return words.format_result(answer)

@@ -65,6 +65,7 @@ class Run:
                 names={**readable_names(outcome.trace.names), **self.names},
                 states=outcome.states,
                 fields=self.fields,
+                errors=outcome.trace.errors,
                 failure=failure
                 and msgspec.structs.replace(failure, faults=(), files=(), script=()),
             ),

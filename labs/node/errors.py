@@ -51,12 +51,15 @@ class RPCError(NodeError):
         code: The number that identifies the error on the wire.
         definite: True if the operation did not take effect and never will. False if its outcome is
             unknown.
+        no_effect: Set it to True in a lab's error class if the request that gets the error has changed
+            nothing. Diagrams then draw that request as refused. The error still arrives as indefinite.
         by_code: The built-in error classes, by code.
     """
 
     text: str = ""
     code: int = 13
     definite: bool = False
+    no_effect: ClassVar[bool] = False
     by_code: ClassVar[dict[int, type[RPCError]]] = {}
 
     def __init__(self, text: str = "", code: int | None = None) -> None:

@@ -46,6 +46,7 @@ class WrongGroup(RPCError):
     """This group does not currently serve the shard, so the request had no effect."""
 
     code = 1005
+    no_effect = True
 
 
 # ---- sent by a shard controller; `config` is the number of the new configuration -----

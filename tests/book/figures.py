@@ -16,9 +16,9 @@ from autograder.checkers import (
     Register,
     VersionedStore,
 )
-from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.cluster import rules
 from autograder.cluster.cluster import Cluster
+from autograder.error_codes import MAYBE
 from book.figures import Figure, Run, op, run
 from labs.node.errors import KeyDoesNotExist, PreconditionFailed
 from tests.book.session import load_axe

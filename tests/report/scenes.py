@@ -10,6 +10,7 @@ import msgspec
 
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Event, Message
+from autograder.error_codes import ErrorTable
 from autograder.failure import Failure, Kind
 from autograder.report.diagram import Scene
 
@@ -64,6 +65,7 @@ class RunBuilder:
             events=sorted(self.events, key=lambda event: event.now),
             operations=sorted(self.operations, key=lambda operation: operation.invoked),
             evidence=evidence,
+            errors=ErrorTable("kv"),
             **words,
         )
 

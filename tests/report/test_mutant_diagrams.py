@@ -127,6 +127,7 @@ def draw_failure(directory: Path, mutant: str, test: str, host: str = "process")
     scene = Scene(
         test, seen=outcome.seen, events=outcome.trace.events, operations=list(outcome.history),
         evidence=outcome.evidence, names=readable_names(outcome.trace.names), failure=outcome.failure,
+        errors=outcome.trace.errors,
     )  # fmt: skip
     return draw(scene).drawing
 

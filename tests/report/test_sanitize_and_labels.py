@@ -11,6 +11,7 @@ from syrupy.assertion import SnapshotAssertion
 
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
+from autograder.error_codes import ErrorTable
 from autograder.sanitize import attributes, block, escaped, line, script_json
 
 
@@ -83,14 +84,15 @@ def test_json_in_a_script_cannot_end_it() -> None:
         ("put", ("x", "1", 3), {"error": 1001}, "put x=1 @3 → Maybe"),
         ("get", ("x",), {"error": 20}, "get x → KeyDoesNotExist"),
         ("get", ("x",), {"error": 0}, "get x → CallTimeout: may have happened or not"),
-        ("get", ("x",), {"error": 1999}, "get x → error 1999: may have happened or not"),
+        ("get", ("x",), {"error": 1999}, "get x → unknown error 1999: may have happened or not"),
     ],
 )
 def test_operation_label(
     name: str, args: tuple[object, ...], answer: dict[str, object], expected: str
 ) -> None:
     operation = Operation("c1", name, args, 0, 5)
-    assert labels.describe(msgspec.structs.replace(operation, **answer)) == expected
+    with ErrorTable("kv").in_use():
+        assert labels.describe(msgspec.structs.replace(operation, **answer)) == expected
 
 
 def test_an_operation_without_a_reply_may_have_happened(snapshot: SnapshotAssertion) -> None:

@@ -17,10 +17,9 @@ from autograder.checkers.fast_paths.transition_times import TransitionTimes
 from autograder.checkers.history import Operation
 from autograder.checkers.model import MISMATCH, MISSING, State
 from autograder.checkers.timeline import Subhistory
+from autograder.error_codes import MAYBE
 
 NO_KEY, WRONG_VERSION = MISSING.code, MISMATCH.code
-MAYBE = 1001
-"""The error code of a put whose retry was rejected, so that an earlier attempt may have been applied."""
 _INVALID_VERSION = -1  # a version that no key has
 _PAIR_TYPES = (list, tuple)
 

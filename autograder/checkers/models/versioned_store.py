@@ -7,9 +7,9 @@ from typing import Any
 
 from autograder.checkers.explanations import describe_outcome
 from autograder.checkers.fast_paths import versioned_store
-from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.checkers.history import Operation, quote_key, short
 from autograder.checkers.model import MISMATCH, MISSING, Model, Outcome
+from autograder.error_codes import MAYBE
 
 
 def apply(state: tuple[Any, int], operation: Operation) -> Outcome:

@@ -12,10 +12,10 @@ from typing import Any, TypeVar
 import click
 
 from autograder.catalog import GIVEN
-from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.cli.kv.options import DEFAULT_ADDRESS, format_address, load_errors
 from autograder.cli.options import FOLDER, Number, option_with_default
 from autograder.cli.runtime import InputError, RunError, parse_address
+from autograder.error_codes import MAYBE
 from autograder.project import default_solution_dir
 from autograder.services.kv.client import GrpcCaller, open_channel
 from autograder.services.kv.server import IsolatedHost

@@ -12,12 +12,12 @@ import click
 from autograder.cli.kv.options import load_errors
 from autograder.cli.runtime import InputError, RunError
 from autograder.cli.store.options import Peers, peers_option, root_option
+from autograder.error_codes import WRONG_GROUP
 from autograder.services.store.client import fetch_statuses, find_leader, run_client
 from autograder.services.store.limits import FULL, with_reserve
 from autograder.services.store.quota import UsageOk, fetch_usage
 from autograder.services.store.refusals import unless_full
 from autograder.services.store.shards import (
-    WRONG_GROUP,
     ShardedSolution,
     fetch_config,
     parse_spec,

@@ -26,10 +26,11 @@ from autograder.cluster.runner.task_report import describe_tasks, describe_unnot
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import Violation, first_exception, record_of, timed_out
 from autograder.cluster.sessions import RAISED_BY
+from autograder.error_codes import current_table
 from autograder.failure import Failure, Kind, case_prefix
 from autograder.sanitize import MAX_EVIDENCE, block
 from autograder.verdict import AuditFinding, Verdict
-from labs.node.errors import NodeError
+from labs.node.errors import NodeError, RPCError
 
 DIAGNOSIS_FAILED = "the search for the cause had an internal error, please report it"
 _LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
@@ -61,7 +62,8 @@ def judge(cluster: Cluster, test: Test, subject: Subject | None = None) -> Judgm
     excused: dict[str, Judgment] = {}
     if subject and subject.others:
         cluster.trace.excuse = partial(_excuse, cluster, subject, excused)
-    judgment = _judge_scenario(cluster, test)
+    with cluster.trace.errors.in_use():
+        judgment = _judge_scenario(cluster, test)
     cluster.trace.excuse = None  # the trace outlives the cluster
     if excused and judgment.verdict is Verdict.PASS:
         gravest = max(excused.values(), key=_is_unsafe)
@@ -195,7 +197,9 @@ def failure_message(error: Exception) -> str:
     text = str(error).partition("\nassert ")[0] or "the check failed"
     if not isinstance(error, NodeError):
         return text
-    summary, method = f"{type(error).__name__}: {text}", getattr(error, RAISED_BY, "")
+    declared = current_table().declared(error.code) if isinstance(error, RPCError) else None
+    name = declared.name if declared else type(error).__name__
+    summary, method = f"{name}: {text}", getattr(error, RAISED_BY, "")
     return f"{method} raised {summary}" if method else summary
 
 

@@ -107,6 +107,7 @@ def _diagram(title: str, observed: str, outcome: Outcome) -> str:
         evidence=outcome.evidence,
         names=readable_names(outcome.trace.names),
         failure=outcome.failure,
+        errors=outcome.trace.errors,
     )
     drawing = draw(scene).drawing
     drawing = msgspec.structs.replace(drawing, board=None, folds=list(_folds(drawing)))

@@ -8,7 +8,6 @@ from collections.abc import Iterator
 from contextlib import closing, redirect_stdout
 
 from autograder.catalog import GIVEN, REPOSITORY
-from autograder.checkers.history import error_name
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.excerpt import OUTPUT_HEADING
@@ -21,7 +20,6 @@ from autograder.verdict import Verdict
 TIME_LIMIT = 90.0  # virtual seconds
 EVENT_LIMIT = 30_000
 MAX_LINES = 60
-_LAB_ERRORS = {1001: "Maybe", 1002: "OldRequest", 1004: "Deposed", 1005: "WrongGroup"}
 TimedLine = tuple[int, str]  # the time is in microseconds
 
 
@@ -73,7 +71,7 @@ def _settings() -> Settings:
 
 def _events(outcome: Outcome, messages: bool) -> Iterator[TimedLine]:
     """Yield the events, causes first. A process with one client goes by that client's name."""
-    clients = {(call.node, call.client) for call in outcome.history}
+    clients, errors = {(call.node, call.client) for call in outcome.history}, outcome.trace.errors
 
     def name(node: str) -> str:
         hosted = [client for process, client in clients if process == node]
@@ -82,7 +80,7 @@ def _events(outcome: Outcome, messages: bool) -> Iterator[TimedLine]:
     for event in outcome.trace.events if messages else ():
         if (message := event.message) and event.kind in ("deliver", "drop"):
             code = message.body.get("code") if message.type == "error" else None
-            text = _error_name(code) if isinstance(code, int) else message.type
+            text = errors.name(code) if isinstance(code, int) else message.type
             fate = " (lost)" if event.kind == "drop" else ""
             yield event.now, f"  {name(message.src)} -> {name(message.dest)}: {text}{fate}"
     rows = (row for each in outcome.transcripts for row in printed_rows(each))
@@ -90,14 +88,10 @@ def _events(outcome: Outcome, messages: bool) -> Iterator[TimedLine]:
     for call in outcome.history:
         if call.returned is not None:
             result = "returned" if call.result is None else f"returned {call.result!r}"
-            result = result if call.error is None else f"raised {_error_name(call.error)}"
+            result = result if call.error is None else f"raised {errors.name(call.error)}"
             yield call.returned, f"{call.client}: {call} {result}"
     crashes = (event for event in outcome.trace.events if event.kind == "crash")
     yield from ((event.now, f"{name(event.node)} crashes") for event in crashes)
-
-
-def _error_name(code: int) -> str:
-    return _LAB_ERRORS.get(code) or error_name(code)
 
 
 def _explain(outcome: Outcome, cell_traceback: str) -> str:

@@ -10,6 +10,7 @@ import msgspec
 from autograder.checkers import labels
 from autograder.checkers.history import Operation
 from autograder.cluster.trace import Message
+from autograder.error_codes import ErrorTable
 from autograder.report.diagram_input import Scene, decode_body
 from autograder.report.events.model import BADGES, DiagramEvent, number_evidence, operation_id
 from autograder.sanitize import line
@@ -22,7 +23,11 @@ def operation_events(scene: Scene) -> Iterator[DiagramEvent]:
     badges = number_evidence(scene)
     for operation in scene.operations:
         badge = badges.get(operation_id(operation), "")
-        look = ["operation", _outcome_class(operation), *(["evidence"] if badge else [])]
+        look = [
+            "operation",
+            _outcome_class(operation, scene.errors),
+            *(["evidence"] if badge else []),
+        ]
         client, text = line(operation.client, 24), f"{badge} {call_label(operation)}".strip()
         call = DiagramEvent(
             at=operation.invoked,
@@ -64,13 +69,13 @@ def _result_label(operation: Operation) -> str:
     return f"{labels.operation_name(operation)} → {outcome}"
 
 
-def _outcome_class(operation: Operation) -> str:
+def _outcome_class(operation: Operation, errors: ErrorTable) -> str:
     """Return `ok`, `open` (it may have been applied) or `error` (it was not applied)."""
     if operation.returned is None:
         return "open"
     if operation.error is None:
         return "ok"
-    return "error" if labels.is_definite(operation.error) else "open"
+    return "error" if errors.has_no_effect(operation.error) else "open"
 
 
 def merge_with_messages(events: Sequence[DiagramEvent]) -> list[DiagramEvent]:

@@ -85,7 +85,12 @@ def timeline_for(scene: Scene) -> Timeline:
 def build_events(scene: Scene) -> list[DiagramEvent]:
     """Return all events of a run in order, followed by its failure if it failed."""
     messages = MessageIndex(find_transmissions(scene.events), scene.operations)
-    events = [*node_events(scene, messages), *message_events(messages), *operation_events(scene)]
+    with scene.errors.in_use():
+        events = [
+            *node_events(scene, messages),
+            *message_events(messages),
+            *operation_events(scene),
+        ]
     events.sort(key=lambda event: (event.at, event.rank))
     return [*merge_with_messages(events), *_failure_event(scene, messages)]
 

@@ -9,10 +9,11 @@ from typing import NamedTuple
 
 import msgspec
 
-from autograder.checkers.history import Operation, error_name
+from autograder.checkers.history import Operation
 from autograder.cluster.states import States
 from autograder.cluster.trace import Event, Message
 from autograder.cluster.transcript import Entry, Transcript
+from autograder.error_codes import ErrorTable
 from autograder.report.states.page_data import Position, position
 from autograder.report.states.text import MAX_CHANGES, describe_change
 from autograder.sanitize import block, line
@@ -65,13 +66,13 @@ def printed_rows(transcript: Transcript) -> list[Row]:
 def all_rows(transcript: Transcript, states: States | None = None) -> list[Row]:
     """Return every row, in time order. A step's output and changes precede its messages."""
     senders = {event.node for event in transcript.trace.events if event.kind == "send"}
-    rows = [*_in_causal_order(_recorded_rows(transcript))]
+    rows, errors = [*_in_causal_order(_recorded_rows(transcript))], transcript.trace.errors
     for operation in transcript.history:
         column = "" if operation.client in senders else operation.node
         call = line(f"{operation.name}({', '.join(map(repr, operation.args))})", MAX_DETAIL)
         rows.append(Row(operation.invoked, operation.client, "call", call, column))
         if operation.returned is not None:
-            result = line(f"{operation} {_describe_result(operation)}", MAX_DETAIL)
+            result = line(f"{operation} {_describe_result(operation, errors)}", MAX_DETAIL)
             rows.append(Row(operation.returned, operation.client, "return", result, column))
     clients = {operation.client for operation in transcript.history}
 
@@ -103,10 +104,10 @@ def _state_rows(states: States) -> Iterator[Row]:
             yield Row(step.begin + 1, step.node, "state", text, position=Position(index, index))
 
 
-def _describe_result(operation: Operation) -> str:
+def _describe_result(operation: Operation, errors: ErrorTable) -> str:
     if operation.error is None:
         return f"returned {operation.result!r}"
-    return f"raised {error_name(operation.error)}"
+    return f"raised {errors.name(operation.error)}"
 
 
 def _recorded_rows(transcript: Transcript) -> Iterator[Row]:

@@ -9,9 +9,8 @@ from contextvars import ContextVar
 from dataclasses import dataclass
 from typing import TypeVar
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
+from autograder.error_codes import MAYBE, WRONG_GROUP
 from autograder.services.store.limits import FULL
-from autograder.services.store.shards import WRONG_GROUP
 from labs.node import Aborted, RPCError, messages
 
 ResultT = TypeVar("ResultT")

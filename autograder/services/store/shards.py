@@ -11,6 +11,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any
 
+from autograder.error_codes import WRONG_GROUP
 from autograder.services.kv.solution import LoadError
 from autograder.services.store.limits import extra_time
 from autograder.services.store.solution import Solution
@@ -19,7 +20,6 @@ from labs.node.hosts.tcp import Address, TcpHost
 
 _CLERK_TIMEOUT = 1.0  # seconds that a clerk waits for a group
 _CONTROLLER_TIMEOUT = 10.0  # longer, because the shard controller's messages may be large
-WRONG_GROUP = 1005  # the error code from a group that does not own the shard
 PROGRAMS = {
     "server": "shards/server.py:ShardServer",
     "clerk": "shards/clerk.py:Clerk",

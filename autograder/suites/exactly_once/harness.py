@@ -20,7 +20,6 @@ from autograder.suites.support.clerks import ClerkHandle
 from autograder.suites.support.livelock import LivelockMonitor
 from autograder.suites.support.pending import operation_name
 from autograder.suites.support.rates import longest_gap, send_times
-from autograder.suites.support.requests import OLD_REQUEST
 from autograder.suites.support.symptoms import Symptom
 from autograder.suites.support.wire import Wire, explain_failures
 from autograder.testing import (
@@ -85,11 +84,6 @@ class Clerk(ClerkHandle):
         if actual != old:
             problem = f"returned {short(actual)}; expected the old value {short(old)}"
             raise self._failure(Symptom.WRONG_OLD_VALUE, problem, "append", key, value)
-
-    def _describe_error(self, error: RPCError, expected: str) -> str:
-        if error.code == OLD_REQUEST:
-            return f"OldRequest ({error.text}); expected {expected}"
-        return super()._describe_error(error, expected)
 
 
 class Store:

@@ -34,8 +34,8 @@ class _Exchange(NamedTuple):
         return self.reply.value or self.reply.old
 
     def __str__(self) -> str:
-        name = "OldRequest" if self.reply.code == OLD_REQUEST else self.reply.name
-        result = short(self.result) if name in ("GetOk", "AppendOk") else name
+        name = self.reply.name
+        result = short(self.result) if self.reply.type in ("get_ok", "append_ok") else name
         status = "" if self.status == "new" else f" ({self.status})"
         return f"{self.client}'s {describe_request(self.request)}{status}: {result}"
 

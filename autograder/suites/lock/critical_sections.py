@@ -12,8 +12,9 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from autograder.catalog import SUITES
-from autograder.checkers import MAYBE, Lock, Operation
+from autograder.checkers import Lock, Operation
 from autograder.checkers.history import short
+from autograder.error_codes import error_name
 from autograder.suites.lock import requirements as req
 from autograder.suites.lock.causes import CANCELED, Causes, describe
 from autograder.suites.lock.requirements import PROGRESS_LIMIT as PROGRESS_LIMIT
@@ -68,7 +69,7 @@ class Client:
             return await self._session.invoke(operation, name, type=type)
         except RPCError as error:
             method = "acquire or release" if operation.endswith("_in_vain") else operation
-            raised = "Maybe" if error.code == MAYBE else error.__class__.__name__
+            raised = error_name(error.code)
             raise self._handles_errors.broken(
                 f"{self.id}'s {method} of the {self._kind} {short(name)} raised {raised} ({error}); "
                 f"expected the {self._kind} to handle the clerk's exceptions",

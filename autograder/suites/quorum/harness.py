@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 from autograder.checkers import KeyValue
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
+from autograder.error_codes import error_name
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.causes import explained, find_cause
 from autograder.suites.quorum.fakes import EMPTY, Entry, FakeReplica, Timestamp
@@ -154,7 +155,7 @@ class Pending(PendingOperation):
         except RPCError as error:
             raise self._broke(
                 req.NEVER_RAISES,
-                f"raised {type(error).__name__} ({error}); expected it to retry until it has a quorum",
+                f"raised {error_name(error.code)} ({error}); expected it to retry until it has a quorum",
             ) from None
 
     async def must_wait(self, although: str, expected: str, seconds: float = STALL) -> None:

@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 
 from autograder.checkers.history import short
+from autograder.error_codes import error_name
 from autograder.suites.quorum import requirements as req
 from autograder.suites.quorum.fakes import EMPTY, Entry, QueryOk
 from autograder.suites.quorum.harness import REPLICA
@@ -100,7 +101,7 @@ class Replica:
                 f"{self.member.id} did not reply to a {request} in time; the limit is 5 ms"
             ) from None
         except RPCError as error:
-            observed = f"{type(error).__name__} ({error})"
+            observed = f"{error_name(error.code)} ({error})"
         else:
             if (observed := str(reply["type"])) == f"{body['type']}_ok":
                 return reply

@@ -6,7 +6,7 @@ import re
 from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 
-from autograder.checkers.labels import describe_error, key_of
+from autograder.checkers.labels import key_of
 from autograder.report.diagram_input import Scene
 from autograder.report.events.folding import select_events
 from autograder.report.events.model import DiagramEvent
@@ -18,7 +18,6 @@ from autograder.testing import Event
 _CLIENT_REQUESTS = "get", "put"
 # a group's replies on gaining and losing a shard
 _INSTALLED, _FROZEN = ("install_ok", "freeze_ok")
-_WRONG_GROUP_LABEL = describe_error(1005)  # the generic label for that error code
 _CONTROLLER_REQUESTS = "freeze", "install", "delete"
 _OWNERSHIP_LABELS = {_INSTALLED: "now owns {}", _FROZEN: "no longer owns {}"}
 _CONFIG_NUMBER = re.compile(rb'"config": *(\d{1,18})\b')
@@ -43,8 +42,6 @@ class ShardsTimeline(Timeline):
         super().__init__(scene)
         self.shard = self._shard()
         self._steps = [*self._first_replies()]
-        for event in self.events:
-            event.text = event.text.replace(_WRONG_GROUP_LABEL, "WrongGroup")
         for number in self._steps:
             event = self.events[number]
             event.text = (

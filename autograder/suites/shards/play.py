@@ -136,9 +136,6 @@ class Game(StoreGame):
         is_frozen = self._phase(group, shard) == "freeze"
         return Chip(f"{text}❄", "open") if is_frozen else Chip(text, _color(group))
 
-    def label(self, message: Message) -> str:
-        return "WrongGroup" if _is_wrong_group(message) else ""
-
     def goals(self) -> dict[str, bool]:
         return {
             "put a key, move its shard, and watch a get recover from WrongGroup.": self._has_refused,

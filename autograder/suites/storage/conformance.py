@@ -13,11 +13,13 @@ from dataclasses import replace
 from random import Random
 from typing import Any, NamedTuple, Protocol
 
+from autograder.error_codes import STORAGE_DAMAGED, STORAGE_FAILED, ErrorTable
 from autograder.suites.storage import requirements as req
 from autograder.testing import Kind, Requirement
 from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError, Unavailable
 
-FAILED, DAMAGED = 1002, 1003  # the codes of `StorageFailed` and `StorageDamaged`
+FAILED, DAMAGED = STORAGE_FAILED, STORAGE_DAMAGED
+_ERRORS = ErrorTable("storage")  # the checks also run outside a cluster
 MIB = 1 << 20
 MANY_KEYS = 200
 TEXTS = (
@@ -356,8 +358,7 @@ def describe_outcome(error: RPCError | None) -> str:
     """Describe a result of `error_of` as "succeeded" or "raised ..."."""
     if error is None:
         return "succeeded"
-    names = {DAMAGED: "StorageDamaged", FAILED: "StorageFailed"}
-    return f"raised {names.get(error.code, type(error).__name__)} ({error})"
+    return f"raised {_ERRORS.name(error.code)} ({error})"
 
 
 def short(value: object) -> str:

@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Collection
 from typing import Any
 
-from autograder.checkers import MAYBE
+from autograder.error_codes import error_name
 from autograder.suites.support.fake_clerk import FakeClerk
 from autograder.suites.support.pending import operation_name, overdue
 from autograder.suites.support.symptoms import OperationFailed, Symptom
@@ -56,7 +56,7 @@ class ClerkHandle:
             return await self.session.invoke(name, *args, type=type)
 
     def _describe_error(self, error: RPCError, expected: str) -> str:
-        kind = "Maybe" if error.code == MAYBE else type(error).__name__
+        kind = error_name(error.code)
         if error.code == CallTimeout.code:
             expected = "the clerk to retry until it receives a reply"
         return f"{kind} ({error.text or error.code}); expected {expected}"

@@ -14,7 +14,8 @@ from typing import Any, NamedTuple
 import msgspec
 
 from autograder.catalog import SUITES
-from autograder.checkers.history import error_name, short
+from autograder.checkers.history import short
+from autograder.error_codes import error_name
 from autograder.suites.support.rsm_requirements import APPLY_RETURNS, SNAPSHOT_INDEX
 from autograder.testing import Cluster, Event, Kind, Member, Requirement
 from labs.node import RPCError

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Any, Self
 
-from autograder.checkers import MAYBE
-from autograder.checkers.history import error_name, short
+from autograder import error_codes
+from autograder.checkers.history import short
 from autograder.cluster.client import Client
+from autograder.error_codes import error_name
 from autograder.suites.support.exchanges import Route
 from autograder.suites.support.pending import PendingOperation, operation_name, overdue
 from autograder.testing import Cluster, Session, Violation
@@ -19,16 +20,11 @@ _NO_TIMEOUT = 3_600.0  # seconds; the test sets its own deadlines
 # An outcome is a value with its version, a string, or a status code.
 Outcome = tuple[str, int] | str | int
 OK, MISSING, MISMATCH = 0, KeyDoesNotExist.code, PreconditionFailed.code
-UNAVAILABLE, OLD_REQUEST, DEPOSED, WRONG_GROUP = Unavailable.code, 1002, 1004, 1005
+UNAVAILABLE = Unavailable.code
+OLD_REQUEST, DEPOSED = error_codes.OLD_REQUEST, error_codes.DEPOSED
+WRONG_GROUP = error_codes.WRONG_GROUP
 TIMEOUT = -1  # replaces the code of `CallTimeout`, which is 0 and would equal `OK`
-_NAMES = {
-    OK: "ok",
-    TIMEOUT: "CallTimeout",
-    MAYBE: "Maybe",
-    OLD_REQUEST: "OldRequest",
-    DEPOSED: "Deposed",
-    WRONG_GROUP: "WrongGroup",
-}
+_NAMES = {OK: "ok", TIMEOUT: "CallTimeout"}
 
 
 def describe(outcome: Outcome) -> str:

@@ -10,9 +10,9 @@ from typing import NamedTuple
 
 import msgspec
 
-from autograder.checkers import MAYBE, Operation
-from autograder.checkers.history import error_name
+from autograder.checkers import Operation
 from autograder.cluster.runner.violation import mistake_then_symptom, record_of, timed_out
+from autograder.error_codes import error_name
 from autograder.testing import Cluster, Kind, Message, NodeFault, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
 
@@ -37,7 +37,7 @@ class Body(msgspec.Struct, frozen=True):
         """The name of the message's class or error, such as "PutOk"."""
         if self.code is None:
             return self.type.title().replace("_", "") or "a malformed message"
-        return "Maybe" if self.code == MAYBE else error_name(self.code)
+        return error_name(self.code)
 
 
 class _Envelope(msgspec.Struct):

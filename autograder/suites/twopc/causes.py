@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from autograder.checkers.history import error_name
 from autograder.cluster.runner.violation import (
     mistake_then_symptom,
     record_of,
     timed_out,
 )
+from autograder.error_codes import error_name
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.harness import NOT_LEADER, suspect

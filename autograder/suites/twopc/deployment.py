@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from autograder.checkers import judge_transactions
-from autograder.checkers.history import error_name
+from autograder.error_codes import error_name
 from autograder.suites.support.group import Group
 from autograder.suites.support.own_group import OwnGroup
 from autograder.suites.support.own_layers import uses_own_layers

@@ -6,8 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator
 from itertools import groupby
 
-from autograder.checkers.history import error_name
 from autograder.checkers.labels import counted
+from autograder.error_codes import error_name
 from autograder.report.diagram_input import decode_body
 from autograder.suites.twopc.ledger import (
     COORDINATOR,

@@ -8,7 +8,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Any, NamedTuple
 
-from autograder.checkers.history import error_name, short
+from autograder.checkers.history import short
+from autograder.error_codes import error_name
 from autograder.suites.support.endpoints import attach_client
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req

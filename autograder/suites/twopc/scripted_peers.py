@@ -9,7 +9,8 @@ from functools import partial
 from random import Random
 from typing import Any, NamedTuple
 
-from autograder.checkers.history import error_name, short
+from autograder.checkers.history import short
+from autograder.error_codes import error_name
 from autograder.suites.support.endpoints import attach_client, error_body, send_reply
 from autograder.suites.twopc import harness
 from autograder.suites.twopc import requirements as req

@@ -6,8 +6,9 @@ import asyncio
 from contextlib import nullcontext
 from typing import Any
 
-from autograder.checkers.history import error_name, short
+from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of
+from autograder.error_codes import error_name
 from autograder.report.diagram_input import decode_body
 from autograder.suites.support.endpoints import error_body, send_reply
 from autograder.suites.support.marks import needs_virtual_time

@@ -8,7 +8,7 @@ from contextlib import nullcontext
 from functools import partial
 from typing import Any
 
-from autograder.checkers.history import error_name
+from autograder.error_codes import error_name
 from autograder.suites.support.fake_raft import Server
 from autograder.suites.support.marks import needs_virtual_time
 from autograder.suites.twopc import requirements as req

@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Sequence
 from random import Random
 from typing import TypeVar
 
-from autograder.checkers.history import error_name
+from autograder.error_codes import error_name
 from autograder.suites.support.own_layers import on_own_layers
 from autograder.suites.twopc import requirements as req
 from autograder.suites.twopc.deployment import Deployment, deploy, read

@@ -10,9 +10,9 @@ from typing import Any
 
 import pytest
 
-from autograder.checkers.fast_paths.versioned_store import MAYBE
 from autograder.cluster import Cluster
 from autograder.cluster.runner.runs import Outcome
+from autograder.error_codes import MAYBE
 from autograder.services.kv.solution import BACKENDS
 from autograder.suites.storage.in_node import APPS
 from autograder.verdict import Verdict
