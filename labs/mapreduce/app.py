@@ -46,9 +46,9 @@ _PLAIN = {escape: character for character, escape in ESCAPES.items()}
 _TABLE = str.maketrans(ESCAPES)
 
 
-def read_input(path: Path) -> str:
+def read_input(path: str | Path) -> str:
     """Read an input file as UTF-8, replacing invalid bytes with U+FFFD."""
-    return path.read_bytes().decode(errors="replace")
+    return Path(path).read_bytes().decode(errors="replace")
 
 
 def format_line(key: str, value: str) -> str:

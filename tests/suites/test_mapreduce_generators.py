@@ -22,14 +22,18 @@ MAP_CALL = "self._app.map(task.file, contents)"
 MAP_STATE = "self._maps[request.number].state ="
 
 
-@pytest.mark.parametrize("generate", [generated.repeated, generated.lookalikes])
-def test_the_model_agrees_with_the_sequential_program(generate, tmp_path, monkeypatch) -> None:
+@pytest.fixture
+def library(tmp_path, monkeypatch) -> SimpleNamespace:
+    """The functions of `app.py` and `sequential.py`."""
     # After an inline run, the import hook for `SOLUTIONS` makes `run_path` fail on the originals.
-    library = SimpleNamespace(**run_path(shutil.copy(SOLUTIONS / "mapreduce/app.py", tmp_path)))
-    monkeypatch.setitem(sys.modules, "mapreduce.app", library)
-    sequential = run_path(shutil.copy(SOLUTIONS / "mapreduce/sequential.py", tmp_path))[
-        "sequential"
-    ]
+    app = run_path(shutil.copy(SOLUTIONS / "mapreduce/app.py", tmp_path))
+    monkeypatch.setitem(sys.modules, "mapreduce.app", SimpleNamespace(**app))
+    program = run_path(shutil.copy(SOLUTIONS / "mapreduce/sequential.py", tmp_path))
+    return SimpleNamespace(**app | program)
+
+
+@pytest.mark.parametrize("generate", [generated.repeated, generated.lookalikes])
+def test_the_model_agrees_with_the_sequential_program(generate, library, tmp_path) -> None:
     inputs, app = generate(Random(0)), Traced(sort=False, named=True)
     for name, pairs in inputs:
         (tmp_path / name).write_text(json.dumps(pairs), encoding="utf-8")
@@ -37,7 +41,18 @@ def test_the_model_agrees_with_the_sequential_program(generate, tmp_path, monkey
     lines = (
         library.format_line(*pair) for pair in generated.sequential_output(app, emitted).items()
     )
-    assert "".join(lines) == sequential(app, [name for name, _ in inputs], tmp_path)
+    assert "".join(lines) == library.sequential(app, [name for name, _ in inputs], tmp_path)
+
+
+def test_the_provided_functions_accept_the_string_that_a_worker_receives(library, tmp_path) -> None:
+    app = SimpleNamespace(map=lambda name, text: [(name, text)], reduce=lambda _, values: values[0])
+    (tmp_path / "book").write_text("whale")
+    (tmp_path / "mr-out-0").write_text("book\twhale\n", newline="\n")
+    assert library.read_input(str(tmp_path / "book")) == "whale"
+    assert library.sequential(app, ["book"], str(tmp_path)) == "book\twhale\n"
+    assert library.merged(str(tmp_path)) == "book\twhale\n"
+    with pytest.raises(TypeError, match="the string 'book'; expected a list"):
+        library.sequential(app, "book", str(tmp_path))
 
 
 @pytest.mark.parametrize(
