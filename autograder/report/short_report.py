@@ -44,6 +44,7 @@ def short_report(
     width: int,
     extra: Mapping[str, str] | None = None,
     rows: int = ROWS,
+    closing: str = _MORE,
 ) -> str:
     """Format a lab's results. Only the student's printed lines, which come first, may exceed `rows`.
 
@@ -55,6 +56,7 @@ def short_report(
         width: The terminal's width.
         extra: More fields for the shown failure, such as the path of its diagram.
         rows: The height to fit.
+        closing: The last lines of a report with a failure.
     """
     test, advice = shown_failure(tests), [*advice]
     others = problem_lines(lab, tests, skip=test is not None)
@@ -67,7 +69,7 @@ def short_report(
     unmentioned = (text for text in advice if text not in "".join(fields.values()))
     others = [line(text, min(width, 2 * _COLUMNS) - _SLACK) for text in others]
     head = wrap(f"{total}\n{list_problems(lab, tests)[0][0]}", width)
-    tail = wrap("\n".join([*others, *advice_lines(unmentioned), _MORE]), width)
+    tail = wrap("\n".join([*others, *advice_lines(unmentioned), closing]), width)
     body = _fit_fields(fields, rows - count_rows(f"{head}\n\n{tail}", width), width)
     return f"{_printed_output(test, advice)}{head}\n{body}\n\n{tail}"
 
