@@ -18,6 +18,7 @@ from autograder.version import current_version
 SECTIONS = {
     "For students": {
         "start": "autograder.cli.handout:start_command",
+        "next": "autograder.cli.next:next_command",
         "update": "autograder.cli.update:update_command",
         "labs": "autograder.cli.grade:labs_command",
         "grade": "autograder.cli.grade:grade_command",

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from autograder.catalog import LABS, Lab
 
 # The warm-up consists of the first two challenges of a lab that is otherwise an extra.
-WARM_UP_PAGE, WARM_UP_LAB = "gossip_begin", "gossip"
+WARM_UP, WARM_UP_PAGE, WARM_UP_LAB = "warm-up", "gossip_begin", "gossip"
 
 
 @dataclass(frozen=True)
@@ -147,6 +147,18 @@ def lab_label(lab: Lab) -> str:
     if not (stage := MAIN_LABS.get(lab.name)):
         return "your own" if lab.directory else "Extra"
     return f"Lab {stage.number}" if stage.number and lab.name in stage.labs else "Lab"
+
+
+def chapters_before(lab_page: str) -> list[str]:
+    """Return the titles of the chapters between a lab page and the previous one, if it is on the path."""
+    titles: list[str] = []
+    for chapter in (chapter for stage in MAIN_PATH for chapter in stage.chapters):
+        titles.append(chapter.title)
+        if chapter.lab_page and chapter.lab_page == lab_page:
+            return titles
+        if chapter.lab_page or chapter.page == WARM_UP_PAGE:
+            titles = []
+    return []
 
 
 def in_path_order(labs: Iterable[Lab]) -> list[Lab]:

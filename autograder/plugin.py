@@ -8,6 +8,7 @@ own labs. They may be absent after `-p autograder.plugin`.
 Examples:
     pytest solutions/            all labs, against the reference solutions
     pytest labs/mapreduce        one lab, against a student's files
+    pytest labs/raft --step 3A.2 one step
     pytest labs/mapreduce -k crash --seed 6 --host inline
 """
 
@@ -102,6 +103,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     add("--state-at", action="append", default=[], metavar="MOMENT", help=STATE_AT_HELP)
     add("--break-at", metavar="MOMENT", help=BREAK_AT_HELP)
     add("--milestone", metavar="NAME", help="run only the tests of a lab's milestone")
+    add("--step", metavar="NAME", help="run only a lab's step, such as 3A.2, or a part, such as 3A")
     add("--own-layers", action="store_true", help=OWN_LAYERS_HELP)
     _add_hidden_options(add)
 
@@ -114,6 +116,7 @@ def _add_hidden_options(add: Callable[..., None]) -> None:
     add("--hidden-tests", action="append", default=[], help=argparse.SUPPRESS)
     add("--forked-workers", type=int, help=argparse.SUPPRESS)  # for grading
     add("--every-problem", action="store_true", help=argparse.SUPPRESS)  # for `grade -v`
+    add("--by-step", action="store_true", help=argparse.SUPPRESS)  # for a student's whole lab
     add("--figures", help=argparse.SUPPRESS)  # diagrams to embed in a grade report
     add("--display-name", "--shown", help=argparse.SUPPRESS)  # for the root in reports
 

@@ -48,6 +48,7 @@ from autograder.grading.grade import (
 from autograder.grading.instructor_tests import check_imports
 from autograder.grading.locations import is_clone, labs_in, locate_labs
 from autograder.grading.notebook.file_sync import counted_files, sync_warnings
+from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.source_warnings import find_notices
 from autograder.grading.tests import list_tests
 from autograder.main_path import in_path_order, lab_label
@@ -146,6 +147,7 @@ def grade_command(
     stub and you edited its cell in the lab's notebook, the saved cell is graded.
 
     For each lab, the report has the points, the clearest failure, and a line for each other problem.
+    In the middle of your own lab, it has the finished steps and the first unfinished one instead.
 
     Exit codes: 0 full points, 1 points lost, 2 invalid arguments or submission, 3 undecided tests
     (an internal error, or tests that cannot run on Windows). An optional test affects it only
@@ -162,6 +164,9 @@ def grade_command(
     names = names or ((located,) if located else ())
     practices = _apply_course(_select_labs(root, names), root, course)
     labs = [replace(practice.lab, own_layers=own_layers) for practice in practices]
+    # Only a student's own practice run is reported by step, and never an instructor's.
+    own = Path(os.path.abspath(root))
+    by_step = not (course or verbose or _has_secret()) and is_working_in(own)
     console = Console()
     on_verdict = partial(append_to_journal, journal) if journal else lambda verdict: None
     with counted_files(root) as files:
@@ -178,11 +183,17 @@ def grade_command(
             display_name,
             minimize,
             verbose=verbose,
+            by_step=by_step,
         )
         if html_file is None:
             result, advice = _grade_with_progress(request, console, on_verdict)
         else:
             result, advice = _grade_to_html(request, console, html_file, on_verdict)
+        progress = {
+            lab.name: found
+            for lab, verdicts in zip(labs, result.labs, strict=True)
+            if by_step and (found := progress_of_run(lab, own, verdicts.tests, files))
+        }
     notes = [Text(note) for practice in practices for note in practice.notes]
     if quiet := describe_quiet_seed(seed, seeds):
         notes.append(Text(quiet))
@@ -194,7 +205,7 @@ def grade_command(
     notices = *differences, *find_notices(root, [lab.name for lab in labs])
     notes += [Text.assemble(("warning", "bold yellow"), f"  {notice}") for notice in notices]
     rows = ROWS - sum(count_rows(note.plain, console.width) for note in notes)
-    terminal.show(result, console, verbose=verbose, advice=advice, rows=rows)
+    terminal.show(result, console, verbose=verbose, advice=advice, rows=rows, progress=progress)
     for note in notes:
         console.print(note, soft_wrap=True)
     if json_file is not None:

@@ -8,13 +8,16 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Generator
+from pathlib import Path
 
 import pytest
 from _pytest.runner import runtestprotocol
 
+from autograder.catalog import LABS
 from autograder.grading.findings import DEFERRED_PROPERTY, verdict_of
 from autograder.grading.instructor_tests import lab_name
 from autograder.grading.options import lab_options
+from autograder.grading.progress.pytest_run import progress_of_session
 from autograder.grading.suite_session import is_students_test, suite_session
 from autograder.grading.tests import with_weight
 from autograder.report.summary import group_failures, preference
@@ -54,8 +57,12 @@ class DeferredExplanations:
 
     def __init__(self) -> None:
         self._reports: dict[str, pytest.TestReport] = {}
+        self._verdicts: dict[str, dict[str, TestVerdict]] = {}  # by lab and test
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
+        if report.when == "call" and (verdict := verdict_of(report)):
+            lab = lab_name(Path(report.nodeid.partition("::")[0]))
+            self._verdicts.setdefault(lab, {})[verdict.name] = verdict
         if report.when == "call" and DEFERRED_PROPERTY in dict(report.user_properties):
             self._reports[report.nodeid] = report
 
@@ -92,6 +99,10 @@ class DeferredExplanations:
             failed[item] = with_weight(verdict, 1) if item.name in option.counted else verdict
             report = item.nodeid if is_students_test(item) else lab_name(item.path)
             labs.setdefault(report, []).append(failed[item])
+        for name in labs.keys() & LABS.keys():
+            verdicts = {**self._verdicts.get(name, {}), **{test.name: test for test in labs[name]}}
+            if progress := progress_of_session(session.config, LABS[name], verdicts.values()):
+                labs[name] = [test for test in progress.shown if test in labs[name]]
         limit = None if explains_every_problem(session.config) else 1
         shown = [group[0] for tests in labs.values() for group in group_failures(tests)[:limit]]
         items = sorted(failed, key=lambda item: _priority(failed[item], shown))

@@ -20,12 +20,24 @@ from autograder.grading.course_points import PointsError, for_practice, is_worki
 from autograder.grading.findings import verdict_of
 from autograder.grading.optional_tests import EXPLAINED
 from autograder.grading.options import lab_options
+from autograder.grading.progress.checklist import warm_up_tests
+from autograder.grading.progress.pytest_run import progress_of_session
 from autograder.grading.tests import list_tests, sum_up, tests_by_module, weighted
+from autograder.main_path import WARM_UP, WARM_UP_LAB
+from autograder.report.progress import (
+    Progress,
+    describe_own_layers,
+    name_steps,
+    progress_lines,
+    progress_report,
+    progress_total,
+)
 from autograder.report.rule_status import rule_lines
 from autograder.report.short_report import advice_lines, short_failure, short_report, shown_failure
 from autograder.report.summary import describe_total, problem_lines
 from autograder.report.wrapping import terminal_width, wrap, wrap_fields
 from autograder.sanitize import MAX_EVIDENCE, line
+from autograder.steps import steps_named, steps_of
 from autograder.verdict import TestVerdict
 
 FIELDS_PROPERTY = "report_fields"  # the fields of a failure that its verdict lacks, such as "log"
@@ -115,9 +127,9 @@ class FailureReports:
             terminal.section("points")
         _list_failures(terminal, self._failed)
         for lab, results in sorted(self._reported, key=lambda each: bool(_shown(each[1]))):
-            for text in _describe(terminal, lab, results).split("\n"):
+            for number, text in enumerate(_describe(terminal, lab, results).split("\n")):
                 is_problem, is_advice = text.startswith("Problem "), text.startswith("Advice:")
-                is_heading = text.startswith((f"{lab.assignment}: ", "Problem 1:"))
+                is_heading = not number or text.startswith(("Next:", "Failing:", "Problem 1:"))
                 terminal.line(text, bold=is_heading, red=is_problem, yellow=is_advice)
         yield
 
@@ -146,30 +158,42 @@ def _shorten(report: pytest.TestReport) -> None:
         failure.short = short_failure(verdict, terminal_width(), _extra_fields(report))
 
 
-def _shown(results: list[_Result]) -> pytest.TestReport | None:
-    shown = shown_failure([result.verdict for result in results])
+def _shown(results: list[_Result], progress: Progress | None = None) -> pytest.TestReport | None:
+    shown = shown_failure(progress.shown if progress else [each.verdict for each in results])
     return next((result.report for result in results if result.verdict is shown), None)
 
 
 def _describe(terminal: pytest.TerminalReporter, lab: Lab, results: list[_Result]) -> str:
     tests = [result.verdict for result in results]
     advice = [text for result in results for text in advice_of(result.report)]
-    total = _describe_total(lab, tests)
+    progress = progress_of_session(terminal.config, LABS[lab.name], tests)
+    total = _describe_total(lab, tests, lab_options(terminal.config).step, progress)
     if terminal.verbosity > 0 or terminal.config.option.tbstyle in ("no", "line"):
         rules = [f"  {text}" for text in rule_lines(lab.name, tests) if terminal.verbosity > 0]
-        return wrap(
-            "\n".join([total, *rules, *problem_lines(lab.name, tests), *advice_lines(advice)])
-        )
-    extra = _extra_fields(shown) if (shown := _shown(results)) else {}
+        steps = progress_lines(progress) if progress else []
+        problems = problem_lines(lab.name, progress.shown if progress else tests)
+        return wrap("\n".join([total, *steps, *rules, *problems, *advice_lines(advice)]))
+    extra = _extra_fields(shown) if (shown := _shown(results, progress)) else {}
+    if progress:
+        return progress_report(lab.name, total, progress, advice, terminal_width(), extra)
     return short_report(lab.name, total, tests, advice, terminal_width(), extra)
 
 
-def _describe_total(lab: Lab, tests: list[TestVerdict]) -> str:
+def _describe_total(
+    lab: Lab, tests: list[TestVerdict], step: str | None, progress: Progress | None
+) -> str:
+    """Return the line with the points, followed by the result on the student's own layers."""
     graded, planned = [test for test in tests if test.counts], len(list_tests(lab))
+    name, summed = lab.assignment, sum_up(lab.name, graded, [])
     part = f" ({len(graded)} of {planned} tests ran)" if len(graded) < planned else ""
-    summed = sum_up(lab.name, graded, [])
-    points = describe_total(summed if part else with_cap(summed, lab.safety_cap)) + part
-    return f"{lab.assignment}: {points if graded else 'only optional tests ran'}"
+    summed = summed if part else with_cap(summed, lab.safety_cap)
+    if lab.name == WARM_UP_LAB and {test.name for test in tests} <= {*warm_up_tests()}:
+        name, part = WARM_UP, ""
+    if steps := steps_named(steps_of(lab), step or ""):
+        name, part = f"{name}, {name_steps(steps)}", ""
+    points = progress_total(summed, progress) if progress else describe_total(summed)
+    total = f"{name}: {points + part if graded else 'only optional tests ran'}"
+    return "\n".join(filter(None, [total, describe_own_layers(lab.name, tests)]))
 
 
 def _list_failures(terminal: pytest.TerminalReporter, failed: list[pytest.TestReport]) -> None:

@@ -56,6 +56,7 @@ class GradingRequest:
     minimize: int = 0  # the number of searches for a smaller failing run
     stops_at_loop: bool = False  # whether to skip the tests after an infinite loop
     verbose: bool = False  # whether to replay a failure of every problem
+    by_step: bool = False  # whether the report explains the first unfinished step
 
     def to_json(self) -> str:
         """Serialize the request for another process."""
@@ -79,6 +80,7 @@ class GradingRequest:
         options += ["--minimize", str(self.minimize)]
         options += [] if self.stops_at_loop else ["--maxfail=0"]
         options += ["--every-problem"] if self.verbose else []
+        options += ["--by-step"] if self.by_step else []
         options += [] if self.seed is None else ["--seed", str(self.seed)]
         options += [] if self.seeds is None else ["--seeds", str(self.seeds)]
         options += [] if self.figures is None else ["--figures", str(self.figures)]
@@ -110,7 +112,7 @@ class VerdictCollector:
         self.after_loop: set[str] = set()  # tests that were skipped after an infinite loop
         self.stuck = ""  # a test that failed with an infinite loop or a blocking call
         self.sandbox_levels: set[str] = set()
-        self._is_interrupted = False
+        self.is_interrupted = False
         self.advice: Advice = {}
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
@@ -147,13 +149,13 @@ class VerdictCollector:
         """Explain why a test produced no verdict."""
         if name in self.unavailable:
             return f"{NOT_RUN} {NEEDS_PROCESSES}"
-        if self._is_interrupted and name not in self.errors:
+        if self.is_interrupted and name not in self.errors:
             return f"{NOT_RUN} grading was interrupted"
         error = self.errors.get(name) or "\n".join(self.errors.values())
         return f"the test produced no verdict\n{error}".rstrip()
 
     def pytest_keyboard_interrupt(self, excinfo: pytest.ExceptionInfo[BaseException]) -> None:
-        self._is_interrupted = excinfo.type is KeyboardInterrupt
+        self.is_interrupted = excinfo.type is KeyboardInterrupt
 
     def pytest_collectreport(self, report: pytest.CollectReport) -> None:
         if report.failed:

@@ -32,12 +32,15 @@ from autograder.grading.locations import (
 )
 from autograder.grading.options import flag
 from autograder.grading.own_tests import find_test_files
-from autograder.grading.tests import listing_command, pytest_targets
+from autograder.grading.progress.checklist import assigned_steps
+from autograder.grading.tests import listing_command, pytest_targets, tests_by_module
 from autograder.own_labs import HIDDEN_DIR, lab_of_test
+from autograder.steps import steps_named
 
 # These have subdirectories named after labs, but are not solution directories. In a handout, `tests/`
 # would be the student's.
 _NOT_SOLUTION_DIRS = (REPOSITORY / "autograder", *([REPOSITORY / "tests"] * is_clone(REPOSITORY)))
+_STEP_NEEDS_LAB = "--step needs one whole lab, as in `pytest labs/raft --step 3A.2`"
 
 
 class _Target(NamedTuple):
@@ -69,9 +72,8 @@ def substitute_suites(
     try:
         targets = {name: target for name in paths if (target := _parse_target(name, root))}
         default = None if named or (not_labs and not root) else _default_target(root)
-        if root is None:  # grading always passes --root, and must ignore a student's settings
-            targets = {name: _as_graded(target, options) for name, target in targets.items()}
-            default = default and _as_graded(default, options)
+        targets = {name: _narrow(target, options, root) for name, target in targets.items()}
+        default = default and _narrow(default, options, root)
     except (MissingSuite, PointsError) as error:
         raise pytest.UsageError(str(error)) from None
     roots = {target.root for target in (*targets.values(), default) if target}
@@ -86,14 +88,25 @@ def substitute_suites(
                 arguments.remove(argument)
             position = arguments.index(argument)
             arguments[position : position + 1] = target.tests
-    chosen = filter(None, (*targets.values(), default))
+    chosen = list(filter(None, (*targets.values(), default)))
     args.extend(
         f"{flag(options, '--counted')}={name}" for target in chosen for name in target.counted
     )
+    if getattr(options, "step", None) is not None and not chosen:
+        raise pytest.UsageError(_STEP_NEEDS_LAB)
+    if root is None and any(each.whole_labs and is_working_in(each.root) for each in chosen):
+        args.append(flag(options, "--by-step"))
     if root is None:
         root = roots.pop() if roots else _root_of_own_tests(named)
         args.extend([f"{flag(options, '--root')}={root}"] if root else [])
     return root
+
+
+def _narrow(target: _Target, options: argparse.Namespace, root: Path | None) -> _Target:
+    """Apply the student's course and `--step` to a target. `root` is the value of `--root`."""
+    if root is None:  # grading always passes --root, and must ignore a student's settings
+        target = _as_graded(target, options)
+    return target if getattr(options, "step", None) is None else _only_step(target, options, root)
 
 
 def _as_graded(target: _Target, options: argparse.Namespace) -> _Target:
@@ -119,6 +132,23 @@ def _as_graded(target: _Target, options: argparse.Namespace) -> _Target:
         labs = (_practice_lab(LABS[name], target.root) for name in names if name in LABS)
         counted += [name for lab in labs for name, points in lab.weights if points]
     return target._replace(tests=tests, counted=counted)
+
+
+def _only_step(target: _Target, options: argparse.Namespace, root: Path | None) -> _Target:
+    """Replace a lab's tests with those of the step or part that `--step` names."""
+    if len(target.whole_labs) != 1:
+        raise pytest.UsageError(_STEP_NEEDS_LAB)
+    [lab] = target.whole_labs
+    lab = replace(lab, milestone=(options.milestone or "").removeprefix(f"{lab.name}-"))
+    lab = replace(lab if root else _practice_lab(lab, target.root), own_layers=True)
+    steps = assigned_steps(lab)
+    if not (chosen := steps_named(steps, options.step)):
+        names = ", ".join(step.name for step in steps)
+        raise pytest.UsageError(f"{lab.assignment} has no step {options.step!r}, only {names}")
+    modules = tests_by_module(lab, optional=True).items()
+    node_ids = {test.name: f"{path}::{test.name}" for path, tests in modules for test in tests}
+    tests = dict.fromkeys(node_ids[name] for step in chosen for name in step.tests)
+    return target._replace(tests=list(tests))
 
 
 def _practice_lab(lab: Lab, root: Path) -> Lab:

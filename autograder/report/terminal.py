@@ -10,12 +10,19 @@ from rich.table import Table
 from rich.text import Text
 
 from autograder.report.failure_text import failure_fields
+from autograder.report.progress import (
+    Progress,
+    describe_own_layers,
+    progress_report,
+    progress_total,
+)
 from autograder.report.rule_status import Status, describe_rules
 from autograder.report.short_report import ROWS, advice_lines, short_report, shown_failure
 from autograder.report.summary import (
     confinement,
     describe_optional,
     describe_others,
+    describe_points,
     describe_total,
     describe_unavailable,
     is_stub,
@@ -36,6 +43,7 @@ def show(
     verbose: bool = False,
     advice: Mapping[str, Sequence[str]] | None = None,
     rows: int = ROWS,
+    progress: Mapping[str, Progress] | None = None,
 ) -> None:
     """Print a grade. Labs with a failure to explain come last, so that it stays on the screen.
 
@@ -46,6 +54,7 @@ def show(
         verbose: Whether to print every rule, problem and test.
         advice: Warnings about lines of the student's code, by lab.
         rows: The height of a lab's short report.
+        progress: The first unfinished step of each lab that the student is in the middle of.
     """
     for problem in grade.problems:
         console.print(Text.assemble(("problem", "bold red"), f"  {line(problem, MAX_SENTENCE)}"))
@@ -56,9 +65,12 @@ def show(
             _show_lab(lab, grade.root, console, real)
             console.print(Text("".join(f"{text}\n" for text in advice_lines(warnings)), "yellow"))
         else:
-            _show_short(lab, warnings, console, rows - has_total)
+            _show_short(lab, warnings, console, rows - has_total, (progress or {}).get(lab.lab))
     if has_total:
-        console.print(summary(_total(grade)))
+        total = _total(grade)
+        console.print(
+            Text(f"total: {describe_points(total)}", "bold") if progress else summary(total)
+        )
     version, sandbox = line(grade.provenance.version, MAX_SENTENCE), grade.provenance.sandbox
     if footer := "; ".join(
         filter(None, [version and f"autograder {version}", confinement(sandbox)])
@@ -66,16 +78,35 @@ def show(
         console.print(Text(footer, "bold yellow" if sandbox == "none" else "dim"), soft_wrap=True)
 
 
-def _show_short(lab: LabVerdict, advice: Sequence[str], console: Console, rows: int) -> None:
+def _show_short(
+    lab: LabVerdict, advice: Sequence[str], console: Console, rows: int, progress: Progress | None
+) -> None:
     if notice := describe_unavailable(lab):
         console.print(Text(line(notice, MAX_EVIDENCE), "yellow"))
-    total = summary(lab)
-    text = Text(short_report(lab.lab, total.plain, lab.reported, advice, console.width, rows=rows))
-    text.highlight_words([wrap(total.plain, console.width)], total.style)
-    text.highlight_regex(r"(?m)^(Problem 1:.*|Problem \d+:)|(?<=; )breaks .*", "bold red")
-    text.highlight_regex(r"(?m)^(Advice|Undecided|Not written yet|Also broken):", "bold yellow")
+    total, width = summary(lab), console.width
+    if progress:
+        total = Text(f"{lab.lab}: {progress_total(lab, progress)}", "bold")
+        report = progress_report(lab.lab, total.plain, progress, advice, width, rows=rows)
+    else:
+        heading = "\n".join(filter(None, [total.plain, describe_own_layers(lab.lab, lab.reported)]))
+        report = short_report(lab.lab, heading, lab.reported, advice, width, rows=rows)
+    text = Text(report)
+    text.highlight_words([wrap(total.plain, width)], total.style)
+    console.print(highlight_report(text), soft_wrap=True)
+
+
+def highlight_report(text: Text) -> Text:
+    """Color the headings and labels in the text of a short report, and return it."""
+    text.highlight_regex(
+        r"(?m)^(Problem 1:.*|Problem \d+:|Failing:.*)|(?<=; )breaks .*", "bold red"
+    )
+    text.highlight_regex(
+        r"(?m)^(Advice|Undecided|Not written yet|Also broken|Warning):", "bold yellow"
+    )
+    text.highlight_regex(r"(?m)^(Finished( earlier)?:|All \d+ tests passed).*", "green")
+    text.highlight_regex(r"(?m)^Next:.*", "bold")
     text.highlight_regex(r"(?m)^([a-z ]{8}  |Add -v .*)", "dim")
-    console.print(text, soft_wrap=True)
+    return text
 
 
 def _total(grade: Grade) -> LabVerdict:
@@ -102,7 +133,8 @@ def _show_findings(lab: LabVerdict, console: Console) -> None:
         console.print(text)
     for heading, group in list_problems(lab.lab, lab.reported):
         _show_failure(group, console, heading)
-    for notice in filter(None, (describe_unavailable(lab), describe_optional(lab))):
+    own_layers = describe_own_layers(lab.lab, lab.reported)
+    for notice in filter(None, (describe_unavailable(lab), describe_optional(lab), own_layers)):
         console.print(Text(f"\n{line(notice, MAX_EVIDENCE)}", "yellow"))
 
 

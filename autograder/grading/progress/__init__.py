@@ -1,1 +1,17 @@
-"""A student's progress through the steps of a lab."""
+"""A student's progress through the steps of a lab, for `autograder next` and for runs of a whole lab.
+
+Failing tests show which step is the first unfinished one, but not whether the student has written it.
+A leader that never commits may have a bug, or may not have reached that step, and a report that calls
+missing code broken is as useless as one that hides a failure behind a task. So the stage of a step is
+taken only from facts: the stubs that remain in the files, and the place where `autograder next` last
+stopped. If they don't decide, the stage is unknown, and a report shows both the task and the failure.
+
+checklist.py   the steps that a student's course asks for
+unwritten.py   finds the remaining stubs
+position.py    the disposable record of where `autograder next` stopped
+stages.py      finds the first unfinished step, and its stage
+pytest_run.py  applies that to a run of pytest
+walk.py        runs the steps in order
+
+Nothing here affects a verdict, points or an exit code.
+"""

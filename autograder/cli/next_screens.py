@@ -1,0 +1,209 @@
+"""The screens of `autograder next`: a step's task, its failure, and the end of a lab."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from rich.console import Console
+from rich.text import Text
+
+from autograder.catalog import Lab
+from autograder.checkers.labels import counted
+from autograder.cluster.runner.decorators import ON_OWN_LAYERS
+from autograder.grading.course_points import for_practice, with_cap
+from autograder.grading.handout_rules import HINTS_FILE, rules_in
+from autograder.grading.notebook.file_sync import read_text, sync_warnings
+from autograder.grading.progress.checklist import Checklist
+from autograder.grading.progress.walk import Walk
+from autograder.grading.source_warnings import find_notices
+from autograder.grading.tests import all_tests, lab_verdict
+from autograder.main_path import WARM_UP, chapters_before, lab_label
+from autograder.report.plain_markdown import markdown_rows
+from autograder.report.progress import IF_WRITTEN, Progress, Stage, name_steps
+from autograder.report.short_report import ROWS, advice_lines, count_rows, short_report
+from autograder.report.summary import describe_total, describe_unavailable, problem_lines
+from autograder.report.terminal import highlight_report
+from autograder.report.wrapping import format_fields, wrap, wrap_fields
+from autograder.sanitize import MAX_SENTENCE, line
+from autograder.shell import quote_path, relative_path
+from autograder.steps import Step
+
+_MAX_WIDTH = 100  # of a task's text
+_BESIDE_FAILURE = 7  # rows of a task that shares the screen with a failure
+_MAX_NOTICES = 2
+_HANDOUT = "README.md"
+_SUBMIT = "Nothing has been submitted. Unless your course asks for something else, upload a zip:"
+
+
+@dataclass
+class Screens:
+    """The printer of the screens.
+
+    Attributes:
+        root: The student's solution directory.
+        command: The command as the student typed it.
+        passed: The titles of the labs that this run has found to be finished already.
+    """
+
+    console: Console
+    root: Path
+    command: str
+    passed: list[str] = field(default_factory=list)
+
+    @property
+    def _width(self) -> int:
+        return min(self.console.width, _MAX_WIDTH)
+
+    def show_passed(self, checklist: Checklist) -> None:
+        """Mention a finished lab at the top of the following screen."""
+        self.passed.append(checklist.name)
+
+    def show_step(self, walk: Walk, progress: Progress) -> None:
+        """Print the finished steps, and then the unfinished step's task, its failure, or both."""
+        checklist, step = walk.checklist, progress.step
+        head = [*self._heading(walk, progress), ""]
+        notices = self._notices(checklist.lab)
+        if progress.stage is Stage.UNWRITTEN:
+            head.append(f"Next: {step.title}")
+            tail = ["", self._task_fields(checklist, progress), *notices]
+            room = ROWS - 1 - count_rows("\n".join([*head, *tail]), self._width)
+            self._print("\n".join([*head, "", *self._task(step, room), *tail]))
+            return
+        if progress.stage is Stage.UNKNOWN:
+            head += [f"Next: {step.title}", *self._task(step, _BESIDE_FAILURE), "", IF_WRITTEN]
+        else:
+            head.append(f"Failing: {step.title}")
+        fields = ("hints", self._hints(checklist.lab, step)), ("task", f"{self.command} --task")
+        closing = "\n".join([format_fields(*fields), *notices])
+        lab, width = checklist.lab.name, self.console.width
+        heading = "\n".join(head)
+        self._print(short_report(lab, heading, progress.tests, walk.advice, width, closing=closing))
+
+    def show_whole_task(self, checklist: Checklist, step: Step) -> None:
+        """Print a step's task without cutting it, followed by its rules."""
+        handout = read_text(checklist.lab.given_dir / _HANDOUT) or ""
+        rules = (rule for rule in rules_in(handout) if rule.label in step.rules)
+        texts = [step.text, *(f"{rule.label}\n\n{rule.text}" for rule in rules)]
+        rows = markdown_rows("\n\n".join(texts), self._width)
+        fields = ("files", self._files(step)), ("hints", self._hints(checklist.lab, step))
+        heading = f"{checklist.title}\n\nNext: {step.title}\n"
+        self._print("\n".join([heading, *rows, "", format_fields(*fields)]))
+
+    def show_ending(self, walk: Walk, following: Lab | None) -> None:
+        """Print a finished lab's total, how to submit it, and the next lab."""
+        checklist, lab = walk.checklist, walk.checklist.lab
+        result = with_cap(lab_verdict(lab, walk.verdicts, lambda name: ""), lab.safety_cap)
+        lines = [
+            *self._also_finished(),
+            f"{checklist.title} ({len(checklist.steps)} of {counted(len(checklist.steps), 'step')})",
+            f"Finished: {checklist.name}, with {describe_total(result)}.",
+            *([] if checklist.name == WARM_UP else for_practice(lab, self.root).notes),
+            describe_unavailable(result),
+            *problem_lines(lab.name, result.optional),
+            *advice_lines(walk.advice),
+            *self._notices(lab),
+        ]
+        fields = format_fields(*self._ending_fields(checklist, following))
+        text = wrap("\n".join(filter(None, lines)), self._width)
+        self._print(f"{text}\n\n{wrap_fields(fields, self._width)}")
+
+    def _ending_fields(
+        self, checklist: Checklist, following: Lab | None
+    ) -> Iterator[tuple[str, str]]:
+        lab, path = checklist.lab, self._path(checklist.lab.name)
+        if any(test.name.endswith(ON_OWN_LAYERS) for test in all_tests(lab)) and not lab.milestone:
+            yield "try", f"Run it on your own Raft: `pytest {path} --own-layers`"
+        if checklist.name != WARM_UP:
+            # A zip inside the lab's directory would contain itself.
+            place = self.root if Path.cwd().is_relative_to(self.root / lab.name) else Path()
+            archive = quote_path(relative_path(place / f"{lab.assignment}.zip"))
+            yield "submit", f"{_SUBMIT}\n`python -m zipfile -c {archive} {path}`"
+        if following:
+            yield (
+                "next",
+                f"{lab_label(following)}: {following.title}\n`autograder next {following.name}`",
+            )
+        elif not lab.milestone:
+            yield "next", "This was the last of your labs. `autograder labs` lists all of them."
+
+    def _heading(self, walk: Walk, progress: Progress) -> Iterator[str]:
+        steps, index = progress.steps, progress.index
+        yield from self._also_finished()
+        yield f"{walk.checklist.title} ({index} of {counted(len(steps), 'step')} finished)"
+        if earlier := steps[: walk.skipped]:
+            yield f"Finished earlier: {self._list(earlier)}"
+        if passed := steps[walk.skipped : index]:
+            yield f"Finished: {self._list(passed)}"
+
+    def _also_finished(self) -> list[str]:
+        return [f"Finished earlier: {', '.join(self.passed)}"] if self.passed else []
+
+    def _list(self, steps: Sequence[Step]) -> str:
+        """Name steps with their titles, or as a range if those would not fit a row."""
+        titles = "; ".join(step.title for step in steps)
+        return titles if len(f"Finished earlier: {titles}") <= self._width else name_steps(steps)
+
+    def _task(self, step: Step, room: int) -> list[str]:
+        rows = markdown_rows(step.text, self._width)
+        if len(rows) > room:
+            rows = [row for row in rows if row]
+        if len(rows) > room:
+            rows[max(room - 1, 1) :] = [f"… `{self.command} --task` prints the rest."]
+        return rows
+
+    def _task_fields(self, checklist: Checklist, progress: Progress) -> str:
+        lab, step = checklist.lab, progress.step
+        is_new_page = not progress.index or progress.steps[progress.index - 1].page != step.page
+        chapters = chapters_before(step.page) if is_new_page else []
+        then = f"Run `{self.command}` again."
+        if not progress.shown:
+            check = f"pytest {self._path(lab.name)} --step {step.name}"
+            then += f"\nIf you have written this step already, `{check}` shows why it fails."
+        fields = format_fields(
+            ("read", f"in the book: {'; '.join(chapters)}" if chapters else ""),
+            ("files", self._files(step)),
+            ("stubs", _describe_stubs(progress)),
+            ("rules", f"{self._path(lab.name, _HANDOUT)}, or `{self.command} --task`"),
+            ("hints", self._hints(lab, step)),
+            ("then", then),
+        )
+        return wrap_fields(fields, self._width)
+
+    def _files(self, step: Step) -> str:
+        return ", ".join(map(self._path, step.files))
+
+    def _hints(self, lab: Lab, step: Step) -> str:
+        """Return the place of a step's hints, or of all hints if the step has no heading there."""
+        if (hints := read_text(self.root / lab.name / HINTS_FILE)) is None:
+            return ""
+        heading = re.search(rf"(?m)^## {re.escape(step.title)}$", hints)
+        number = f":{hints.count(chr(10), 0, heading.start()) + 1}" if heading else ""
+        return self._path(lab.name, HINTS_FILE) + number
+
+    def _notices(self, lab: Lab) -> list[str]:
+        differences = sync_warnings(self.root / lab.name, lab, cells_count=True)
+        notices = [*differences, *find_notices(self.root, [lab.name])][:_MAX_NOTICES]
+        return [wrap(f"Warning: {line(each, MAX_SENTENCE)}", self._width) for each in notices]
+
+    def _path(self, *parts: str) -> str:
+        return quote_path(relative_path(self.root.joinpath(*parts)))
+
+    def _print(self, screen: str) -> None:
+        text = highlight_report(Text(screen))
+        text.highlight_regex(r"(?m)^.* \(\d+ of \d+ steps?( finished)?\)$", "bold")
+        text.highlight_regex(r"`[^`\n]+`", "cyan")
+        self.console.print(text, soft_wrap=True)
+
+
+def _describe_stubs(progress: Progress) -> str:
+    """List a step's remaining stubs with their lines, and any other stubs that its tests reached."""
+    places = {}
+    for stub, number in progress.stubs.items():
+        file, _, name = stub.partition(":")
+        places[name] = f" ({Path(file).name}:{number})"
+    reached = (line(test.failure.stub, MAX_SENTENCE) for test in progress.shown if test.failure)
+    names = ", ".join(name + places.get(name, "") for name in dict.fromkeys([*places, *reached]))
+    return names and f"Replace `raise NotImplementedError` in {names}."

@@ -1,0 +1,33 @@
+"""The progress of a pytest run, which decides the failure that is explained and shown."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from autograder.catalog import Lab
+from autograder.grading.course_points import PointsError, for_practice, is_working_in
+from autograder.grading.options import lab_options
+from autograder.grading.progress.stages import progress_of_run
+from autograder.report.progress import Progress
+from autograder.verdict import TestVerdict
+
+
+def progress_of_session(
+    config: pytest.Config, lab: Lab, tests: Iterable[TestVerdict]
+) -> Progress | None:
+    """Return a student's progress, if the run is of their whole lab or part, and is not verbose."""
+    option = lab_options(config)
+    if not option.by_step or option.keyword or config.getoption("verbose", 0) > 0:
+        return None
+    root = Path(os.path.abspath(option.root))
+    lab = replace(lab, milestone=(option.milestone or "").removeprefix(f"{lab.name}-"))
+    try:
+        lab = for_practice(lab, root if is_working_in(root) else None).lab
+    except PointsError:
+        return None
+    return progress_of_run(lab, root, tests, part=option.step or "")

@@ -1,0 +1,121 @@
+"""The report on a lab that is still being written: the finished steps, and the first unfinished one."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+
+import msgspec
+
+from autograder.cluster.runner.decorators import ON_OWN_LAYERS
+from autograder.report.short_report import ROWS, advice_lines, short_report
+from autograder.report.summary import (
+    cause_suffix,
+    describe_points,
+    is_stub,
+    problem_lines,
+    undecided_suffix,
+)
+from autograder.report.wrapping import wrap
+from autograder.steps import Step
+from autograder.verdict import LabVerdict, TestVerdict, Verdict
+
+IF_WRITTEN = "If you have written this step, this is why it fails:"
+
+
+class Stage(enum.Enum):
+    """Whether the student has written the code of a step whose tests fail."""
+
+    UNWRITTEN = "unwritten"
+    WRITTEN = "written"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True)
+class Progress:
+    """The first unfinished step of a lab.
+
+    Attributes:
+        name: The lab's argument for `autograder next`.
+        steps: All required steps.
+        index: The position of the unfinished step among them.
+        tests: The verdicts of that step's required tests.
+        stubs: The line of each of its stubs that remains, by a name as in `Step.stubs`.
+    """
+
+    name: str
+    steps: Sequence[Step]
+    index: int
+    stage: Stage
+    tests: list[TestVerdict]
+    stubs: Mapping[str, int]
+
+    @property
+    def step(self) -> Step:
+        """The unfinished step."""
+        return self.steps[self.index]
+
+    @property
+    def shown(self) -> list[TestVerdict]:
+        """The verdicts whose failures a report shows. Missing code explains any other."""
+        return list(filter(is_stub, self.tests)) if self.stage is Stage.UNWRITTEN else self.tests
+
+
+def name_steps(steps: Sequence[Step]) -> str:
+    """Name consecutive steps, as in "step 1", "steps 1 and 2" or "steps 3A.1 to 3B.2"."""
+    if len(steps) == 1:
+        return f"step {steps[0].name}"
+    return f"steps {steps[0].name} {'and' if len(steps) == 2 else 'to'} {steps[-1].name}"
+
+
+def progress_total(lab: LabVerdict, progress: Progress) -> str:
+    """Return a lab's total, with only the guarantees that the student's present step breaks."""
+    is_written = progress.stage is Stage.WRITTEN
+    cause = cause_suffix(msgspec.structs.replace(lab, tests=progress.tests)) if is_written else ""
+    return f"{describe_points(lab)}{undecided_suffix(lab)}{cause}"
+
+
+def progress_lines(progress: Progress) -> list[str]:
+    """Return a line each for the finished steps, the first unfinished one and the later ones."""
+    steps, index, title = progress.steps, progress.index, progress.step.title
+    lines = [f"Finished: {name_steps(steps[:index])}."] if index else []
+    if progress.stage is Stage.WRITTEN:
+        lines.append(f"Failing: {title}.")
+    else:
+        lines.append(f"Next: {title}. `autograder next {progress.name}` shows its task.")
+    if later := steps[index + 1 :]:
+        lines.append(f"Later: {name_steps(later)}, whose failures are not shown yet.")
+    return lines
+
+
+def progress_report(
+    lab: str,
+    total: str,
+    progress: Progress,
+    advice: Iterable[str],
+    width: int,
+    extra: Mapping[str, str] | None = None,
+    rows: int = ROWS,
+) -> str:
+    """Format a run of a whole lab that is still being written. The arguments are `short_report`'s."""
+    lines = [total, *progress_lines(progress)]
+    if progress.stage is Stage.UNWRITTEN:
+        return wrap(
+            "\n".join([*lines, *problem_lines(lab, progress.shown), *advice_lines(advice)]), width
+        )
+    lines += [IF_WRITTEN] if progress.stage is Stage.UNKNOWN else []
+    return short_report(lab, "\n".join(lines), progress.tests, advice, width, extra, rows)
+
+
+def describe_own_layers(lab: str, tests: Iterable[TestVerdict]) -> str:
+    """Return the result of the tests on the student's own lower layers, or "" if none ran."""
+    own = [test.verdict for test in tests if test.name.endswith(ON_OWN_LAYERS)]
+    layers = "Raft" if lab == "replicated" else "Rsm and Raft"
+    if (passed := own.count(Verdict.PASS)) < len(own):
+        return f"{passed} of {len(own)} tests passed on your own {layers}."
+    if len(own) > 1:
+        return (
+            f"All {len(own)} tests passed on your own {layers}: the layers you wrote work together."
+        )
+    return f"The test passed on your own {layers}." if own else ""
