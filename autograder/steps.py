@@ -48,9 +48,10 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         return match[0] if (match := _PART.match(self.name)) else self.name
 
     @property
-    def topic(self) -> str:
-        """The title without the step's number."""
-        return self.title.partition(": ")[2]
+    def label(self) -> str:
+        """The title for the middle of a sentence, such as "step 3A.2 (vote)"."""
+        number, _, topic = self.title.partition(": ")
+        return number[:1].lower() + number[1:] + (f" ({topic})" if topic else "")
 
 
 def steps_of(lab: Lab) -> list[Step]:

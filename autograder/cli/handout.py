@@ -68,7 +68,7 @@ def start_command(folder: Path, names: tuple[str, ...], course: Path | None = No
     _write_directory(
         folder, names, partial(write_workspace, settings=settings_for_students(course))
     )
-    click.echo(f"To begin, read README.md in that directory: cd {quote_path(folder)}")
+    click.echo(f"To begin: cd {quote_path(folder)}, and run `autograder next`.")
 
 
 def _write_directory(

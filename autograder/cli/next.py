@@ -161,6 +161,6 @@ def _status_line(checklist: Checklist) -> Iterator[Callable[[Step], None]]:
             click.echo(f"\r{text:{console.width - 1}.{console.width - 1}}\r", nl=False, err=True)
 
     try:
-        yield lambda step: show(f"Running {checklist.name}, {step.title} ...")
+        yield lambda step: show(f"Running {checklist.name}, {step.label} ...")
     finally:
         show("")

@@ -18,13 +18,13 @@ from autograder.grading.handout_rules import HINTS_FILE, rules_in
 from autograder.grading.notebook.file_sync import read_text, sync_warnings
 from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.walk import Walk
-from autograder.grading.source_warnings import find_notices
+from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
 from autograder.grading.tests import all_tests, lab_verdict
 from autograder.main_path import WARM_UP, chapters_before, lab_label
 from autograder.report.plain_markdown import markdown_rows
-from autograder.report.progress import IF_WRITTEN, Progress, Stage, name_steps
+from autograder.report.progress import IF_WRITTEN, Progress, Stage, list_stubs, name_steps
 from autograder.report.short_report import ROWS, advice_lines, count_rows, short_report
-from autograder.report.summary import describe_total, describe_unavailable, problem_lines
+from autograder.report.summary import describe_total, describe_unavailable, is_stub, problem_lines
 from autograder.report.terminal import highlight_report
 from autograder.report.wrapping import format_fields, wrap, wrap_fields
 from autograder.sanitize import MAX_SENTENCE, line
@@ -67,15 +67,15 @@ class Screens:
         head = [*self._heading(walk, progress), ""]
         notices = self._notices(checklist.lab)
         if progress.stage is Stage.UNWRITTEN:
-            head.append(f"Next: {step.title}")
+            head.append(f"Next: {step.label}")
             tail = ["", self._task_fields(checklist, progress), *notices]
             room = ROWS - 1 - count_rows("\n".join([*head, *tail]), self._width)
             self._print("\n".join([*head, "", *self._task(step, room), *tail]))
             return
         if progress.stage is Stage.UNKNOWN:
-            head += [f"Next: {step.title}", *self._task(step, _BESIDE_FAILURE), "", IF_WRITTEN]
+            head += [f"Next: {step.label}", *self._task(step, _BESIDE_FAILURE), "", IF_WRITTEN]
         else:
-            head.append(f"Failing: {step.title}")
+            head.append(f"Failing: {step.label}")
         fields = ("hints", self._hints(checklist.lab, step)), ("task", f"{self.command} --task")
         closing = "\n".join([format_fields(*fields), *notices])
         lab, width = checklist.lab.name, self.console.width
@@ -89,7 +89,7 @@ class Screens:
         texts = [step.text, *(f"{rule.label}\n\n{rule.text}" for rule in rules)]
         rows = markdown_rows("\n\n".join(texts), self._width)
         fields = ("files", self._files(step)), ("hints", self._hints(checklist.lab, step))
-        heading = f"{checklist.title}\n\nNext: {step.title}\n"
+        heading = f"{checklist.title}\n\nNext: {step.label}\n"
         self._print("\n".join([heading, *rows, "", format_fields(*fields)]))
 
     def show_ending(self, walk: Walk, following: Lab | None) -> None:
@@ -143,7 +143,7 @@ class Screens:
 
     def _list(self, steps: Sequence[Step]) -> str:
         """Name steps with their titles, or as a range if those would not fit a row."""
-        titles = "; ".join(step.title for step in steps)
+        titles = ", ".join(step.label for step in steps)
         return titles if len(f"Finished earlier: {titles}") <= self._width else name_steps(steps)
 
     def _task(self, step: Step, room: int) -> list[str]:
@@ -158,14 +158,15 @@ class Screens:
         lab, step = checklist.lab, progress.step
         is_new_page = not progress.index or progress.steps[progress.index - 1].page != step.page
         chapters = chapters_before(step.page) if is_new_page else []
+        stubs = list_stubs(progress)
         then = f"Run `{self.command}` again."
-        if not progress.shown:
+        if not any(map(is_stub, progress.tests)):
             check = f"pytest {self._path(lab.name)} --step {step.name}"
             then += f"\nIf you have written this step already, `{check}` shows why it fails."
         fields = format_fields(
             ("read", f"in the book: {'; '.join(chapters)}" if chapters else ""),
             ("files", self._files(step)),
-            ("stubs", _describe_stubs(progress)),
+            ("stubs", stubs and f"Replace `raise NotImplementedError` in {stubs}."),
             ("rules", f"{self._path(lab.name, _HANDOUT)}, or `{self.command} --task`"),
             ("hints", self._hints(lab, step)),
             ("then", then),
@@ -186,6 +187,7 @@ class Screens:
     def _notices(self, lab: Lab) -> list[str]:
         differences = sync_warnings(self.root / lab.name, lab, cells_count=True)
         notices = [*differences, *find_notices(self.root, [lab.name])][:_MAX_NOTICES]
+        notices += [OUTDATED] if is_outdated(self.root) else []
         return [wrap(f"Warning: {line(each, MAX_SENTENCE)}", self._width) for each in notices]
 
     def _path(self, *parts: str) -> str:
@@ -196,14 +198,3 @@ class Screens:
         text.highlight_regex(r"(?m)^.* \(\d+ of \d+ steps?( finished)?\)$", "bold")
         text.highlight_regex(r"`[^`\n]+`", "cyan")
         self.console.print(text, soft_wrap=True)
-
-
-def _describe_stubs(progress: Progress) -> str:
-    """List a step's remaining stubs with their lines, and any other stubs that its tests reached."""
-    places = {}
-    for stub, number in progress.stubs.items():
-        file, _, name = stub.partition(":")
-        places[name] = f" ({Path(file).name}:{number})"
-    reached = (line(test.failure.stub, MAX_SENTENCE) for test in progress.shown if test.failure)
-    names = ", ".join(name + places.get(name, "") for name in dict.fromkeys([*places, *reached]))
-    return names and f"Replace `raise NotImplementedError` in {names}."

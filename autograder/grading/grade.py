@@ -80,7 +80,8 @@ class GradingRequest:
         options += ["--minimize", str(self.minimize)]
         options += [] if self.stops_at_loop else ["--maxfail=0"]
         options += ["--every-problem"] if self.verbose else []
-        options += ["--by-step"] if self.by_step else []
+        if self.by_step:
+            options += ["--by-step", *(f"--milestone={lab.milestone}" for lab in self.labs[:1])]
         options += [] if self.seed is None else ["--seed", str(self.seed)]
         options += [] if self.seeds is None else ["--seeds", str(self.seeds)]
         options += [] if self.figures is None else ["--figures", str(self.figures)]

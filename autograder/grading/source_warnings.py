@@ -18,6 +18,7 @@ from autograder.grading.validation import file_problem
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.version import current_version
 
+OUTDATED = "Your labs are older than the installed autograder. Run `autograder update`."
 _MAX_NOTICES = 10
 _MAX_FILES = 100  # that are searched in each lab's directory
 _LAB = "|".join(LABS)

@@ -12,11 +12,9 @@ from autograder.grading.locations import is_own
 from autograder.grading.notebook.file_sync import sync_warnings
 from autograder.grading.own_tests import find_test_files
 from autograder.grading.selection import is_course_file
-from autograder.grading.source_warnings import find_notices, is_outdated
+from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
 from autograder.report.wrapping import wrap
 from autograder.sanitize import MAX_SENTENCE, line
-
-_OUTDATED = "Your labs are older than the installed autograder. Run `autograder update`."
 
 
 class Notices:
@@ -52,4 +50,4 @@ class Notices:
         for notice in notices:
             terminalreporter.line(wrap(notice), yellow=True)
         if is_own(self._root) and is_outdated(self._root):
-            terminalreporter.line(wrap(_OUTDATED), yellow=True)
+            terminalreporter.line(wrap(OUTDATED), yellow=True)

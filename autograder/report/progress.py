@@ -13,11 +13,10 @@ from autograder.report.short_report import ROWS, advice_lines, short_report
 from autograder.report.summary import (
     cause_suffix,
     describe_points,
-    is_stub,
-    problem_lines,
     undecided_suffix,
 )
 from autograder.report.wrapping import wrap
+from autograder.sanitize import MAX_SENTENCE, line
 from autograder.steps import Step
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
@@ -58,8 +57,8 @@ class Progress:
 
     @property
     def shown(self) -> list[TestVerdict]:
-        """The verdicts whose failures a report shows. Missing code explains any other."""
-        return list(filter(is_stub, self.tests)) if self.stage is Stage.UNWRITTEN else self.tests
+        """The verdicts whose failures a report shows. Missing code needs no explanation."""
+        return [] if self.stage is Stage.UNWRITTEN else self.tests
 
 
 def name_steps(steps: Sequence[Step]) -> str:
@@ -76,17 +75,31 @@ def progress_total(lab: LabVerdict, progress: Progress) -> str:
     return f"{describe_points(lab)}{undecided_suffix(lab)}{cause}"
 
 
-def progress_lines(progress: Progress) -> list[str]:
+def progress_lines(progress: Progress, in_terminal: bool = True) -> list[str]:
     """Return a line each for the finished steps, the first unfinished one and the later ones."""
-    steps, index, title = progress.steps, progress.index, progress.step.title
+    steps, index, label = progress.steps, progress.index, progress.step.label
     lines = [f"Finished: {name_steps(steps[:index])}."] if index else []
     if progress.stage is Stage.WRITTEN:
-        lines.append(f"Failing: {title}.")
+        lines.append(f"Failing: {label}.")
     else:
-        lines.append(f"Next: {title}. `autograder next {progress.name}` shows its task.")
+        command = f" `autograder next {progress.name}` shows its task."
+        lines.append(f"Next: {label}.{command if in_terminal else ''}")
+    if progress.stage is Stage.UNWRITTEN and (stubs := list_stubs(progress)):
+        lines.append(f"Not written yet: {stubs}")
     if later := steps[index + 1 :]:
         lines.append(f"Later: {name_steps(later)}, whose failures are not shown yet.")
-    return lines
+    return [*lines, IF_WRITTEN] if progress.stage is Stage.UNKNOWN else lines
+
+
+def list_stubs(progress: Progress) -> str:
+    """List the step's remaining stubs with their places, and any others that its tests reached."""
+    places = {}
+    for stub, number in progress.stubs.items():
+        file, _, name = stub.partition(":")
+        places[name] = f" ({file}:{number})"
+    reached = (test.failure.stub for test in progress.tests if test.failure and test.failure.stub)
+    names = dict.fromkeys([*places, *reached])
+    return ", ".join(line(name, MAX_SENTENCE) + places.get(name, "") for name in names)
 
 
 def progress_report(
@@ -101,10 +114,7 @@ def progress_report(
     """Format a run of a whole lab that is still being written. The arguments are `short_report`'s."""
     lines = [total, *progress_lines(progress)]
     if progress.stage is Stage.UNWRITTEN:
-        return wrap(
-            "\n".join([*lines, *problem_lines(lab, progress.shown), *advice_lines(advice)]), width
-        )
-    lines += [IF_WRITTEN] if progress.stage is Stage.UNKNOWN else []
+        return wrap("\n".join([*lines, *advice_lines(advice)]), width)
     return short_report(lab, "\n".join(lines), progress.tests, advice, width, extra, rows)
 
 

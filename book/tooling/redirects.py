@@ -6,6 +6,7 @@ from html import escape
 from pathlib import Path
 from typing import Any
 
+from docutils import nodes
 from sphinx.application import Sphinx
 
 from autograder.sanitize import script_json
@@ -18,6 +19,49 @@ MOVED = {
     "raft_snapshots": ("raft_snapshots_lab", {}),
     "working": ("after_passing", {}),
     "case_studies": ("spanner", {"spanner-waiting-out-the-clock-s-error": "why-wait"}),
+}
+# For each page with renumbered sections: the number in a section's heading, and its released anchor.
+RENUMBERED = {
+    "raft_lab": {
+        "Part 3A": "step-1-elections",
+        "Step 3A.1": "a-start-elections",
+        "Step 3A.2": "b-vote",
+        "Step 3A.3": "c-follow-a-leader",
+        "Step 3A.4": "d-win-and-send-heartbeats",
+        "Step 3A.5": "e-step-down",
+        "Step 3A.6": "f-elect-leaders-in-a-group",
+    },
+    "raft_log_lab": {
+        "Part 3B": "step-2-the-log",
+        "Step 3B.1": "a-store-and-apply-entries",
+        "Step 3B.2": "b-compare-logs-before-voting",
+        "Step 3B.3": "c-resolve-conflicts",
+        "Step 3B.4": "d-send-entries",
+        "Step 3B.5": "e-commit-with-a-majority",
+        "Step 3B.6": "f-commit-old-entries-safely",
+        "Step 3B.7": "g-send-commands-at-once",
+        "Step 3B.8": "h-handle-late-and-lost-replies",
+        "Step 3B.9": "i-agree-in-a-group",
+    },
+    "raft_crashes_lab": {
+        "Part 3C": "step-3-crashes",
+        "Step 3C.1": "a-save-the-term-and-vote",
+        "Step 3C.2": "b-save-the-log",
+        "Step 3C.3": "c-survive-a-full-disk",
+        "Step 3C.4": "d-restart-whole-groups",
+    },
+    "raft_snapshots_lab": {
+        "Part 3D": "step-4-snapshots",
+        "Step 3D.1": "a-compact-the-log",
+        "Step 3D.2": "b-install-a-snapshot",
+        "Step 3D.3": "c-send-a-snapshot",
+        "Step 3D.4": "d-manage-disk-space",
+        "Step 3D.5": "e-pass-the-whole-lab",
+    },
+    "shards_lab": {
+        "Step 12": "check-the-whole-store",
+        "Step 13": "step-12-run-controllers-concurrently",
+    },
 }
 # For each page that no longer exists: the page that has its content, and the section if it is only one.
 MOVED_PAGES = {
@@ -50,9 +94,19 @@ FORWARDING_PAGE = """<!doctype html>
 
 def setup(app: Sphinx) -> dict[str, bool]:
     """Register the extension."""
+    app.connect("doctree-read", _keep_old_anchors)
     app.connect("html-page-context", _add_script)
     app.connect("build-finished", _write_forwarding_pages)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
+
+
+def _keep_old_anchors(app: Sphinx, tree: nodes.document) -> None:
+    """Give each renumbered section its old anchor too, which is in links and in a reader's saved step."""
+    anchors = RENUMBERED.get(app.env.docname, {})
+    for section in tree.findall(nodes.section):
+        if old := anchors.get(section[0].astext().partition(":")[0]):
+            section["ids"].append(old)
+            tree.ids[old] = section
 
 
 def _write_forwarding_pages(app: Sphinx, error: Exception | None) -> None:

@@ -69,7 +69,7 @@ def test_lab_pages_lead_to_the_step(tab):
     tab.open("raft_lab.html")
     tab.page.get_by_role("link", name="Run it in the workspace").nth(1).click()
     tab.editor.wait_for()
-    assert tab.text("#step h2").startswith("1b.")
+    assert tab.text("#step h2").startswith("Step 3A.2")
     assert "Raft.request_vote" in tab.selection()
     tab.click("messages.py")
     before = tab.editor.inner_text()

@@ -28,6 +28,7 @@ from autograder.course.submissions.students import lab_dependencies
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.main_path import WARM_UP_LAB, in_path_order, lab_label
 from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
+from autograder.steps import steps_of
 from autograder.version import STAMP_FILE, version_stamp
 
 _EXPORTED_DIRS = ("autograder", "labs")
@@ -48,11 +49,7 @@ __pycache__/
 /out/
 *.zip
 """
-_WARM_UP = """\
-Begin with the book's warm-up, which takes about half an hour: `echo.py` and then `unique_ids.py` in
-`labs/gossip`. `-k echo` and `-k ids` select their tests. The rest of `gossip` is an extra.
-
-"""
+_WARM_UP = "It begins with the warm-up, which takes about half an hour.\n"
 
 
 def exported_files() -> list[Path]:
@@ -221,15 +218,15 @@ def _is_for_students(path: Path, labs: Sequence[Lab]) -> bool:
 def _render_readme(readme: Path, labs: Sequence[Lab]) -> str:
     labs = in_path_order(labs)
     has_warm_up = any(lab.name == WARM_UP_LAB for lab in labs)
-    first = WARM_UP_LAB if has_warm_up else labs[0].name
+    first = labs[0]
     rows = "\n".join(
         f"| [`{lab.name}`](labs/{lab.name}/README.md) | {lab_label(lab)}: {lab.title} "
         f"| {', '.join(lab.files)} | [hints](labs/{lab.name}/{HINTS_FILE}) |"
         for lab in labs
     )
-    text = readme.read_text(encoding="utf-8").replace("@LABS@", rows).replace("@LAB@", first)
+    text = readme.read_text(encoding="utf-8").replace("@LABS@", rows).replace("@LAB@", first.name)
     text = text.replace("@WARM_UP@", _WARM_UP if has_warm_up else "")
-    text = text.replace("@ONLY@", " -k echo" if has_warm_up else "")
+    text = text.replace("@STEP@", steps_of(first)[0].name)
     book = public_url("Documentation")
     text = text.replace("@BOOK@", f"[The course's book]({book})" if book else "The course's book")
     return with_address(text, install_source())

@@ -117,8 +117,8 @@ def _handle_event(event: Event, board: ResultsTable, screen: Screen, words: dict
             board.help[verdict.name], board.places[verdict.name] = event.help, event.place
             board.advice += [text for text in event.advice if text not in board.advice]
             screen.update(board, verdict if is_new else None)
-        case Ended(stuck):
-            board.stuck = stuck
+        case Ended(stuck, progress):
+            board.stuck, board.progress = stuck, progress
 
 
 class RunnerCrashed(Exception):

@@ -11,9 +11,10 @@ from autograder.catalog import NO_CAP
 from autograder.checkers.labels import counted
 from autograder.grading.course_points import with_cap
 from autograder.grading.notebook import kernel
-from autograder.grading.notebook.events import Help
+from autograder.grading.notebook.events import Help, StepReport
 from autograder.report.failure_text import split_fields
 from autograder.report.page import fold, render_fields, render_problems, render_rules
+from autograder.report.progress import describe_own_layers
 from autograder.report.render.html import document, render_prose
 from autograder.report.short_report import advice_lines
 from autograder.report.summary import (
@@ -65,6 +66,7 @@ class ResultsTable:
     is_whole: bool = False  # whether `tests` has every test that counts
     help: dict[str, Help | None] = field(default_factory=dict)
     stuck: str = ""  # see `Ended`
+    progress: StepReport | None = None
     places: dict[str, str] = field(default_factory=dict)  # see `Decided`
     advice: list[str] = field(default_factory=list)
 
@@ -102,6 +104,16 @@ class ResultsTable:
         failed = [verdict for verdict in self.decided if verdict.verdict is not Verdict.PASS]
         return sorted(failed, key=lambda verdict: not verdict.counts)
 
+    @property
+    def explained(self) -> list[TestVerdict]:
+        """The verdicts whose failures are shown: in the middle of a lab, those of the present step."""
+        return [t for t in self.decided if not self.progress or t.name in self.progress.shown]
+
+    def _remarks(self) -> list[str]:
+        """Return the lines between the score and the problems."""
+        own_layers = describe_own_layers(self.lab, self.decided)
+        return self.progress.lines if self.progress else [own_layers] * bool(own_layers)
+
     def summary(self) -> str:
         """Return one line with the progress and the points so far."""
         if not self.tests and self.state == "done":
@@ -114,7 +126,9 @@ class ResultsTable:
         parts = []
         if graded := len(self.tests) - len(self.optional):
             lab = LabVerdict(self.lab, points, max_points, [t for t in decided if t.counts])
-            cause = "" if self.state == "running" else cause_suffix(lab)
+            is_quiet = self.state == "running" or (self.progress and not self.progress.is_written)
+            judged = [test for test in self.explained if test.counts]
+            cause = "" if is_quiet else cause_suffix(LabVerdict(self.lab, 0, 0, judged))
             if self.is_whole:
                 lab = with_cap(lab, self.safety_cap)
             elif cause and lab.broken_guarantees and self.safety_cap < NO_CAP:
@@ -133,7 +147,8 @@ class ResultsTable:
         """Return the summary and, after the run, a line for each problem and piece of advice."""
         if self.state == "running":
             return [self.summary()]
-        return [self.summary(), *problem_lines(self.lab, self.decided), *advice_lines(self.advice)]
+        problems = problem_lines(self.lab, self.explained)
+        return [self.summary(), *self._remarks(), *problems, *advice_lines(self.advice)]
 
     def __repr__(self) -> str:
         rows = map(_format_row, self.decided)
@@ -166,7 +181,8 @@ class ResultsTable:
         notes = "".join(f"<div>{escaped(message)}</div>" for message in self.not_run())
         if self.state != "running":
             table += render_rules(self.lab, self.decided)
-            notes = render_problems(self.lab, self.decided, self.advice) + notes
+            remarks = "".join(f"<div>{render_prose(text)}</div>" for text in self._remarks())
+            notes = remarks + render_problems(self.lab, self.explained, self.advice) + notes
         score = fold(score, table) if rows else score
         return kernel.HIDE_DEAD_CONTROLS + _styled(warnings + score + notes)
 

@@ -67,10 +67,19 @@ class Decided(msgspec.Struct, frozen=True, tag=True):
     advice: list[str] = []
 
 
+class StepReport(msgspec.Struct, frozen=True):
+    """The progress that a check of a whole, unfinished lab shows; see `report/progress.py`."""
+
+    lines: list[str]
+    shown: list[str]  # the tests whose failures are shown
+    is_written: bool  # whether those failures may be called broken guarantees
+
+
 class Ended(msgspec.Struct, frozen=True, tag=True):
     """The test runner's last message, sent when all tests have finished."""
 
     stuck: str = ""  # the test whose infinite loop or blocking call stopped the run
+    progress: StepReport | None = None
 
 
 Event = Planned | Refused | Decided | Ended

@@ -90,6 +90,8 @@ def _raise_if_failed(run: CheckRun) -> None:
         text = f"{first.name}\n{wrap_failure(first, run.messages[first.name])}"
         if is_stub(first):
             text = wrap("\n".join(problem_lines(table.lab, failed)), _ERROR_WIDTH)
+        if table.progress and not table.stuck:
+            text = wrap("\n".join(table.overview()[1:]), _ERROR_WIDTH)
         summary = wrap(f"{table.summary()}.", _ERROR_WIDTH - len("ChecksFailed: "))
         kernel.fail_quietly(ChecksFailed)  # the failure is on the screen already
         raise ChecksFailed(f"{summary}\n{_once(warnings)}{text}")
@@ -156,6 +158,6 @@ def show_failures(
     figures: Mapping[tuple[str, str], str],
 ) -> None:
     """Display the clearest failure."""
-    for test, *_ in group_failures(board.failed)[:_MAX_FAILURES]:
+    for test, *_ in group_failures(board.explained)[:_MAX_FAILURES]:
         if not is_stub(test):
             screen.show(board.details(test.name, words, figures))

@@ -63,7 +63,7 @@ class Panel(CellScreen):
             self._failed = replace(self._run.request, part="", tests=(*failed, *skipped))
         labels = {
             test.name: heading.partition(":")[0]
-            for heading, group in list_problems(table.lab, table.failed)
+            for heading, group in list_problems(table.lab, table.explained)
             for test in group
             if not is_stub(test)
         }

@@ -5,13 +5,14 @@ The cells below a check belong to its tests, but a test can fail on an earlier s
 
 from __future__ import annotations
 
-from autograder.catalog import given_file
+from autograder.catalog import LABS, given_file
 from autograder.failure import INVARIANTS, Rule
-from autograder.grading.handout_rules import HINTS_FILE, rules_in
+from autograder.grading.handout_rules import rules_in
 from autograder.grading.notebook.events import Help
+from autograder.steps import steps_of
 
 
-def find_help(lab: str, module: str, test: str, rule: Rule | None) -> Help | None:
+def find_help(lab: str, test: str, rule: Rule | None) -> Help | None:
     """Return the help for a test's failure, or None without a rule or its handout."""
     if rule is None:
         return None
@@ -21,17 +22,16 @@ def find_help(lab: str, module: str, test: str, rule: Rule | None) -> Help | Non
                 return Help(f"{part.label} (lab {rule.lab})", part.text)
             if rule.section == INVARIANTS:  # steps cite this section only as a whole
                 return Help(part.label, part.text)
-            return Help(part.label, part.text, _find_step(lab, module, test, part.label))
+            return Help(part.label, part.text, _find_step(lab, test, part.label))
     return None
 
 
-def _find_step(lab: str, module: str, test: str, label: str) -> str:
+def _find_step(lab: str, test: str, label: str) -> str:
     """Return the test's step if its hints cover a rule, or else the first earlier one that does."""
     earlier = ""
-    for step in _read(lab, HINTS_FILE).split("\n## ")[1:]:
-        title, *lines = step.splitlines()
-        found = title if f"- {label}" in lines and "<details>" in lines else ""
-        if {f"{lab}/{module}", f"labs/{lab}::{test}"} & {*step.split()}:
+    for step in steps_of(LABS[lab]):
+        found = step.title if label in step.rules else ""
+        if test in step.tests:
             return found or earlier
         earlier = earlier or found
     return earlier

@@ -12,7 +12,7 @@ import signal
 import sys
 import threading
 import time
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from difflib import get_close_matches
@@ -30,8 +30,17 @@ from autograder.grading import instructor_tests
 from autograder.grading.advice import advice_of
 from autograder.grading.course_points import PointsError, for_practice
 from autograder.grading.grade import GradingRequest, VerdictCollector
-from autograder.grading.notebook.events import Checks, Decided, Ended, Event, Planned, Refused
+from autograder.grading.notebook.events import (
+    Checks,
+    Decided,
+    Ended,
+    Event,
+    Planned,
+    Refused,
+    StepReport,
+)
 from autograder.grading.notebook.rule_help import find_help
+from autograder.grading.progress.stages import progress_of_run
 from autograder.grading.run_logs import OUTPUT_PROPERTY, run_logs
 from autograder.grading.tests import (
     OWN_LAYERS,
@@ -44,6 +53,7 @@ from autograder.grading.tests import (
 from autograder.own_labs import register
 from autograder.report.code_text import fit_excerpt
 from autograder.report.failure_text import split_fields
+from autograder.report.progress import Stage, progress_lines
 from autograder.report.rule_status import cited_rule
 from autograder.report.wrapping import format_fields
 from autograder.suites.support.marks import needs_processes
@@ -153,7 +163,7 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
         fields = {} if verdict.verdict is Verdict.PASS else split_fields(verdict, lab.name)[0]
         fields |= {"code": fit_excerpt(verdict.code, *_CODE_SIZE)}
         message, place = format_fields(*fields.items()), fields.get("test", "")
-        help = find_help(lab.name, module_of.get(name, ""), name, cited_rule(verdict))
+        help = find_help(lab.name, name, cited_rule(verdict))
         output, advice = details.outputs.get(name, ""), details.advice.get(name, [])
         send(Decided(weighted(lab, verdict), message, output, help, place, advice))
 
@@ -176,7 +186,6 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     if not tests:
         send(Refused(f"This platform cannot start the processes for {', '.join(left_out)}."))
         return
-    module_of = {test.name: path.name for path, group in modules.items() for test in group}
     optional = [test.name for test in tests if not test.counts]
     points = {test.name: test.points for test in tests}
     is_whole = all(test.name in points for test in list_tests(lab))
@@ -187,7 +196,17 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     for test in tests:
         if test.name not in reported:
             send_verdict(undecided(test, collector.why(test.name)))
-    send(Ended(collector.stuck))
+    send(Ended(collector.stuck, _step_report(lab, checks, collector.decided(lab.name).values())))
+
+
+def _step_report(lab: Lab, checks: Checks, tests: Iterable[TestVerdict]) -> StepReport | None:
+    root, files = Path(checks.root), Path(checks.files or checks.root)
+    if checks.part or checks.tests or not (progress := progress_of_run(lab, root, tests, files)):
+        return None
+    lines = progress_lines(progress, in_terminal=False)
+    return StepReport(
+        lines, [test.name for test in progress.shown], progress.stage is Stage.WRITTEN
+    )
 
 
 def pytest_arguments(checks: Checks) -> list[str]:
@@ -201,6 +220,7 @@ def pytest_arguments(checks: Checks) -> list[str]:
         figures=Path(checks.figures),
         display_name=checks.shown,
         minimize=1,
+        by_step=not (checks.part or checks.tests),
         stops_at_loop=sys.platform != "emscripten",  # the book's pages stop by themselves
     )
     options = _BROWSER_OPTIONS.split() if sys.platform == "emscripten" else []

@@ -27,12 +27,12 @@ backup.js      requests persistent storage, and reminds the reader to export
 dialog.js      opens a modal dialog
 
 Each lab has a page `workspace-LAB.html`. The first two challenges of `gossip` have their own, because a
-course reaches the others months later. A step is a section that directly contains `check` cells:
+course reaches the others months later. The steps are those of `autograder/steps.py`:
 
-- It begins with the page's paragraph marked `{.lessons}`, if any, which links to the chapters to read.
+- A step begins with the page's paragraph marked `{.lessons}`, if any, which links to the chapters to read.
 - Its hints are the dropdowns "Hint: a question", "Hint: the idea" and "Hint: an outline".
 - Its rules are the parts of the handout that its tests cite with `@enforces`.
-- It opens the section's stub, preferably one that its text names, or else the first file that it names.
+- It opens the first of its files.
 - It selects the first unfinished method that its text names. In a newly opened file, failing that, it
   selects the first unfinished one. After a reload, the cursor returns to its place instead.
 - Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens

@@ -21,6 +21,9 @@ const contents = (file) => textOf(file) ?? ""; // a removed module keeps its tab
 // Return the modules that the reader has added to this lab.
 export const addedFiles = () => savedFiles().filter((file) => file.startsWith(`${lab.lab}/`) && stubOf(file) === undefined);
 
+// Return the stubs that the reader has not filled in, with the names that a step's `stubs` has.
+export const remainingStubs = () => lab.files.flatMap((file) => [...contents(file).matchAll(UNFINISHED)].map(([, name]) => `${file}:${name}`));
+
 // Return the file in view, or the first of the reader's if that one is provided.
 export const currentOwnFile = () => (isOwn(current) ? current : [...opened].find(([file, { tab }]) => !tab.hidden && isOwn(file))[0]);
 
@@ -110,8 +113,7 @@ export function setUpFiles(run) {
 export function showFilesOf(step, names) {
   const files = step.page_files.length ? step.page_files : lab.files;
   for (const [file, { tab }] of opened) tab.hidden = !files.includes(file) && stubOf(file) !== undefined;
-  const named = names.map((name) => files.find((file) => baseName(file) === name)).find(Boolean);
-  const view = showFile((step.own_files.includes(named) ? named : step.own_files[0]) ?? named ?? (files.includes(current) ? current : files[0]));
+  const view = showFile(step.files[0] ?? (files.includes(current) ? current : files[0]));
   selectStub(view, names);
   return view;
 }
@@ -122,10 +124,10 @@ export function saveCursor(step) {
 }
 
 // Return to the place where the reader left this step, unless the file has changed since.
-export function restoreCursor({ id }) {
+export function restoreCursor({ id, aliases }) {
   const { step, file, length, anchor, head } = loadRecord(CURSOR) ?? {};
   const isInside = (position) => Number.isInteger(position) && position >= 0 && position <= length;
-  if (step !== id || !opened.has(file) || length !== contents(file).length || ![anchor, head].every(isInside)) return;
+  if (![id, ...aliases].includes(step) || !opened.has(file) || length !== contents(file).length || ![anchor, head].every(isInside)) return;
   const view = showFile(file);
   revealRange(view, anchor, head);
   view.focus();

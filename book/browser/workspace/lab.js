@@ -5,7 +5,6 @@ export const byId = (id) => document.getElementById(id);
 export const baseName = (file) => file.split("/").at(-1);
 export const count = (number, noun) => `${number} ${noun}${number === 1 ? "" : "s"}`;
 
-for (const step of lab.steps) step.tests = [...new Set(step.checks.flatMap((check) => [...check.runnable, ...check.terminal]))];
 if (lab.ending) lab.ending.tests = Object.keys(lab.tests);
 export const stepsAndEnding = lab.ending ? [...lab.steps, lab.ending] : lab.steps;
 

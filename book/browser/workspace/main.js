@@ -18,7 +18,7 @@ import { showVersions } from "./versions.js";
 const LAST_STEP = `step/${lab.name}`;
 let step;
 
-const stepWithId = (id) => stepsAndEnding.find((each) => each.id === id);
+const stepWithId = (id) => stepsAndEnding.find((each) => each.id === id || each.aliases.includes(id));
 const runAfterGame = (names) => pause().then(() => exclusively(() => runTests(names)));
 const runStep = () => runAfterGame(step.tests);
 const runShortcut = () => (isPlaying() ? replay() : runStep());

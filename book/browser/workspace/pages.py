@@ -59,8 +59,7 @@ class Workspace:
     @property
     def names(self) -> list[str]:
         """All tests, in the order of the steps."""
-        checks = (check for step in self.steps for check in step.checks)
-        return [*dict.fromkeys(name for check in checks for name in check.tests)]
+        return [*dict.fromkeys(name for step in self.steps for name in step.tests)]
 
     @property
     def runnable(self) -> list[str]:
@@ -98,7 +97,7 @@ class Workspace:
         remaining = set(self.tests)
         parts: dict[str, list[str]] = {}
         for step in self.steps:
-            added = remaining & {name for check in step.checks for name in check.tests}
+            added = remaining & {*step.tests}
             parts.setdefault(step.page, []).extend(sorted(added))
             remaining -= added
         return parts if self.lab in MAIN_LABS and len(parts) > 1 else {}
@@ -152,7 +151,7 @@ def lab_index(workspaces: list[Workspace]) -> dict[str, object]:
     editors = {file: each.address for each in workspaces for file in each.files}
     for each in workspaces:
         for step in reversed(each.steps):
-            editors |= dict.fromkeys(step.own_files, f"{each.address}#{step.id}")
+            editors |= dict.fromkeys(step.files, f"{each.address}#{step.id}")
     return {"workspaces": described, "editors": editors}
 
 

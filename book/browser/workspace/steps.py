@@ -1,19 +1,20 @@
-"""Cuts a built page into steps, which are the sections with `check` cells, and a lab's ending."""
+"""Cuts a built page into the sections of a lab's listed steps, and the lab's ending."""
 
 from __future__ import annotations
 
 import copy
-import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from urllib.parse import urljoin
 
 import msgspec
 from bs4 import BeautifulSoup, Tag
 
+from autograder import steps
+from autograder.catalog import LABS, LabError
+
 _HEADINGS = ("h1", "h2", "h3", "h4")
 _ENDING = "finish-the-lab"  # the anchor of a lab's last section
 _HINT = "Hint: "  # the start of a dropdown's title
-_PART = re.compile(r"Lab \d[A-Z]\b")  # the start of the title of a page with one part of a lab
 
 
 class Check(msgspec.Struct):
@@ -39,22 +40,21 @@ class Step(msgspec.Struct):
     chapter: str  # the page's title
     text: str  # HTML, with an empty `<div class="check">` for each check
     hints: str  # HTML
-    checks: list[Check]
-    page_files: list[str]  # the stubs that the page shows
-    own_files: list[str]  # the stubs that the step or its enclosing section shows
+    aliases: Sequence[str] = ()  # the section's other anchors, such as those of earlier releases
+    tests: Sequence[str] = ()  # this, `files` and `stubs` come from the lab's list of steps
+    checks: Sequence[Check] = ()
+    page_files: Sequence[str] = ()  # the stubs that the page shows
+    files: Sequence[str] = ()
+    stubs: Sequence[str] = ()
 
 
 def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
-    """Yield the steps of the page with this file name."""
+    """Yield the steps of the page with this file name, or raise `LabError` if their list is stale."""
     [article] = page.select("article.bd-article")
     lessons = article.select("p.lessons")
-    part = f" ({match[0]})" if (match := _PART.match(_title(article))) else ""
     page_files = [str(mark["data-file"]) for mark in article.select(".lab-file")]
     introduced: set[str] = set()
-    for section in article.find_all("section"):
-        marks = _own(section, ".lab-check")
-        if not marks:
-            continue
+    for listed, section in _sections_of_steps(name, article):
         group = section.find_parent("section")
         enclosing = [group] if group and group.find_parent("section") else []
         # The first step of a group begins with the group's introduction.
@@ -65,19 +65,38 @@ def steps_of(name: str, page: BeautifulSoup) -> Iterator[Step]:
         yield Step(
             id=str(section["id"]),
             title=_title(section),
-            group="".join(_title(each) + part for each in enclosing),
+            group="".join(map(_title, enclosing)),
             page=name,
             chapter=_title(article),
             text=text.decode_contents(),
             hints="".join(map(str, hints)),
-            checks=[msgspec.json.decode(str(mark["data-record"]), type=Check) for mark in marks],
-            page_files=page_files,
-            own_files=[
-                str(mark["data-file"])
-                for each in (section, *enclosing)
-                for mark in _own(each, ".lab-file")
+            aliases=[
+                str(each["id"]) for each in section.find_all("span", id=True, recursive=False)
             ],
+            tests=listed.tests,
+            checks=_checks(section),
+            page_files=page_files,
+            files=listed.files,
+            stubs=listed.stubs,
         )
+
+
+def _sections_of_steps(name: str, article: Tag) -> list[tuple[steps.Step, Tag]]:
+    """Pair each listed step of a page with its section."""
+    sections = [each for each in article.find_all("section") if _own(each, ".lab-check")]
+    lab = LABS[_checks(sections[0])[0].lab]
+    listed = [step for step in steps.steps_of(lab) if f"{step.page}.html" == name]
+    checked = [{test for check in _checks(each) for test in check.tests} for each in sections]
+    if checked != [{*step.tests} for step in listed]:
+        raise LabError(
+            f"The checks on {name} differ from the steps in labs/{lab.name}. Run `autograder stubs`."
+        )
+    return list(zip(listed, sections, strict=True))
+
+
+def _checks(section: Tag) -> list[Check]:
+    marks = _own(section, ".lab-check")
+    return [msgspec.json.decode(str(mark["data-record"]), type=Check) for mark in marks]
 
 
 def ending_of(name: str, page: BeautifulSoup) -> Step | None:
@@ -91,7 +110,7 @@ def ending_of(name: str, page: BeautifulSoup) -> Step | None:
     for anchor in section.select(".headerlink"):
         anchor.extract()
     text = _text(name, [], [section]).decode_contents()
-    return Step(_ENDING, _title(section), "", name, _title(article), text, "", [], [], [])
+    return Step(_ENDING, _title(section), "", name, _title(article), text, "")
 
 
 def _own(section: Tag, selector: str) -> list[Tag]:

@@ -8,7 +8,7 @@ import { onChange } from "../storage.js";
 import { addAdvice, clearAdvice, showAdvice } from "./advice.js";
 import { testsToConfirm, updateBanner } from "./banner.js";
 import { showDetails } from "./details.js";
-import { addedFiles, markFunctions, revealFunction } from "./files.js";
+import { addedFiles, markFunctions, remainingStubs, revealFunction } from "./files.js";
 import { byId, count, isOptional, lab, required, runnable } from "./lab.js";
 import { showPane } from "./layout.js";
 import { describeBroken, groupFailures, markProblem, showProblems } from "./problems.js";
@@ -64,10 +64,19 @@ function update() {
   const results = step.tests.map((name) => resultOf(name, progress)).filter(Boolean);
   const current = results.filter(({ code }) => isCurrent(code));
   showAdvice(shownResult, current);
+  const reached = reachedTests(progress), judged = current.filter(({ name }) => reached.includes(name));
   const score = `${step === lab.ending ? "All steps" : "This step"}: ${describeCount(tallyOf(step.tests, progress))}`;
   if (waiting.size) byId("summary").replaceChildren(`Running: ${count(waiting.size, "test")} to go`);
-  else byId("summary").replaceChildren(score, element("span", "failed", describeBroken([...current.filter(({ name }) => name === selected), ...current])));
+  else byId("summary").replaceChildren(score, element("span", "failed", describeBroken([...judged.filter(({ name }) => name === selected), ...judged])));
   updateBanner(step, progress, waiting.size > 0, runTests);
+}
+
+// Return the tests whose failures count as broken guarantees. While stubs remain, the ending leaves out unwritten steps.
+function reachedTests(progress) {
+  const stubs = step === lab.ending ? remainingStubs() : [];
+  if (!stubs.length) return step.tests;
+  const first = lab.steps.find((each) => unsolved(required(each.tests), progress).length);
+  return first?.stubs.some((stub) => !stubs.includes(stub)) ? first.tests : [];
 }
 
 // List the step's problems and tests, beginning with the clearest failure. Return the tests in that order.

@@ -10,12 +10,13 @@ from autograder.grading.notebook.check_run import CheckRun
 from autograder.grading.notebook.display import TextScreen
 from autograder.grading.notebook.events import Checks
 from autograder.grading.notebook.rule_help import find_help
+from autograder.grading.tests import tests_of as listed_in
 
 
 @pytest.mark.parametrize("lab", LABS)
 def test_every_rule_has_its_text(lab):
     for rule in LABS[lab].rules:
-        assert find_help(lab, "", "", rule).text
+        assert find_help(lab, "", rule).text
 
 
 @pytest.mark.parametrize(
@@ -28,11 +29,12 @@ def test_every_rule_has_its_text(lab):
     ],
 )
 def test_hints_follow_the_cited_rule(module, rule, step):
-    assert find_help("mapreduce", module, "test", rule).step.partition(":")[0] == step
+    test = listed_in(LABS["mapreduce"], module.removesuffix(".py"))[-1].name
+    assert find_help("mapreduce", test, rule).step.partition(":")[0] == step
 
 
 def test_a_missing_handout_gives_no_help():
-    assert find_help("kv", "", "", Rule("absent", "Rule", 1)) is None
+    assert find_help("kv", "", Rule("absent", "Rule", 1)) is None
 
 
 @pytest.mark.slow
