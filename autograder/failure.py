@@ -76,6 +76,94 @@ class Rule(msgspec.Struct, frozen=True):
         return f"{name} in labs/{self.lab}/README.md"
 
 
+class Frame(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A frame of a traceback, in one of the student's files or a provided one.
+
+    Attributes:
+        source: The line of code, without its indentation.
+        expression: The part of it that was running, if that is known.
+        omitted: The number of following frames that are left out, as in a recursion.
+    """
+
+    file: str
+    line: int
+    function: str
+    source: str = ""
+    expression: str = ""
+    omitted: int = 0
+
+    @property
+    def place(self) -> str:
+        """The location, such as "kv/server.py:12"."""
+        return f"{self.file}:{self.line}"
+
+
+class Raised(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One exception, or the stack of a program that is stuck.
+
+    Attributes:
+        text: Its type and message, as in "KeyError: 1", unless only the failure's message has them.
+        frames: Its frames in the program, outermost first.
+        hint: A fact that helps to explain it, such as the keys that exist.
+        link: "cause", "context" or "group", if it has that relation to the next exception of a chain.
+    """
+
+    text: str
+    frames: tuple[Frame, ...] = ()
+    hint: str = ""
+    link: str = ""
+
+
+class Traceback(msgspec.Struct, frozen=True, omit_defaults=True):
+    """An exception that the program did not catch.
+
+    Attributes:
+        node: The ID of the node or client that raised it first.
+        time: The time of that, in microseconds.
+        chain: The exceptions that led to it, followed by itself.
+        others: Some other nodes that raised it too.
+        is_routine: Whether it is an `RPCError` or a `TimeoutError`, which correct programs abandon too.
+        is_minor: Whether it is also only a failed call outside any loop.
+    """
+
+    node: str
+    time: int
+    chain: tuple[Raised, ...]
+    others: tuple[str, ...] = ()
+    is_routine: bool = False
+    is_minor: bool = False
+
+    @property
+    def raised(self) -> Raised:
+        """The last exception of the chain."""
+        return self.chain[-1] if self.chain else Raised("")
+
+
+class Parts(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The parts of a failure's text.
+
+    Attributes:
+        message: The observed behavior.
+        traceback: Python's own traceback, or the last output of a node that has exited.
+        tasks: The tasks that raised an exception or were waiting.
+        output: The nodes' warnings and last printed lines, below a heading.
+    """
+
+    message: str
+    traceback: str = ""
+    tasks: str = ""
+    output: str = ""
+
+    @property
+    def text(self) -> str:
+        """The whole text."""
+        return "\n".join(filter(None, [self.message, self.traceback, self.tasks, self.output]))
+
+    def without_output(self) -> Parts:
+        """Return a copy for a page or a file that shows the output elsewhere."""
+        return Parts(self.message, self.traceback, self.tasks)
+
+
 class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     """The facts about a failed run. A field is empty if the check cannot know its value.
 
@@ -98,6 +186,12 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         cases: The labels of the active variant and test cases, with which the message begins.
         subjects: The keys, file names or numbers that the failure concerns. A diagram prefers the
             events that have them.
+        stub_place: The location of `stub`, such as "kv/server.py:12".
+        missed_reset: If a timer fired too early, the node and the time of the last message that
+            should have restarted it.
+        traceback: The exception that ended the run or a client's operation, or an infinite loop's stack.
+        failed_tasks: The exceptions that had ended tasks or timers' callbacks, likeliest cause first.
+        parts: The parts of the failure's text.
     """
 
     kind: Kind
@@ -117,6 +211,11 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     script: tuple[str, ...] = ()
     cases: tuple[str, ...] = ()
     subjects: tuple[str, ...] = ()
+    stub_place: str = ""
+    missed_reset: tuple[str, int] | None = None
+    traceback: Traceback | None = None
+    failed_tasks: tuple[Traceback, ...] = ()
+    parts: Parts | None = None
 
 
 def case_prefix(cases: Sequence[str]) -> str:

@@ -13,10 +13,10 @@ import msgspec
 from autograder.failure import Failure, Kind
 
 FORMAT = 1  # the version of the JSON format; a file without `format` has this version
-# The prefix of the evidence for a test that this system cannot run, or that was skipped because the
-# submission used up the time limit.
+# The starts of the evidence for a `RunStatus`. Older verdicts have only these, so they must not change.
 NOT_RUN = "not run:"
-NOT_ATTEMPTED = "not attempted:"  # the same for an optional test whose code is missing or a stub
+NOT_ATTEMPTED = "not attempted:"
+_NO_PROCESSES = "this test needs a process for each node"  # in older verdicts
 NEEDS_PROCESSES = "this test needs a process for each node: run it on Linux, macOS or WSL2"
 AFTER_LOOP = f"{NOT_RUN} fix the infinite loop or blocking call first"
 PROPERTY = "verdict"  # the pytest user property that carries a test's verdict
@@ -33,6 +33,53 @@ class Verdict(enum.Enum):
     PASS = "PASS"
     FAIL = "FAIL"
     UNKNOWN = "UNKNOWN"
+
+
+class RunStatus(enum.Enum):
+    """Whether a test ran. An `UNKNOWN` verdict with the status `RAN` is an internal error.
+
+    Attributes:
+        RAN: The test ran, or should have.
+        NOT_ATTEMPTED: It is optional, and its code is missing or a stub.
+        UNAVAILABLE: This system cannot give each node a process.
+        STOPPED: Grading was interrupted before it, or infinite loops used up the time limit.
+    """
+
+    RAN = "ran"
+    NOT_ATTEMPTED = "not attempted"
+    UNAVAILABLE = "unavailable"
+    STOPPED = "stopped"
+
+
+class Line(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A quoted line of code, or a cut if `number` is 0.
+
+    Attributes:
+        values: Its effects, as in "n = 2 (was 1)".
+        is_notable: Whether it changed a field, raised an exception or waited.
+    """
+
+    number: int
+    text: str
+    ran: bool
+    values: str = ""
+    is_notable: bool = False
+
+
+class Function(msgspec.Struct, frozen=True, omit_defaults=True):
+    """One quoted call of a function.
+
+    Attributes:
+        heading: The call in words, as in "at 0.100 s, c1 ran put in kv/clerk.py".
+        focus: The line around which the function is cut, or 0 in an older verdict.
+        is_earlier: Whether the call had ended before the excerpt's first one ran.
+    """
+
+    file: str
+    heading: str
+    lines: tuple[Line, ...]
+    focus: int = 0
+    is_earlier: bool = False
 
 
 class AuditFinding(msgspec.Struct, frozen=True):
@@ -66,6 +113,8 @@ class TestVerdict(msgspec.Struct, frozen=True):
         code: Some lines that the student's program ran before the failure, if they were recorded.
         findings: The broken requirements of rules that the test does not enforce, even if it passed.
         charged: Whether the test failed only to pay for a safety violation among its `findings`.
+        excerpt: The contents of `code` as data, unless the verdict is older.
+        run: Whether the test ran, or None if the verdict is older. See `run_status`.
     """
 
     __test__ = False
@@ -91,6 +140,19 @@ class TestVerdict(msgspec.Struct, frozen=True):
     code: str = ""
     findings: tuple[AuditFinding, ...] = ()
     charged: bool = False
+    excerpt: tuple[Function, ...] = ()
+    run: RunStatus | None = None
+
+    @property
+    def run_status(self) -> RunStatus:
+        """Whether the test ran. An older verdict has recorded that only in its evidence."""
+        if self.run is not None:
+            return self.run
+        if self.optional and self.evidence.startswith(NOT_ATTEMPTED):
+            return RunStatus.NOT_ATTEMPTED
+        if self.verdict is not Verdict.UNKNOWN or not self.evidence.startswith(NOT_RUN):
+            return RunStatus.RAN
+        return RunStatus.UNAVAILABLE if _NO_PROCESSES in self.evidence else RunStatus.STOPPED
 
     @property
     def expected(self) -> str:
@@ -112,7 +174,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
     @property
     def is_attempted(self) -> bool:
         """Whether the code that the test needs has been written."""
-        return not (self.optional and self.evidence.startswith(NOT_ATTEMPTED))
+        return self.run_status is not RunStatus.NOT_ATTEMPTED
 
     @property
     def status(self) -> str:

@@ -2,6 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from labs.node.hosts.control import Raised
+
 ASSERTIONS_DISABLED = (
     "Python is skipping assert statements, so incorrect programs would pass. "
     "Unset PYTHONOPTIMIZE, and run Python without -O."
@@ -20,6 +24,7 @@ class NodeFault(ClusterError):
     Attributes:
         node: The ID of the node.
         traceback: The node's traceback or last output, if there is any.
+        chain: The exceptions and frames of that traceback.
         infinite_loop: Whether the node exceeded a limit on CPU time.
         is_stuck: Whether it did that, blocked without end or never became idle.
     """
@@ -30,12 +35,14 @@ class NodeFault(ClusterError):
         text: str,
         traceback: str = "",
         *,
+        chain: Sequence[Raised] = (),
         infinite_loop: bool = False,
         is_stuck: bool = False,
     ) -> None:
         super().__init__(f"{node}: {text}")
         self.node = node
         self.traceback = traceback
+        self.chain = chain
         self.infinite_loop = infinite_loop
         self.is_stuck = is_stuck or infinite_loop
 

@@ -66,6 +66,7 @@ class Member:
     notes: list[Note] = field(default_factory=list)  # see `log`
     log_was_read: bool = False  # until then, no condition of the test depends on the output
     failed_tasks: dict[int, list[FailedTask]] = field(default_factory=dict)  # by incarnation
+    ended_tasks: list[FailedTask] = field(default_factory=list)  # the latest; see `Report.ended`
     state: State = State.DOWN
     up: bool = False
     paused: bool = False

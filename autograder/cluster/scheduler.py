@@ -36,6 +36,7 @@ from labs.node.hosts.virtual_loop import NEVER_WAITS
 
 MAX_GAP = 5  # turns of a node's event loop; `gather` and `wait_for` start a task within that many
 _STEP_COST = 20  # the maximum duration of a step, in microseconds
+_MAX_ENDED = 50  # tasks that are kept for each node
 _LAST_LINES = 20  # lines of standard error to show when a program exits unexpectedly
 _MAX_CLOCK_LEAD = 1_000  # microseconds; a node further ahead waits for the cluster to catch up
 # Looking an enum member up in its class is slow, and these are compared at every step.
@@ -226,6 +227,8 @@ class Scheduler:
             self._cluster.transcript.record(member.id, report.notes, member.clock)
         if report.failed is not None:
             member.failed_tasks[member.starts] = report.failed[:MAX_FAILED]
+        if report.ended:
+            member.ended_tasks = [*member.ended_tasks, *report.ended][-_MAX_ENDED:]
         if report.files is not None:
             member.files = report.files
 
@@ -303,7 +306,11 @@ class Scheduler:
         for note in notes:
             if note.kind == "fault":
                 stuck = NEVER_WAITS in note.text  # a node reports an exception as text
-                self._engine.fail(NodeFault(member.id, note.text, note.traceback, is_stuck=stuck))
+                self._engine.fail(
+                    NodeFault(
+                        member.id, note.text, note.traceback, chain=note.chain, is_stuck=stuck
+                    )
+                )
 
 
 def _describe_death(fate: ExitStatus) -> str:

@@ -14,11 +14,12 @@ from autograder.cluster.errors import NodeFault, SessionLost
 from autograder.cluster.member import Member
 from autograder.sanitize import line
 from labs.node.errors import RPCError
-from labs.node.hosts.control import Invocation, Response
+from labs.node.hosts.control import Frame, Invocation, Response
 from labs.node.messages import DECODE_ERRORS
 from labs.node.type_errors import explain_json, format_annotation, with_article
 
 ResultT = TypeVar("ResultT")
+_MAX_TRACEBACKS = 100
 RAISED_BY = "raised_by"  # the attribute of an `RPCError` that names the client and its method
 _MAX_TYPE_NAME = 200  # characters; the node supplies the name
 
@@ -125,9 +126,14 @@ class Returned(NamedTuple):
 
 
 class Invocations:
-    """The pending method calls from the test to node processes, which bypass the network."""
+    """The pending method calls from the test to node processes, which bypass the network.
+
+    Attributes:
+        frames: The tracebacks of the latest operations that raised an error, by index in the history.
+    """
 
     def __init__(self, cluster: Context) -> None:
+        self.frames: dict[int, tuple[Frame, ...]] = {}
         self._cluster = cluster
         self._pending: dict[int, Pending] = {}
         self._ask_count = 0
@@ -172,6 +178,9 @@ class Invocations:
         returned = Returned(response.number, member.clock, response.text)
         if response.error is not None and response.number >= 0:
             self._cluster.history.end(returned.number, returned.now, error=response.error)
+            self.frames[response.number] = response.frames
+            if len(self.frames) > _MAX_TRACEBACKS:
+                del self.frames[next(iter(self.frames))]
         self._cluster.engine.at(member.clock, partial(settle, pending, response, returned))
 
     def lose(self, member: Member) -> None:

@@ -8,11 +8,12 @@ from pathlib import Path
 
 from autograder.checkers.labels import counted, join_names
 from autograder.cluster.runner.excerpt import PYTEST_HINT
+from autograder.cluster.runner.judgment import INTERNAL_ERROR
 from autograder.explorer.injector import MAX_POINTS
 from autograder.explorer.scenario import Scenario
 from autograder.explorer.schedule import DUPLICATE, Schedule
 from autograder.explorer.search import Search
-from autograder.explorer.simulator import INTERNAL_ERROR, SEED, Execution
+from autograder.explorer.simulator import SEED, Execution
 from autograder.explorer.story import scene_of, tell
 from autograder.report.diagram import draw
 from autograder.report.diagram_input import cause_fields

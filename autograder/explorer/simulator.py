@@ -19,7 +19,7 @@ from types import FrameType
 from autograder.catalog import GIVEN, own_files
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.engine import VirtualEngine
-from autograder.cluster.runner.judgment import Judgment, judge
+from autograder.cluster.runner.judgment import INTERNAL_ERROR, Judgment, judge
 from autograder.cluster.runner.runs import TIME_LIMIT, Outcome
 from autograder.cluster.transcript import Transcript
 from autograder.explorer.host import ReusableHost
@@ -31,7 +31,7 @@ from autograder.verdict import Verdict
 
 SEED = 1  # of every run of the exhaustive search
 EVENT_LIMIT = 100_000
-INTERNAL_ERROR = "internal error:\n"  # how `judge` introduces an exception of the test itself
+
 _RUNS_PER_FULL_COLLECTION = 200
 _AUTOGRADER = Path(__file__).parents[1]
 

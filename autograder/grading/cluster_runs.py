@@ -31,7 +31,7 @@ from autograder.cluster.runner.runs import Outcome, Test, seeds_for, shortest_fa
 from autograder.cluster.runner.variants import variants_of
 from autograder.cluster.shrinking.search import Candidate
 from autograder.cluster.shrinking.shrinker import describe_reduction
-from autograder.failure import Failure, Kind
+from autograder.failure import Failure, Kind, Parts
 from autograder.grading.advice import attach_advice
 from autograder.grading.explaining import CHOSEN, can_defer
 from autograder.grading.failure_reports import FIELDS_PROPERTY
@@ -50,8 +50,9 @@ from autograder.grading.sweep.sweeps import sweeps_of
 from autograder.grading.task_warnings import attach_warning
 from autograder.grading.tests import enforced_rules
 from autograder.grading.validation import find_blocking_problems, find_private_path
+from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import format_failure
-from autograder.report.states.failed_run import quote_code, summarize_state
+from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.report.wrapping import format_fields
 from autograder.suites.seeds import runs_of
 from autograder.suites.support.own_layers import lower_lab
@@ -61,6 +62,7 @@ from autograder.verdict import (
     PROPERTY,
     SANDBOX,
     AuditFinding,
+    RunStatus,
     TestVerdict,
     Verdict,
 )
@@ -158,8 +160,9 @@ def _report(
     reported = states.record(
         session.runner, test, reported, plan, states.may_be_shown(item, verdict)
     )
+    excerpt = quote_calls(reported)
     verdict = msgspec.structs.replace(
-        verdict, state=summarize_state(reported), code=quote_code(reported)
+        verdict, state=summarize_state(reported), code=format_excerpt(excerpt), excerpt=excerpt
     )
     states.inspect(item, session.runner, test, reported, plan)
     if plan is not None:
@@ -256,9 +259,13 @@ def _build_verdict(
     """Combine the outcomes of a test's runs into its verdict."""
     max_points = points_of(item.obj)
     passed = reported.verdict is Verdict.PASS
-    evidence = "" if passed else reported.seen
-    if is_optional(item.obj) and reported.failure and reported.failure.stub:
-        evidence = f"{NOT_ATTEMPTED} {reported.failure.stub} is still a stub"
+    evidence, failure, status = "" if passed else reported.seen, reported.failure, RunStatus.RAN
+    if is_optional(item.obj) and failure and failure.stub:
+        evidence, status = (
+            f"{NOT_ATTEMPTED} {failure.stub} is still a stub",
+            RunStatus.NOT_ATTEMPTED,
+        )
+        failure = msgspec.structs.replace(failure, parts=Parts(evidence))
     lower = lower_lab(reported.failure, lab_name(item.path)) if is_optional(item.obj) else ""
     return TestVerdict(
         name=item.name,
@@ -276,11 +283,12 @@ def _build_verdict(
         else cite_rules(item.obj, lab_name(item.path)),
         infinite_loop=reported.infinite_loop,
         optional=is_optional(item.obj),
-        failure=reported.failure,
+        failure=failure,
         events=0 if passed else reported.length,
         enforces=enforced_rules(item.obj, lab_name(item.path)),
         findings=_distinct_findings(session, item, outcomes),
         charged=reported.is_excused and not passed,
+        run=status,
     )
 
 

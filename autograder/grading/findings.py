@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
+from autograder.cluster.runner.message_parts import parts_of
 from autograder.failure import Failure, Kind
 from autograder.report.failure_text import format_failure
 from autograder.verdict import PROPERTY, AuditFinding, TestVerdict, Verdict
@@ -45,12 +46,14 @@ def _is_unpaid(found: Failure, failures: list[Failure]) -> bool:
 
 
 def _failed(test: TestVerdict, finding: AuditFinding) -> TestVerdict:
+    parts = parts_of(finding.evidence, finding.failure)
+    parts = msgspec.structs.replace(parts, message=f"{parts.message}\n{_CHARGED}")
     return msgspec.structs.replace(
         test,
         points=0,
         verdict=Verdict.FAIL,
-        evidence=f"{finding.evidence}\n{_CHARGED}",
-        failure=finding.failure,
+        evidence=parts.text,
+        failure=msgspec.structs.replace(finding.failure, parts=parts),
         seed=finding.seed,
         command=finding.command,
         charged=True,
@@ -66,6 +69,7 @@ def _refunded(test: TestVerdict) -> TestVerdict:
         failure=None,
         events=0,
         code="",
+        excerpt=(),
         state="",
         smaller="",
         charged=False,

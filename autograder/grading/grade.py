@@ -18,17 +18,17 @@ from autograder.grading import instructor_tests
 from autograder.grading.advice import advice_of
 from autograder.grading.infinite_loops import STUCK_PROPERTY
 from autograder.grading.provenance import provenance
-from autograder.grading.tests import lab_verdict, pytest_targets, skip_reason
+from autograder.grading.tests import NotRun, lab_verdict, pytest_targets, skip_reason
 from autograder.grading.validation import find_problems
 from autograder.project import metadata_path
 from autograder.shell import display_path
 from autograder.verdict import (
     AFTER_LOOP,
     NEEDS_PROCESSES,
-    NOT_RUN,
     PROPERTY,
     SANDBOX,
     Grade,
+    RunStatus,
     TestVerdict,
     Verdict,
 )
@@ -146,12 +146,12 @@ class VerdictCollector:
         """Return one lab's verdicts by test name."""
         return {name: verdict for (owner, name), verdict in self.verdicts.items() if owner == lab}
 
-    def why(self, name: str) -> str:
+    def why(self, name: str) -> str | NotRun:
         """Explain why a test produced no verdict."""
         if name in self.unavailable:
-            return f"{NOT_RUN} {NEEDS_PROCESSES}"
+            return NotRun(RunStatus.UNAVAILABLE, NEEDS_PROCESSES)
         if self.is_interrupted and name not in self.errors:
-            return f"{NOT_RUN} grading was interrupted"
+            return NotRun(RunStatus.STOPPED, "grading was interrupted")
         error = self.errors.get(name) or "\n".join(self.errors.values())
         return f"the test produced no verdict\n{error}".rstrip()
 

@@ -24,7 +24,7 @@ from autograder.cluster.runner.discovery import Test, functions_in, module_of
 from autograder.grading import instructor_tests
 from autograder.grading.findings import charge_findings
 from autograder.shell import quote_path
-from autograder.verdict import NOT_RUN, LabVerdict, TestVerdict, Verdict
+from autograder.verdict import NOT_RUN, LabVerdict, RunStatus, TestVerdict, Verdict
 
 OWN_LAYERS = "own_layers"  # the part for `check` that runs the tests on the student's own layers
 
@@ -137,8 +137,15 @@ def enforced_rules(test: Test, lab: str) -> tuple[str, ...]:
     return tuple(rule.key for rule in rules if declares(test, rule))
 
 
+class NotRun(NamedTuple):
+    """The reason why a test has not run, if it is not an internal error."""
+
+    status: RunStatus
+    text: str
+
+
 def lab_verdict(
-    lab: Lab, decided: Mapping[str, TestVerdict], why: Callable[[str], str]
+    lab: Lab, decided: Mapping[str, TestVerdict], why: Callable[[str], str | NotRun]
 ) -> LabVerdict:
     """Assemble a lab's verdicts in suite order.
 
@@ -172,20 +179,21 @@ def skip_reason(report: pytest.TestReport) -> str:
     return ""
 
 
-def undecided(test: ListedTest, why: str) -> TestVerdict:
-    """Return an `UNKNOWN` verdict. `why` is an internal error unless it starts with `NOT_RUN`."""
+def undecided(test: ListedTest, why: str | NotRun) -> TestVerdict:
+    """Return an `UNKNOWN` verdict. A plain string describes an internal error."""
     return TestVerdict(
         name=test.name,
         points=0,
         max_points=test.points,
         verdict=Verdict.UNKNOWN,
         promise=test.promise,
-        evidence=why if why.startswith(NOT_RUN) else f"internal error: {why}",
+        evidence=f"internal error: {why}" if isinstance(why, str) else f"{NOT_RUN} {why.text}",
         seed=0,
         command="",
         virtual_seconds=0.0,
         real_seconds=0.0,
         optional=is_optional(test.function),
+        run=RunStatus.RAN if isinstance(why, str) else why.status,
     )
 
 

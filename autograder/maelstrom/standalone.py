@@ -14,7 +14,12 @@ from autograder.cluster import Cluster
 from autograder.cluster.errors import HarnessFault, NodeFault, Unfinished, Unsupported
 from autograder.cluster.hosts.command import CannotStart, InitTimeout, OutputLimit
 from autograder.cluster.runner.cpu_affinity import CpuReservation
-from autograder.cluster.runner.judgment import Judgment, failure_message, with_output
+from autograder.cluster.runner.judgment import (
+    INTERNAL_ERROR,
+    Judgment,
+    failure_message,
+    with_output,
+)
 from autograder.cluster.runner.runs import Runner, Settings
 from autograder.cluster.sandbox import scratch_directory
 from autograder.maelstrom.driver import Run, run_load, set_up
@@ -113,7 +118,7 @@ def _run_to_end(trial: Trial, cluster: Cluster, watch: Watch | None) -> Judgment
         hint = "read node-logs/ in the directory of --out"
         return Judgment(Verdict.FAIL, with_output(cluster, message, hint))
     except Exception:
-        return Judgment(Verdict.UNKNOWN, f"internal error:\n{traceback.format_exc()}")
+        return Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
     return Judgment(Verdict.PASS)
 
 

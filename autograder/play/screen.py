@@ -13,9 +13,10 @@ from autograder.cluster.runner.runs import Outcome
 from autograder.play.game import Move
 from autograder.play.picture import Chip, Row
 from autograder.play.traffic import Line
+from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.page import render_fields
-from autograder.report.states.failed_run import quote_code, summarize_state
+from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.sanitize import attributes, escaped, line
 from autograder.verdict import TestVerdict
 
@@ -100,10 +101,11 @@ def render_failure(outcome: Outcome, move: int, moves: int) -> str:
     if outcome.failure and outcome.failure.stub:
         way_out = "Write it, or press Undo." if move else "Write it, and then play."
         return _tag("b", f"Not written yet: {outcome.failure.stub}. {way_out}", role="alert")
+    excerpt = quote_calls(outcome)
     verdict = TestVerdict(
         name="", points=0, max_points=0, verdict=outcome.verdict, promise="", evidence=outcome.seen,
         seed=outcome.seed, command="play", virtual_seconds=0, real_seconds=0, failure=outcome.failure,
-        code=quote_code(outcome),
+        code=format_excerpt(excerpt), excerpt=excerpt,
     )  # fmt: skip
     shown, folded = split_fields(verdict)
     del shown["test"], shown["repeat"]
@@ -111,7 +113,7 @@ def render_failure(outcome: Outcome, move: int, moves: int) -> str:
     when = f"at move {move} of {moves}" if move else "before the first move"
     heading = f"Stopped {when}. After you edit your code, the same moves run again."
     fields = render_fields(
-        shown, {k: text for k, text in folded.items() if text}, "", _PICTURE_ROWS
+        verdict, shown, {k: text for k, text in folded.items() if text}, "", _PICTURE_ROWS
     )
     return _tag("b", heading, role="alert") + fields
 

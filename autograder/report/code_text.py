@@ -1,6 +1,7 @@
-"""The text of a verdict's `code`: its format, its parser, and its layout in a limited space.
+"""The text of a code excerpt, and its layout in a limited space.
 
-Each function has a heading and numbered lines. Older verdicts list only the lines that ran, unmarked.
+Each function has a heading and numbered lines. Older verdicts have only that text, and the oldest list
+only the lines that ran, unmarked.
 """
 
 from __future__ import annotations
@@ -10,77 +11,93 @@ import re
 import textwrap
 from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
-from typing import NamedTuple
 
-from autograder.sanitize import MAX_EVIDENCE, block, line
+from msgspec.structs import replace
+
+from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.verdict import Function, Line, TestVerdict
 
 LEGEND = " (> marks what ran)"
 _CUT = "  ...|"
-_MIN_LINES = 4  # of a second function that is cut
+_MIN_LINES = 4  # of a further function that is cut
 # A line or a row of values counts as this many lines farther from the focus:
 _SECOND, _EARLIER, _NOT_RUN, _MAJOR_VALUES, _MINOR_VALUES = 2, 3, 4, 3, 8
 _MAX_VALUE_ROWS = 2
 _MIN_WIDTH, _MIN_VALUE_WIDTH = 30, 24
-_PLACE = re.compile(r" in (\S+):([0-9]{0,9})")
 _DOCSTRING = re.compile(r'''(?<=:\n) +"""(?s:.*?)"""''')
+# The patterns for the text in older verdicts:
+_PLACE = re.compile(r" in (\S+):([0-9]{0,9})")
 _MAJOR = re.compile(r"\(was |raised | here|took ")
 _LINE = re.compile(r"(>?) *([0-9]{1,9})\| ?(.*)")
 _VALUES = re.compile(r" +(?:\^-|->) (.*)")
 
 
-class Line(NamedTuple):
-    """A line of code, or a cut if `number` is 0. `values` are its effects, as in "n = 2 (was 1)"."""
-
-    number: int
-    text: str
-    ran: bool
-    values: str = ""
-
-
-class Function(NamedTuple):
-    """One call of a function, in a file such as "kv/clerk.py"."""
-
-    file: str
-    heading: str
-    lines: list[Line]
-
-    @property
-    def focus(self) -> int:
-        """The line in the heading, around which the function is cut, or 0 in an older verdict."""
-        return int(match[2] or 0) if (match := _PLACE.search(self.heading)) else 0
-
-
-def format_function(function: Function) -> str:
-    """Return the text that `parse_excerpt` reads, cut so that two functions fit a verdict."""
-    texts = [_format_line(each) for each in function.lines]
-    start, stop, focus = 0, len(texts), function.focus - function.lines[0].number
-    while True:
-        rows = [*[_CUT] * (start > 0), *texts[start:stop], *[_CUT] * (stop < len(texts))]
-        if len(text := "\n".join([function.heading, *rows])) < MAX_EVIDENCE // 2 or start == stop:
-            return text
+def bounded(function: Function, size: int) -> Function:
+    """Cut a function around its focus, so that its text has fewer than `size` characters."""
+    lines = function.lines
+    sizes = [len(_format_line(each)) + 1 for each in lines]
+    size -= len(_title(function, True)) + 2 * len(f"\n{_CUT}")
+    start, stop, focus = 0, len(lines), function.focus - lines[0].number
+    while start < stop and sum(sizes[start:stop]) >= size:
         start, stop = (start + 1, stop) if focus - start >= stop - focus else (start, stop - 1)
+    cut = (Line(0, "", False),)
+    return replace(
+        function, lines=cut * (start > 0) + lines[start:stop] + cut * (stop < len(lines))
+    )
+
+
+def format_excerpt(functions: Sequence[Function]) -> str:
+    """Return the text for a verdict's `code`."""
+    return "\n".join(
+        "\n".join([_title(function, not index), *map(_format_line, function.lines)])
+        for index, function in enumerate(functions)
+    )
+
+
+def _title(function: Function, is_first: bool) -> str:
+    return f"{function.heading}:{function.focus or ''}{LEGEND * (is_first and function.focus > 0)}"
 
 
 def _format_line(source: Line) -> str:
-    text = f"{_margin(source)}{source.text}".rstrip()
+    text = f"{_margin(source)}{source.text}".rstrip() if source.number else _CUT
     return f"{text}\n{_indent(source)}^- {source.values}" if source.values else text
 
 
-def parse_excerpt(code: str) -> list[Function]:
-    """Return the sanitized functions of a verdict's `code`, with the most relevant first."""
-    functions: list[Function] = []
+def excerpt_of(verdict: TestVerdict) -> list[Function]:
+    """Return the sanitized functions that a verdict quotes, with the most relevant first."""
+    return [*map(_sanitized, verdict.excerpt)] or _parse_excerpt(verdict.code)
+
+
+def _sanitized(function: Function) -> Function:
+    lines = tuple(
+        replace(each, text=line(each.text, MAX_SENTENCE), values=line(each.values, MAX_SENTENCE))
+        for each in function.lines
+    )
+    return replace(function, heading=line(function.heading, MAX_SENTENCE), lines=lines)
+
+
+def _parse_excerpt(code: str) -> list[Function]:
+    """Read the `code` of a verdict that is older than `excerpt`."""
+    functions: list[tuple[str, list[Line]]] = []
     for row in block(code, MAX_EVIDENCE).expandtabs().splitlines():
-        lines = functions[-1].lines if functions else []
+        lines = functions[-1][1] if functions else []
         if functions and (match := _LINE.fullmatch(row)):
             ran = bool(match[1]) or "\n>" not in code
             lines.append(Line(int(match[2]), match[3], ran))
         elif lines and (match := _VALUES.fullmatch(row)):
-            lines[-1] = lines[-1]._replace(values=match[1])
+            lines[-1] = replace(lines[-1], values=match[1], is_notable=bool(_MAJOR.search(row)))
         elif functions and row == _CUT:
             lines.append(Line(0, "", False))
         else:
-            functions.append(Function(match[1] if (match := _PLACE.search(row)) else "", row, []))
-    return functions
+            functions.append((row, []))
+    return [_parse_function(heading, tuple(lines)) for heading, lines in functions]
+
+
+def _parse_function(heading: str, lines: tuple[Line, ...]) -> Function:
+    if not (place := _PLACE.search(heading)):
+        return Function("", heading, lines)
+    is_earlier = heading.startswith("earlier")
+    return Function(place[1], heading[: place.end(1)], lines, int(place[2] or 0), is_earlier)
 
 
 def without_comments(lines: Sequence[str]) -> list[str]:
@@ -89,47 +106,47 @@ def without_comments(lines: Sequence[str]) -> list[str]:
     return ["" if each.lstrip().startswith("#") else each for each in text.split("\n")]
 
 
-def fit_excerpt(code: str, rows: int, width: int) -> str:
-    """Lay out a verdict's `code` in at most `rows` rows of `width` columns.
+def fit_excerpt(functions: Sequence[Function], rows: int, width: int) -> str:
+    """Lay out an excerpt in at most `rows` rows of `width` columns.
 
     Comments and blank lines give way first, and then the lines that are farthest from a function's
-    focus. A row of dots stands for any lines that are cut.
+    focus. A row of dots stands for any lines that are cut. The last functions are omitted if too little
+    of them would remain.
     """
-    functions, width = parse_excerpt(code), max(width, _MIN_WIDTH)
+    width = max(width, _MIN_WIDTH)
     shown = _whole(functions, width)
     if len(shown) > rows and functions and functions[0].focus:
-        shown = _cut(functions[:2], rows, width) or _cut(functions[:1], rows, width) or shown
+        cuts = (_cut(functions[:count], rows, width) for count in range(len(functions), 0, -1))
+        shown = next(filter(None, cuts), shown)
     return "\n".join(shown if len(shown) <= rows else [*shown[: rows - 1], _CUT] * (rows > 0))
 
 
 def _whole(functions: Sequence[Function], width: int) -> list[str]:
     kept = {each: _MAX_VALUE_ROWS for function in functions for each in function.lines}
-    return [row for function in functions for row in _layout(function, kept, width)]
+    return [*_layout(functions, kept, width)]
 
 
 def _only_code(function: Function) -> Function:
     pairs = zip(function.lines, without_comments([e.text for e in function.lines]), strict=False)
-    return function._replace(lines=[each for each, text in pairs if text or not each.number])
+    return replace(function, lines=tuple(each for each, text in pairs if text or not each.number))
 
 
 def _cut(functions: Sequence[Function], room: int, width: int) -> list[str]:
     """Return the rows that fit, or none if too little of a function would remain."""
     if len(rows := _whole(functions, width)) <= room:
         return rows
-    ranked = sorted(
-        (
-            distance + rank * _SECOND + function.heading.startswith("earlier") * _EARLIER,
-            value_rows,
-            each,
-        )
+    further = [_only_code(each).lines for each in functions[1:]]
+    ranked = [
+        (distance + bool(rank) * _SECOND + function.is_earlier * _EARLIER, value_rows, each)
         for rank, function in enumerate(functions)
         for distance, value_rows, each in _distances(_only_code(function))
-    )
+    ]
+    ranked.sort(key=lambda entry: (*entry[:2], entry[2].number))
     for count in range(min(len(ranked), room * (1 + _MAX_VALUE_ROWS)), 0, -1):
         kept = {each: value_rows for _, value_rows, each in ranked[:count]}
-        if any(len(kept.keys() & e.lines) < min(len(e.lines), _MIN_LINES) for e in functions[1:]):
+        if any(len(kept.keys() & lines) < min(len(lines), _MIN_LINES) for lines in further):
             break
-        if len(rows := [row for e in functions for row in _layout(e, kept, width)]) <= room:
+        if len(rows := [*_layout(functions, kept, width)]) <= room:
             return rows
     return []
 
@@ -144,16 +161,17 @@ def _distances(function: Function) -> Iterator[tuple[float, int, Line]]:
         distance = sum(between) + between.count(False) / 4
         distance += 0 if is_reached[index] else min(_NOT_RUN, 2 * len(between))
         yield distance, 0, each
-        is_major = index == 0 or _MAJOR.search(each.values)
+        is_major = index == 0 or each.is_notable
         yield distance + (_MAJOR_VALUES if is_major else _MINOR_VALUES), 1, each
         yield distance + 2 * _MINOR_VALUES, _MAX_VALUE_ROWS, each
 
 
-def _layout(function: Function, kept: Mapping[Line, int], width: int) -> Iterator[str]:
-    yield from textwrap.wrap(function.heading, width)
-    for is_kept, lines in groupby(function.lines, kept.__contains__):
-        rows = [row for each in lines for row in _rows(each, kept.get(each, 0), width)]
-        yield from rows if is_kept or len(rows) == 1 else [_CUT]
+def _layout(functions: Sequence[Function], kept: Mapping[Line, int], width: int) -> Iterator[str]:
+    for index, function in enumerate(functions):
+        yield from textwrap.wrap(_title(function, not index), width)
+        for is_kept, lines in groupby(function.lines, kept.__contains__):
+            rows = [row for each in lines for row in _rows(each, kept.get(each, 0), width)]
+            yield from rows if is_kept or len(rows) == 1 else [_CUT]
 
 
 @functools.lru_cache(maxsize=1024)

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import re
 from pathlib import Path
 
 from autograder.cluster.runner.discovery import locate_test
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING
-from autograder.cluster.runner.task_report import FAILED_HEADING, without_tasks
-from autograder.failure import Kind
+from autograder.cluster.runner.message_parts import first_task_line, parts_of
+from autograder.failure import Failure, Kind, Parts
 from autograder.report.diagram_input import cause_fields
+from autograder.report.traceback_text import format_tasks, format_traceback
 from autograder.report.wrapping import format_fields
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
 from autograder.verdict import TestVerdict
 
 _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
-# The first exception of a chain has no heading if none of its frames is in the program.
-_TRACEBACK = re.compile(r"\nTraceback |\n.*\n\n(?:The|During handling of the) above exception")
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
-_EVENTS = "observed", "warning", "faults", "steps"
+_EVENTS = "task", "observed", "traceback", "warning", "faults", "steps"
 _SHOWN = *_EVENTS, "expected", "handout", "at fault", "code", "test", "repeat"
 
 
@@ -29,11 +26,14 @@ def format_failure(verdict: TestVerdict, picture: Path | None) -> str:
 
 def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str, str]:
     """Return the sanitized fields of a failure by label, with the essential ones first."""
-    observed, details = split_evidence(block(verdict.evidence, MAX_EVIDENCE))
+    observed, details = _split_text(verdict.evidence, verdict.failure)
     context = "" if verdict.expected == verdict.promise else f": {verdict.promise}"
+    stacks = stack_fields(verdict.failure)
     fields = {
+        "task": stacks["task"],
         "expected": line(verdict.expected, MAX_SENTENCE),
         "observed": observed,
+        "traceback": stacks["traceback"],
         **cause_fields(verdict.failure),
         "handout": line(verdict.citation, MAX_SENTENCE),
         "test": line(verdict.name + context, MAX_SENTENCE),
@@ -60,32 +60,44 @@ def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], d
     shown["test"] = locate_test(lab, verdict.name) or line(verdict.name, MAX_SENTENCE)
     if verdict.failure and verdict.failure.kind is Kind.ERROR and not verdict.failure.rule:
         shown.pop("expected", None)  # only that there is no error
-    observed = shown.get("observed", "")
-    if shown.get("warning", "") in observed:
+    if shown.get("warning", "") in shown.get("observed", ""):
         shown.pop("warning", None)
-    if verdict.code and (traceback := _TRACEBACK.search(observed)):
-        shown["observed"], rest = observed[: traceback.start()], observed[traceback.start() :]
-        folded["details"] = f"{rest}\n{folded.get('details', '')}".strip("\n")
     return shown, folded
 
 
-def split_evidence(evidence: str) -> tuple[str, str]:
-    """Split a failure message into a start that fits a report's first screen, and the details.
+def stack_fields(
+    failure: Failure | None, width: int = MAX_SENTENCE, frames: int | None = None
+) -> dict[str, str]:
+    """Return the fields "task" and "traceback", which may be empty. See `format_traceback`."""
+    fields = {"task": "", "traceback": ""}
+    if failure and not failure.stub:
+        fields["task"] = format_tasks(failure.failed_tasks, width, frames)
+        if failure.traceback:
+            known = failure.parts.message if failure.parts else ""
+            fields["traceback"] = format_traceback(failure.traceback, known, width, frames)
+    return fields
 
-    The start also quotes a background task's first exception, which is often the cause.
-    """
-    start = without_tasks(evidence).partition(f"\n{OUTPUT_HEADING}")[0]
-    if _rows(start) > _OBSERVED_ROWS:
-        start = _TRACEBACK.split(start, maxsplit=1)[0]
+
+def observed_text(text: str, failure: Failure | None) -> str:
+    """Return the start of a failure's message, which fits a report's first screen."""
+    return _split_text(text, failure)[0]
+
+
+def _split_text(text: str, failure: Failure | None) -> tuple[str, str]:
+    """Split a failure's text into the field "observed" and the details."""
+    parts = parts_of(text, failure)
+    start = parts.message
+    if not (failure and failure.traceback):  # an older verdict, or a node's last output
+        longer = Parts(start, parts.traceback).text
+        start = longer if _rows(longer) <= _OBSERVED_ROWS else start
     start = "\n".join(start.split("\n")[:_OBSERVED_ROWS])
     while _rows(start) > _OBSERVED_ROWS and "\n" in start:
         start = start.rpartition("\n")[0]
     shown = block(start, _OBSERVED_ROWS * (_OBSERVED_WIDTH + 1))
-    details = evidence.removeprefix(shown).lstrip("\n")  # a line that was cut appears again in full
-    messages = evidence.partition(f"\n{OUTPUT_HEADING}")[0]
-    if exception := messages.partition(f"\n{FAILED_HEADING}\n")[2].partition("\n")[0]:
+    details = parts.text.removeprefix(shown).lstrip("\n")  # a line that was cut appears in full
+    if not (failure and failure.parts) and (task := first_task_line(parts)):
         first, *rest = shown.split("\n")  # a short report may keep only two lines
-        shown = "\n".join([first, f"A background task failed on {exception.strip()}", *rest])
+        shown = "\n".join([first, f"A background task failed on {task}", *rest])
     return shown, details
 
 

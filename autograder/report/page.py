@@ -6,7 +6,7 @@ import re
 from collections.abc import Container, Iterable, Mapping
 
 from autograder.checkers.labels import counted
-from autograder.report.code_text import fit_excerpt
+from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document, render_heading, render_prose
 from autograder.report.rule_status import Status, cited_rule, describe_rules
@@ -191,21 +191,26 @@ def render_details(test: TestVerdict, lab: str = "") -> str:
     shown, folded = split_fields(test, lab)
     if shown["test"] == test.name:
         del shown["test"]
-    return render_fields(shown, folded)
+    return render_fields(test, shown, folded)
 
 
 def render_fields(
-    shown: dict[str, str], folded: dict[str, str], rule: str = "", rows_above: int = 3
+    test: TestVerdict,
+    shown: dict[str, str],
+    folded: dict[str, str],
+    rule: str = "",
+    rows_above: int = 3,
 ) -> str:
     """Render a failure's fields, cut to fit a screen below `rows_above` rows. The rest is folded.
 
     `rule` is the HTML of the cited rule's text, which opens from the citation.
     """
-    whole, cut = dict(shown), cut_fields(shown, _ROWS - rows_above, _COLUMNS)
-    if code := shown.get("code"):  # its small font allows longer lines than a terminal does
-        whole["code"] = fit_excerpt(code, MAX_EVIDENCE, _COLUMNS)
-        cut["code"] = fit_excerpt(code, cut["code"].count("\n") + 1, _COLUMNS)
-    uncut = {label: text for label, text in whole.items() if text != cut[label]}
+    whole, cut = dict(shown), cut_fields(test, shown, _ROWS - rows_above, _COLUMNS)
+    if "code" in whole:  # the small font of code allows longer lines than a terminal does
+        whole["code"] = fit_excerpt(excerpt_of(test), MAX_EVIDENCE, _COLUMNS)
+    if "code" in cut:
+        cut["code"] = fit_excerpt(excerpt_of(test), cut["code"].count("\n") + 1, _COLUMNS)
+    uncut = {label: text for label, text in whole.items() if text != cut.get(label)}
     rows = {label: _render_field(label, text) for label, text in cut.items()}
     if rule and "handout" in rows:
         rows["handout"] = fold(rows["handout"], rule)
@@ -217,7 +222,9 @@ def render_fields(
 
 def _render_field(label: str, text: str) -> str:
     match label:
-        case "observed":
+        case "traceback":
+            return f"<pre>{escaped(text)}</pre>"
+        case "observed" | "task":
             first, _, rest = escaped(text).partition("\n")
             return f'<span class="reason">{first}</span>' + (rest and f"<pre>{rest}</pre>")
         case "code":

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import re
-
 from autograder.checkers.labels import counted
+from autograder.cluster.runner.message_parts import stub_place
 from autograder.cluster.sandbox import SANDBOX_LEVELS
 from autograder.failure import Kind, case_prefix
 from autograder.report.rule_status import finding_lines, rule_label
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import (
-    NEEDS_PROCESSES,
     NOT_ATTEMPTED,
-    NOT_RUN,
     LabVerdict,
+    RunStatus,
     TestVerdict,
     Verdict,
 )
@@ -22,7 +20,6 @@ ONLY_STUBS = "; not written yet"  # follows a total
 _MAX_GUARANTEES = 2  # named next to a total
 _HUGE = 2_000  # events; such a run is hard to read and slow to minimize, even without faults
 _MAX_NAME = 120  # characters in the name of a guarantee, a method or a test
-_PLACE = re.compile(r"[\w/]{1,80}\.py:\d+")
 _TITLES = {  # of the failures that cite no rule
     Kind.SAFETY: "A safety guarantee is broken",
     Kind.ERROR: "An error in the program",
@@ -151,8 +148,8 @@ def problem_lines(lab: str, tests: list[TestVerdict], skip: int = 0) -> list[str
     for heading, group in list_problems(lab, tests)[skip:]:
         test = group[0]
         if test.failure and test.failure.stub:
-            place = _PLACE.search(line(test.evidence, MAX_SENTENCE))
-            stubs.append(test.failure.stub + (f" ({place[0]})" if place else ""))
+            place = stub_place(test.evidence, test.failure)
+            stubs.append(test.failure.stub + (f" ({place})" if place else ""))
         else:
             cases = case_prefix(test.failure.cases if test.failure else ())
             message = test.evidence.partition("\n")[0].removeprefix(cases)
@@ -181,7 +178,9 @@ def describe_optional(lab: LabVerdict) -> str:
     """Summarize the optional tests of a lab that did not pass, or return "" if there are none."""
     failed = sum(map(has_failure, lab.optional))
     stubs = dict.fromkeys(
-        test.evidence.partition("\n")[0].removeprefix(NOT_ATTEMPTED)
+        f" {test.failure.stub} is still a stub"
+        if test.failure
+        else test.evidence.partition("\n")[0].removeprefix(NOT_ATTEMPTED)  # an older verdict
         for test in lab.optional
         if not test.is_attempted
     )
@@ -193,7 +192,7 @@ def describe_optional(lab: LabVerdict) -> str:
 
 def is_unavailable(test: TestVerdict) -> bool:
     """Return whether a test did not run because this system cannot run nodes as processes."""
-    return test.verdict is Verdict.UNKNOWN and test.evidence == f"{NOT_RUN} {NEEDS_PROCESSES}"
+    return test.run_status is RunStatus.UNAVAILABLE
 
 
 def describe_unavailable(lab: LabVerdict) -> str:
@@ -211,6 +210,6 @@ def undecided_suffix(lab: LabVerdict) -> str:
     """Return the text about undecided points that follows a lab's total, or "" if there are none."""
     tests = [test for test in lab.tests if test.verdict is Verdict.UNKNOWN]
     points = sum(test.max_points for test in tests)
-    is_internal_error = any(not test.evidence.startswith(NOT_RUN) for test in tests)
+    is_internal_error = any(test.run_status is RunStatus.RAN for test in tests)
     reason = ": internal error, please report it" if is_internal_error else ""
     return f", {points} undecided{reason}" if points else ""

@@ -21,7 +21,7 @@ from autograder.cluster.errors import Unsupported
 from autograder.cluster.replay import FaultReplay
 from autograder.cluster.replay_plan import parse_plan
 from autograder.cluster.runner.discovery import locate_test, suite_of
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING
+from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.recording import DIFFERS
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.cluster.shrinking.shrinker import Shrinker
@@ -31,14 +31,14 @@ from autograder.grading.node_states import NOT_RECORDED
 from autograder.grading.notebook import runner
 from autograder.grading.notebook.events import Checks, Decided, Event, Planned, Refused
 from autograder.grading.tests import sum_up
-from autograder.report.code_text import LEGEND, Function, parse_excerpt
+from autograder.report.code_text import excerpt_of
 from autograder.report.diagram_files import figures_in
 from autograder.report.failure_text import split_fields
 from autograder.report.render.html import document
 from autograder.report.rule_status import cited_rule, describe_findings
 from autograder.report.summary import preference, problem_title
 from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
-from autograder.verdict import NEEDS_PROCESSES, TestVerdict
+from autograder.verdict import NEEDS_PROCESSES, Function, TestVerdict
 from labs.node.hosts.virtual_loop import forbidden
 
 Send = Callable[[str, str], None]
@@ -132,11 +132,11 @@ def _send_source(request: Request, send: Send) -> None:
 
 def _marks(function: Function) -> dict[str, object]:
     """Describe a function of an excerpt for the editor, with only the lines that ran."""
-    file, heading, lines = function
+    lines = function.lines
     numbers = [each.number for each in lines if each.number]
     return {
-        "file": file,
-        "heading": heading.removesuffix(LEGEND).rpartition(":")[0],
+        "file": function.file,
+        "heading": function.heading,
         "first": numbers[0],
         "focus": function.focus or numbers[-1],
         "last": numbers[-1],
@@ -213,8 +213,12 @@ class _Reporter:
 
     def _describe(self, verdict: TestVerdict, output: str) -> dict[str, object]:
         figure = figures_in(self._figures).get((self._lab, verdict.name))
-        observed = block(verdict.evidence.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE)
-        shown, folded = split_fields(msgspec.structs.replace(verdict, evidence=observed))
+        parts = parts_of(verdict.evidence, verdict.failure).without_output()
+        failure = verdict.failure and msgspec.structs.replace(verdict.failure, parts=parts)
+        observed = parts.text
+        shown, folded = split_fields(
+            msgspec.structs.replace(verdict, evidence=observed, failure=failure)
+        )
         fields = folded | shown
         return {
             "name": verdict.name,
@@ -246,12 +250,15 @@ class _Reporter:
 
         if (failure := verdict.failure) is None:
             return None
-        rule, functions = cited_rule(verdict), parse_excerpt(verdict.code)
+        rule, functions = cited_rule(verdict), excerpt_of(verdict)
         message = fields.get("observed", "").partition("\n")[0]
         return {
             "title": problem_title(self._lab, verdict),
             "message": message.removeprefix(case_prefix(failure.cases)),
             "stub": line(failure.stub, MAX_SENTENCE),
+            "stubPlace": line(failure.stub_place, MAX_SENTENCE),
+            "task": fields.get("task", ""),
+            "traceback": fields.get("traceback", ""),
             "preference": preference(verdict),
             "expected": fields.get("expected", ""),
             "atFault": fields.get("at fault", ""),

@@ -9,9 +9,8 @@ from pathlib import Path
 
 import msgspec
 
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING
+from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.runs import Test
-from autograder.cluster.runner.task_report import without_tasks
 from autograder.failure import Failure, Kind
 from autograder.report.diagram import Diagram, Scene, draw
 from autograder.report.events.lanes import readable_names
@@ -147,8 +146,11 @@ def run(
     test = accept_released_programs(scenario)
     outcome = run_test(test, current_path(root), seed=seed, host=host, states=bool(show))
     if not Path(root).resolve().is_relative_to(PROGRAMS):  # tasks would quote a reference solution
-        message, *output = outcome.seen.partition(f"\n{OUTPUT_HEADING}")
-        outcome = replace(outcome, seen="".join([without_tasks(message), *output]))
+        parts = msgspec.structs.replace(parts_of(outcome.seen, outcome.failure), tasks="")
+        failure = outcome.failure and msgspec.structs.replace(
+            outcome.failure, parts=parts, failed_tasks=()
+        )
+        outcome = replace(outcome, seen=parts.text, failure=failure)
     title = scenario.__name__.replace("_", " ")
     promise = inspect.getdoc(scenario) or ""
     return Run(title, promise, outcome, names, shows_files=host == "process", fields=show)

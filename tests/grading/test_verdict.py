@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from autograder.catalog import REPOSITORY
-from autograder.verdict import Grade
+from autograder.verdict import NEEDS_PROCESSES, Grade, RunStatus, TestVerdict, Verdict
 
 SCHEMA = REPOSITORY / "docs" / "verdict.schema.json"
 
@@ -47,3 +47,21 @@ def test_the_example_is_an_excerpt_of_its_commands_output(tmp_path: Path) -> Non
     *arguments, name = command.split()
     subprocess.run([sys.executable, "-m", *arguments, tmp_path / name], cwd=REPOSITORY, check=False)
     assert is_excerpt(json.loads(example), json.loads((tmp_path / name).read_bytes()))
+
+
+@pytest.mark.parametrize(
+    ("verdict", "evidence", "status"),
+    [
+        (Verdict.FAIL, "not attempted: Raft.__init__ is still a stub", RunStatus.NOT_ATTEMPTED),
+        (Verdict.UNKNOWN, f"not run: {NEEDS_PROCESSES}", RunStatus.UNAVAILABLE),
+        (Verdict.UNKNOWN, "not run: grading was interrupted", RunStatus.STOPPED),
+        (Verdict.UNKNOWN, "internal error: a bug", RunStatus.RAN),
+    ],
+)
+def test_only_an_older_verdict_takes_its_status_from_its_wording(
+    verdict: Verdict, evidence: str, status: RunStatus
+) -> None:
+    older = TestVerdict("test_a", 0, 0, verdict, "", evidence, 1, "", 0, 0, optional=True)
+    assert older.run_status is status
+    for each in RunStatus:
+        assert msgspec.structs.replace(older, run=each).run_status is each

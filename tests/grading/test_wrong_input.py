@@ -9,6 +9,7 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.grading.grade import GradingRequest, VerdictCollector
+from autograder.verdict import RunStatus
 from tests.cluster.shrinking.test_command_line import run
 
 NODE = """
@@ -109,4 +110,4 @@ def test_an_interrupt_is_not_an_internal_error():
     with pytest.raises(KeyboardInterrupt) as interrupt:
         raise KeyboardInterrupt
     collector.pytest_keyboard_interrupt(interrupt)
-    assert collector.why("test_later") == "not run: grading was interrupted"
+    assert collector.why("test_later") == (RunStatus.STOPPED, "grading was interrupted")

@@ -8,8 +8,8 @@ import gc
 import pytest
 
 from autograder.failure import Kind
-from autograder.report.code_text import parse_excerpt
-from autograder.report.states.failed_run import quote_code, summarize_state
+from autograder.report.code_text import format_excerpt
+from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.testing import Requirement, run_test, suite_of
 from labs.node.hosts.statements import definitions
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
@@ -108,7 +108,7 @@ PAUSE = 0.5
 def excerpt(request, tmp_path):
     (tmp_path / "app").mkdir()
     (tmp_path / "app/bank.py").write_text(SOURCE)
-    return lambda test: quote_code(run_test(test, tmp_path, host=request.param, states=True))
+    return lambda test: quote_calls(run_test(test, tmp_path, host=request.param, states=True))
 
 
 def adding(*amounts, **facts):
@@ -134,13 +134,13 @@ def calling(*methods, message="wrong"):
 
 def marked(code, name):
     """Return the values of each line that ran in a quoted function."""
-    [function] = [each for each in parse_excerpt(code) if f" ran {name} in " in each.heading]
+    [function] = [each for each in code if f" ran {name} in " in each.heading]
     return {each.number: each.values for each in function.lines if each.ran}
 
 
 def test_a_function_is_quoted_whole_with_its_marks_and_values(excerpt):
     code = excerpt(adding(5, -2, 1, 1))
-    assert code.splitlines()[:8] == [
+    assert format_excerpt(code).splitlines()[:8] == [
         "at 4.000 s, n1 ran add in app/bank.py:9 (> marks what ran)",
         ">   8| async def add(self, amount):",
         "       ^- amount = 1",
@@ -150,7 +150,7 @@ def test_a_function_is_quoted_whole_with_its_marks_and_values(excerpt):
         ">  12|         self.balance += amount",
         "               ^- balance = 0 (was -1)",
     ]
-    assert parse_excerpt(code)[1].heading.startswith("earlier, at 0.000 s, n1 ran __init__")
+    assert code[1].heading.startswith("earlier, at 0.000 s, n1 ran __init__")
 
 
 def test_code_and_state_are_those_of_the_violation(excerpt, tmp_path):
@@ -198,7 +198,7 @@ def test_the_clients_of_one_process_are_told_apart(excerpt, at_fault, shown):
         await clients[-1].invoke("add", -1)
         raise WRONG.broken("wrong", at_fault=at_fault)
 
-    assert f" {shown} ran add " in excerpt(test)
+    assert f" {shown} ran add " in format_excerpt(excerpt(test))
 
 
 def test_a_caller_continues_after_its_callee_has_caught_an_exception(excerpt):
@@ -213,8 +213,8 @@ def test_a_statement_of_several_lines_runs_once(excerpt):
 def test_a_clause_that_did_not_match_is_shown_unmarked(excerpt):
     code = excerpt(calling("catch", "read"))
     assert marked(code, "catch") == {43: "", 44: "", 45: "raised KeyError", 48: "", 49: ""}
-    assert "except OSError" in code
-    assert "ran read" not in code  # the test's probe
+    assert "except OSError" in format_excerpt(code)
+    assert "ran read" not in format_excerpt(code)  # the test's probe
 
 
 def test_code_that_ran_after_the_contradicting_operations_is_omitted(excerpt):
@@ -225,7 +225,7 @@ def test_code_that_ran_after_the_contradicting_operations_is_omitted(excerpt):
         await client.invoke("add", -1)
         raise WRONG.broken("wrong", [cluster.history[0]])
 
-    assert excerpt(test).startswith("at 0.000 s")
+    assert excerpt(test)[0].heading.startswith("at 0.000 s")
 
 
 @pytest.mark.slow
@@ -257,7 +257,7 @@ def test_a_finalizer_that_parses_code_does_not_break_the_recorder(request):
 
 
 def test_the_function_that_python_generates_for_annotations_is_omitted(excerpt):
-    assert "ran __annotate__" not in excerpt(calling("annotated"))
+    assert "ran __annotate__" not in format_excerpt(excerpt(calling("annotated")))
 
 
 def test_the_state_of_a_client_begins_at_the_students_objects():
@@ -274,7 +274,7 @@ def test_a_node_that_the_failure_does_not_involve_is_not_quoted(excerpt):
             await cluster.ask(node, "add", 1)
         raise WRONG.broken("wrong", involved=["n1", "n2"])
 
-    code = excerpt(test)
+    code = format_excerpt(excerpt(test))
     assert "n2 ran add" in code
     assert "n3" not in code
 
@@ -283,6 +283,6 @@ def test_a_node_that_the_failure_does_not_involve_is_not_quoted(excerpt):
 def test_a_plain_function_that_writes_files_is_shown_to_its_end(tmp_path):
     root = apply(read(HERE / "mapreduce/salted_hash.toml"), SOLUTIONS, tmp_path / "root")
     outcome = run_test(suite_of("mapreduce")["test_word_count"], root, host="process", states=True)
-    [task] = (each for each in parse_excerpt(quote_code(outcome)) if " _map " in each.heading)
+    [task] = (each for each in quote_calls(outcome) if " _map " in each.heading)
     assert task.lines[-1].ran
     assert not any(" here" in each.values for each in task.lines)

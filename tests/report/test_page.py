@@ -7,11 +7,11 @@ import re
 
 import msgspec
 
-from autograder.report.code_text import LEGEND, Function, Line, format_function
+from autograder.report.code_text import format_excerpt
 from autograder.report.diagram import Scene, draw
 from autograder.report.page import MAX_EMBEDDED_EVENTS, grade_page
 from autograder.report.summary import undecided_suffix
-from autograder.verdict import Grade, LabVerdict, TestVerdict, Verdict
+from autograder.verdict import Function, Grade, LabVerdict, Line, TestVerdict, Verdict
 from tests.report import scenes
 from tests.report.conftest import Reader
 
@@ -117,7 +117,7 @@ def test_only_one_failure_is_unfolded_and_the_table_opens_the_others(reader: Rea
 
 def test_code_is_unfolded_marked_and_escaped() -> None:
     lines = [Line(1, "if a<b:", True), Line(2, "    skipped()", False)]
-    code = format_function(Function("", f"c1 ran f in lock/lock.py:1{LEGEND}", lines))
+    code = format_excerpt([Function("", "c1 ran f in lock/lock.py", tuple(lines), 1)])
     failed = msgspec.structs.replace(verdict(named("test_nested")), code=code)
     grade = Grade("labs", [LabVerdict("lock", 0, 3, [failed])])
     page = grade_page(grade, {}, advice={"lock": ["<wait>"]}, is_local=True)

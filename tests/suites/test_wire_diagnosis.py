@@ -9,7 +9,7 @@ import pytest
 
 from autograder.catalog import REPOSITORY
 from autograder.cluster import Cluster
-from autograder.report.failure_text import split_evidence
+from autograder.report.failure_text import observed_text
 from autograder.suites.kv import requirements as req
 from autograder.suites.kv.harness import start
 from autograder.suites.lock import requirements as lock
@@ -187,7 +187,7 @@ def test_only_a_broken_rule_is_cited(edit, test, kind, rule, fact, tmp_path):
     path.write_text(path.read_text().replace(old, new))
     outcome = run_on(tmp_path, suite_of(lab)[f"test_{test}"], SEED, host="inline")
     assert (outcome.failure.kind, outcome.failure.rule) == (kind, rule)
-    assert fact in split_evidence(outcome.seen)[0]
+    assert fact in observed_text(outcome.seen, outcome.failure)
 
 
 @pytest.mark.parametrize(

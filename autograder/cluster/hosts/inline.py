@@ -328,11 +328,11 @@ class InlineHandle(NodeHandle):
         self._absorb(Report(report.now, None, [], [note for note in notes if note.kind in _OUTPUT]))
         located = [note for note in notes if note.kind == "fault" and note.traceback]
         if located and not guard.message:  # the loop does await, so the event loop has reported it
-            text, traceback = located[0].text, located[0].traceback
+            text, traceback, chain = located[0].text, located[0].traceback, located[0].chain
         else:
             guard.blame_latest_loop()
-            text, traceback = guard.message, guard.traceback
-        raise NodeFault(self._start.id, text, traceback, infinite_loop=True)
+            text, traceback, chain = guard.message, guard.traceback, guard.chain
+        raise NodeFault(self._start.id, text, traceback, chain=chain, infinite_loop=True)
 
     def _run_until_idle(self) -> Waits:
         try:

@@ -9,7 +9,9 @@ from time import monotonic  # the inline host replaces `time.monotonic` inside n
 from types import CodeType, FrameType
 from typing import Any
 
+from labs.node.hosts.control import Raised
 from labs.node.hosts.error_reports import Roots
+from labs.node.hosts.tracebacks import describe_stack
 
 MIN_ITERATIONS = 500_000  # of all loops in one step
 MIN_SECONDS = 3.0
@@ -53,6 +55,7 @@ class LoopGuard:
     def reset(self) -> None:
         """Begin a new step."""
         self.message = self.traceback = ""
+        self.chain: list[Raised] = []
         self._iterations = 0
         self._outermost: FrameType | None = None
         self._loops: dict[FrameType, int] = {}  # the offset of each frame's outermost active loop
@@ -100,6 +103,8 @@ class LoopGuard:
         self.traceback = self._roots.shorten(
             "".join(["Traceback (most recent call last):\n", *lines])
         )
+        places = [(each.f_code.co_filename, each.f_lineno, each.f_code.co_name) for each in stack]
+        self.chain = describe_stack(places, self._roots)
         raise InfiniteLoop(self.message)
 
     def _stack(self, frame: FrameType) -> list[FrameType]:

@@ -28,6 +28,7 @@ from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import code_cache, control, determinism, limits, load
 from labs.node.hosts.control import DIED, ChannelClosed, Ended, Report, Resume, Start
 from labs.node.hosts.error_reports import Roots, describe_stuck
+from labs.node.hosts.tracebacks import describe_dump
 from labs.node.messages import DECODE_ERRORS
 
 _CLOCK_SLACK = 2 * determinism.READS_PER_PAUSE  # microseconds by which a step may advance its clock
@@ -260,9 +261,13 @@ class SteppedHandle(NodeHandle):
                     start, stack = self._start, self._forked.dump_stack()
                     if start.output > limits.OUTPUT:
                         self._fetch_output()
-                    text, trace = describe_stuck(problem, stack, Roots(start.root, start.given))
+                    roots = Roots(start.root, start.given)
                     raise NodeFault(
-                        start.id, text, trace, infinite_loop=watch.exceeded_cpu_limit, is_stuck=True
+                        start.id,
+                        *describe_stuck(problem, stack, roots),
+                        chain=describe_dump(stack, roots),
+                        infinite_loop=watch.exceeded_cpu_limit,
+                        is_stuck=True,
                     ) from None
 
     def _fetch_output(self) -> None:

@@ -7,7 +7,7 @@ reduce task early. So it is at fault only if no other program could have caused 
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
@@ -18,10 +18,12 @@ from autograder.cluster.errors import NodeFault
 from autograder.cluster.member import Member
 from autograder.cluster.runner.excerpt import MAX_WARNING
 from autograder.cluster.runner.recent_faults import recent_faults
+from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.violation import Violation, record_of, timed_out
 from autograder.failure import Failure, Kind
 from autograder.sanitize import line
 from labs.node.errors import NodeError
+from labs.node.hosts.control import Raised
 from labs.node.hosts.load import split_program
 
 # A node reports an exception as text, in the form "file:line: Type: message".
@@ -90,12 +92,16 @@ def _base_record(error: Exception) -> Failure:
 def _with_exception(cluster: Cluster, error: Exception, failure: Failure) -> Failure:
     """Add the first unexpected exception. A stub explains the failure, whichever check noticed it."""
     exceptions = list(_exceptions(cluster, error))
-    for node, summary in exceptions:
+    for node, summary, chain in exceptions:
         if stub := STUB.match(summary):
-            return Failure(Kind.ERROR, at_fault=node, exception="NotImplementedError", stub=stub[1])
+            place = "".join(
+                f.place for each in sanitized_chain(chain[-1:]) for f in each.frames[-1:]
+            )
+            unwritten = Failure(Kind.ERROR, at_fault=node, exception="NotImplementedError")
+            return replace(unwritten, stub=stub[1], stub_place=place)
     if not exceptions:
         return failure
-    node, summary = exceptions[0]
+    node, summary, _ = exceptions[0]
     name = exception_name(summary)
     if isinstance(error, NodeFault):
         is_alone = len(_programs(cluster)) == 1
@@ -104,13 +110,13 @@ def _with_exception(cluster: Cluster, error: Exception, failure: Failure) -> Fai
     return replace(failure, exception=name)
 
 
-def _exceptions(cluster: Cluster, error: Exception) -> Iterator[tuple[str, str]]:
-    """Yield the node and the summary of a node's fault, and of each task that died of a bug."""
+def _exceptions(cluster: Cluster, error: Exception) -> Iterator[tuple[str, str, Sequence[Raised]]]:
+    """Yield the node, summary and chain of a node's fault, and of each task that died of a bug."""
     if isinstance(error, NodeFault):
-        yield error.node, str(error).partition("\n")[0].removeprefix(f"{error.node}: ")
+        yield error.node, str(error).partition("\n")[0].removeprefix(f"{error.node}: "), error.chain
     for member in cluster.members.values():
         for tasks in member.failed_tasks.values():
-            yield from ((member.id, task.summary) for task in tasks if not task.routine)
+            yield from ((member.id, each.summary, each.chain) for each in tasks if not each.routine)
 
 
 def _with_program(cluster: Cluster, failure: Failure) -> Failure:

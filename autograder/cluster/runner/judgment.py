@@ -8,6 +8,8 @@ from functools import partial
 from pathlib import Path
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from autograder.checkers.finding import Dependency
 from autograder.checkers.history import Operation
 from autograder.cluster.cluster import Cluster
@@ -20,19 +22,24 @@ from autograder.cluster.errors import (
 )
 from autograder.cluster.runner.audits import Subject
 from autograder.cluster.runner.diagnosis import diagnose
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING, PYTEST_HINT, excerpt
+from autograder.cluster.runner.excerpt import PYTEST_HINT, excerpt
 from autograder.cluster.runner.final_checks import wants_final_checks
+from autograder.cluster.runner.message_parts import parts_of, sanitized
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
+from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.variants import Test
 from autograder.cluster.runner.violation import Violation, first_exception, record_of, timed_out
 from autograder.cluster.sessions import RAISED_BY
 from autograder.error_codes import current_table
-from autograder.failure import Failure, Kind, case_prefix
-from autograder.sanitize import MAX_EVIDENCE, block
+from autograder.failure import Failure, Kind, Parts, Traceback, case_prefix
+from autograder.sanitize import MAX_EVIDENCE
 from autograder.verdict import AuditFinding, Verdict
 from labs.node.errors import NodeError, RPCError
+from labs.node.hosts.control import Raised
 
+INTERNAL_ERROR = "internal error:\n"  # precedes the traceback of an exception in the test itself
 DIAGNOSIS_FAILED = "the search for the cause had an internal error, please report it"
+FOLDER = "<folder>"  # replaces the path of a run's temporary directory
 _LOCATION_FRAMES = 3  # stack frames that distinguish one failure from another
 _MAX_MESSAGE_LENGTH = 1 << 16  # characters; nodes control part of a failure message
 
@@ -96,7 +103,8 @@ def _is_unsafe(judgment: Judgment) -> bool:
 
 
 def _finding(failure: Failure, seen: str) -> AuditFinding:
-    return AuditFinding(failure, block(seen.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE))
+    parts = parts_of(seen, failure).without_output()
+    return AuditFinding(replace(failure, parts=parts), parts.text)
 
 
 def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
@@ -114,7 +122,7 @@ def _judge_scenario(cluster: Cluster, test: Test) -> Judgment:
     except HarnessFault as fault:
         return Judgment(Verdict.UNKNOWN, f"internal error: {fault}")
     except Exception:
-        return Judgment(Verdict.UNKNOWN, f"internal error:\n{traceback.format_exc()}")
+        return Judgment(Verdict.UNKNOWN, INTERNAL_ERROR + traceback.format_exc())
     return Judgment(Verdict.PASS, warning=describe_unnoticed(cluster.members.values()))
 
 
@@ -134,10 +142,19 @@ def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -
         except Exception as bug:  # the check has still failed, and its own message is true
             trouble = f"\n({DIAGNOSIS_FAILED}: {type(bug).__name__} at {_failure_location(bug)})"
     failure = diagnose(cluster, cause)
-    tasks = describe_tasks(cluster.members.values(), error) if has_ended else []
+    tasks, failed = describe_tasks(cluster.members.values(), error) if has_ended else ("", ())
+    message = _explain(cluster, cause, error, failure) + trouble
+    stack = error.traceback.rstrip() if isinstance(error, NodeFault) else ""
+    parts = _with_output(cluster, Parts(message, stack.replace(str(cluster.folder), FOLDER), tasks))
+    failure = replace(
+        failure,
+        traceback=_traceback(cluster, error) or _client_traceback(cluster, error, failure),
+        failed_tasks=failed,
+        parts=sanitized(parts),
+    )
     return Judgment(
         Verdict.FAIL,
-        _explain(cluster, cause, error, failure, tasks) + trouble,
+        parts.text[:_MAX_MESSAGE_LENGTH],
         cause.evidence if isinstance(cause, Violation) else (),
         cause.cycle if isinstance(cause, Violation) else (),
         _failure_location(error),
@@ -148,18 +165,37 @@ def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -
     )
 
 
-def _explain(
-    cluster: Cluster, cause: Exception, error: Exception, failure: Failure, tasks: list[str]
-) -> str:
-    """Add the nodes' tasks and output to the message of the cause of an error."""
+def _traceback(cluster: Cluster, error: Exception) -> Traceback | None:
+    if not isinstance(error, NodeFault) or not any(each.frames for each in error.chain):
+        return None
+    chain = [replace(e, text=e.text.replace(str(cluster.folder), FOLDER)) for e in error.chain]
+    return Traceback(error.node, cluster.engine.now, sanitized_chain(chain))
+
+
+def _client_traceback(cluster: Cluster, error: Exception, failure: Failure) -> Traceback | None:
+    """Return the frames of an `RPCError`, if a client is at fault for raising it from an operation."""
+    evidence = error.evidence if isinstance(error, Violation) else ()
+    for number, frames in reversed(cluster.invocations.frames.items()):
+        operation = cluster.history[number]
+        if getattr(error, RAISED_BY, "").startswith(f"{operation.client}: ") or (
+            operation.client == failure.at_fault and [*evidence] == [operation]
+        ):
+            chain = sanitized_chain([Raised("", [*frames])])
+            time = operation.returned or cluster.engine.now
+            return Traceback(operation.client, time, chain, is_routine=True) if frames else None
+    return None
+
+
+def _explain(cluster: Cluster, cause: Exception, error: Exception, failure: Failure) -> str:
+    """Return the message of the cause of an error, with the notes that help to read it."""
     if isinstance(cause, NodeFault):
-        message = f"{cause}\n{cause.traceback}".rstrip()
+        message = str(cause).rstrip()
     else:
         message = cluster.trace.first_mistake or failure_message(cause)
     if cluster.trace.attribute is not None:
         message = cluster.trace.attribute(cause, message)
     notes = [*_glossary(cluster, message), *_early_exit(cluster, error, failure)]
-    return with_output(cluster, "\n".join([message, *notes, *tasks]))
+    return "\n".join([message, *notes])
 
 
 def _early_exit(cluster: Cluster, error: Exception, failure: Failure) -> list[str]:
@@ -205,6 +241,10 @@ def failure_message(error: Exception) -> str:
 
 def with_output(cluster: Cluster, seen: str, hint: str = PYTEST_HINT) -> str:
     """Put the labels of the active test case before a failure message, and the nodes' output below."""
-    seen = case_prefix(cluster.trace.labels) + seen
-    lines = excerpt(cluster.members.values(), MAX_EVIDENCE - len(seen) - 1, hint)
-    return "\n".join([seen, *lines])[:_MAX_MESSAGE_LENGTH]
+    return _with_output(cluster, Parts(seen), hint).text[:_MAX_MESSAGE_LENGTH]
+
+
+def _with_output(cluster: Cluster, parts: Parts, hint: str = PYTEST_HINT) -> Parts:
+    parts = replace(parts, message=case_prefix(cluster.trace.labels) + parts.message)
+    lines = excerpt(cluster.members.values(), MAX_EVIDENCE - len(parts.text) - 1, hint)
+    return replace(parts, output="\n".join(lines))

@@ -12,29 +12,36 @@ from autograder.checkers.labels import counted
 from autograder.cluster.errors import NodeFault
 from autograder.cluster.hosts.base import Inspectable, RanAhead
 from autograder.cluster.member import Member
+from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.violation import Violation, record_of, timed_out
-from autograder.failure import Kind
+from autograder.failure import Kind, Traceback
 from autograder.sanitize import block, line
-from labs.node.hosts.control import FailedTask, Tasks, WaitingTasks
+from labs.node.hosts.control import FailedTask, Raised, Tasks, WaitingTasks
 from labs.node.hosts.waiting_tasks import MAX_FRAMES
 
 FAILED_HEADING = "background tasks raised exceptions that no code awaited:"
 WAITING_HEADING = "tasks were waiting at these lines:"
 COLLECTION_LIMIT = 2.0  # real seconds for all nodes together to describe their tasks
 MAX_EXCEPTIONS = 3
+MAX_RECORDED = 5  # different exceptions in a failure's record
 MAX_STACKS = 8  # per node
 MAX_WAITING_CHARS = 3_000
 MAX_TRACEBACK_CHARS = 800
 _MAX_LINE_CHARS = 200
 _MAX_NAMES = 10  # nodes named on one line
+_MAX_OTHERS = 4  # nodes that are recorded with an exception, besides the first
 
+Failed = tuple[str, FailedTask]  # with the ID of its node
 Answers = dict[Member, Tasks | None]  # None for a node that did not answer
 
 
-def describe_tasks(members: Iterable[Member], error: Exception) -> list[str]:
-    """Return the lines about the nodes' tasks for a run that `error` has ended.
+def describe_tasks(
+    members: Iterable[Member], error: Exception
+) -> tuple[str, tuple[Traceback, ...]]:
+    """Return the text about the nodes' tasks for a run that `error` has ended, and the failed tasks.
 
     After a `NodeFault` no node is queried, because it may be stuck and the fault has its own traceback.
+    The text omits `Member.ended_tasks`, for which the nodes' output has warnings.
     """
     members = list(members)
     answers = {} if isinstance(error, NodeFault) else _collect(members)
@@ -44,18 +51,15 @@ def describe_tasks(members: Iterable[Member], error: Exception) -> list[str]:
         for task in _failures(member, answers.get(member))
         if str(error) != f"{member.id}: {task.summary}"  # already reported as the fault
     ]
-    return _failed_section(failures) + (_waiting_section(answers) if is_timeout(error) else [])
+    lines = _failed_section(failures) + (_waiting_section(answers) if is_timeout(error) else [])
+    failures += [(member.id, task) for member in members for task in member.ended_tasks]
+    return "\n".join(lines), tuple(map(_traceback, _grouped(failures)[:MAX_RECORDED]))
 
 
 def describe_unnoticed(members: Iterable[Member]) -> str:
     """Return the warning about failed tasks for a run that passed, or "" if there are none."""
     failures = [(member.id, task) for member in members for task in _failures(member, None)]
     return "\n".join(_failed_section(failures))
-
-
-def without_tasks(seen: str) -> str:
-    """Remove the lines from `describe_tasks`, and everything after them, from a failure message."""
-    return seen.partition(f"\n{FAILED_HEADING}")[0].partition(f"\n{WAITING_HEADING}")[0]
 
 
 def is_timeout(error: Exception) -> bool:
@@ -90,18 +94,35 @@ def _failures(member: Member, answer: Tasks | None) -> Iterator[FailedTask]:
         yield from tasks
 
 
-def _failed_section(failures: list[tuple[str, FailedTask]]) -> list[str]:
-    """Format each different exception once, with likely bugs before routine errors."""
-    groups: dict[str, list[tuple[str, FailedTask]]] = {}
-    for node, task in sorted(failures, key=lambda failure: (failure[1].routine, failure[1].now)):
-        origin = ": ".join(task.summary.split(": ", 2)[:2])  # the location and the exception's type
-        groups.setdefault(origin, []).append((node, task))
+def _grouped(failures: list[Failed]) -> list[list[Failed]]:
+    """Group exceptions by their type and frames, with likely bugs before routine errors."""
+    groups: dict[object, list[Failed]] = {}
+    for node, task in sorted(failures, key=lambda e: (e[1].routine, e[1].minor, e[1].now)):
+        frames = (frame for each in task.chain[-1:] for frame in each.frames)
+        groups.setdefault((task.exception, *frames), []).append((node, task))
+    return [*groups.values()]
+
+
+def _traceback(group: list[Failed]) -> Traceback:
+    node, first = group[0]
+    chain = sanitized_chain(first.chain or [Raised(first.summary, [])])
+    others = tuple(sorted({other for other, _ in group} - {node})[:_MAX_OTHERS])
+    return Traceback(node, _time_of(first), chain, others, first.routine, first.minor)
+
+
+def _time_of(task: FailedTask) -> int:
+    return min(max(task.now, 0), 1 << 62)
+
+
+def _failed_section(failures: list[Failed]) -> list[str]:
+    """Format each different exception once."""
+    groups = _grouped(failures)
     lines = [FAILED_HEADING] if groups else []
-    for group in list(groups.values())[:MAX_EXCEPTIONS]:
+    for group in groups[:MAX_EXCEPTIONS]:
         node, first = group[0]
         others = sorted({other for other, _ in group} - {node})
         also = f" (also on {_names(others)})" if others else ""
-        when = min(max(first.now, 0), 1 << 62) / 1e6
+        when = _time_of(first) / 1e6
         lines.append(f"  {node} at {when:.6f} s{also}: {line(first.summary, _MAX_LINE_CHARS)}")
         lines += [f"    {text}" for text in _shorten(first.traceback)]
     if len(groups) > MAX_EXCEPTIONS:

@@ -26,6 +26,7 @@ class Facts(TypedDict, total=False):
     details: Mapping[str, int | str]
     moment: int | None
     subjects: Iterable[str]
+    missed_reset: tuple[str, int] | None
 
 
 class Violation(AssertionError):
@@ -59,8 +60,10 @@ class Violation(AssertionError):
 class Requirement:
     """One demand of a handout's rule. A rule may make several demands of different kinds.
 
-    Each method takes the fields `at_fault`, `involved`, `files`, `details`, `moment` and `subjects` of
-    `Failure` as keyword arguments. Pass `at_fault` only if no bug in another program could have caused
+    Each method takes the fields `at_fault`, `involved`, `files`, `details`, `moment`, `subjects` and
+    `missed_reset` of `Failure` as keyword arguments.
+
+    Pass `at_fault` only if no bug in another program could have caused
     the observation. If only one node runs the student's code, it is at fault by default.
 
     Attributes:
@@ -122,6 +125,7 @@ class Requirement:
             details=dict(facts.get("details", {})),
             moment=facts.get("moment"),
             subjects=tuple(facts.get("subjects", ())),
+            missed_reset=facts.get("missed_reset"),
         )
 
 

@@ -4,9 +4,7 @@ from __future__ import annotations
 
 import re
 
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING
 from autograder.cluster.runner.runs import Outcome
-from autograder.cluster.runner.task_report import without_tasks
 from autograder.verdict import Verdict
 
 # A quote that follows a word character is an apostrophe, as in "c1's put".
@@ -28,14 +26,13 @@ def same_failure(one: Outcome, other: Outcome) -> bool:
 
 def _claim(outcome: Outcome) -> str:
     """Return a message's first line. Later ones list evidence, which a shorter run has less of."""
-    return _GROUPS.sub("#", normalize_message(outcome.seen).partition("\n")[0])
+    return _GROUPS.sub("#", normalize_message(outcome.seen.partition("\n")[0]))
 
 
 def _requirement(outcome: Outcome) -> object:
     return outcome.failure and (outcome.failure.kind, outcome.failure.rule)
 
 
-def normalize_message(seen: str) -> str:
-    """Remove the nodes' tasks and output, quoted strings and numbers from a failure message."""
-    message = without_tasks(seen).partition(f"\n{OUTPUT_HEADING}")[0]
+def normalize_message(message: str) -> str:
+    """Remove the quoted strings and numbers from a failure message."""
     return _LISTS.sub("#", _NUMBERS.sub("#", _QUOTED.sub("#", message)))

@@ -13,7 +13,7 @@ from autograder.course.runner.grade_one import grade_files
 from autograder.course.settings.course_toml import CourseSettings, apply_weights
 from autograder.course.submission_files import Submission
 from autograder.own_labs import released_files
-from autograder.report.failure_text import split_evidence
+from autograder.report.failure_text import observed_text
 from autograder.report.wrapping import format_fields
 from autograder.shell import quote_path
 from autograder.verdict import LabVerdict, Verdict
@@ -54,7 +54,7 @@ def _grade(lab: Lab, files: Mapping[str, bytes], settings: CourseSettings) -> La
 
 def _require_full_points(solution: LabVerdict, directory: Path) -> None:
     for test in (test for test in solution.tests if test.verdict is not Verdict.PASS):
-        observed = split_evidence(test.evidence)[0] if test.failure else test.evidence
+        observed = observed_text(test.evidence, test.failure) if test.failure else test.evidence
         command = f"pytest {quote_path(directory)}::{test.name} --seed {test.seed}"
         raise LabError(
             f"The solution earns {solution.points} of {solution.max_points} points, but must pass "

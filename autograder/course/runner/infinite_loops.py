@@ -17,7 +17,7 @@ import msgspec
 import psutil
 
 from autograder.checkers.labels import counted
-from autograder.verdict import NOT_RUN, LabVerdict, TestVerdict, Verdict
+from autograder.verdict import NOT_RUN, LabVerdict, RunStatus, TestVerdict, Verdict
 
 _LEGACY_MESSAGE = "it spins"  # marks a loop in stored verdicts that lack `infinite_loop`
 _SAMPLE_SECONDS = 0.5  # the interval between two samples of a process
@@ -97,7 +97,9 @@ def mark_not_run(lab: LabVerdict, loops: int) -> LabVerdict:
     """Return a copy in which each undecided test reports that infinite loops used up the time."""
     reason = f"{NOT_RUN} infinite loops in {counted(loops, 'test')} used up the time limit"
     tests = [
-        msgspec.structs.replace(test, evidence=reason) if test.verdict is Verdict.UNKNOWN else test
+        msgspec.structs.replace(test, evidence=reason, run=RunStatus.STOPPED)
+        if test.verdict is Verdict.UNKNOWN
+        else test
         for test in lab.tests
     ]
     return msgspec.structs.replace(lab, tests=tests)

@@ -10,7 +10,7 @@ from contextlib import closing, redirect_stdout
 from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.runner.cpu_affinity import CAN_FORK
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING
+from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.grading.notebook.lab_directory import lab_directory
 from autograder.report.logs.rows import printed_rows
@@ -99,4 +99,4 @@ def _explain(outcome: Outcome, cell_traceback: str) -> str:
         return f"{outcome.failure.stub} is not written yet. Write and save it, then run this again."
     if outcome.verdict is Verdict.UNKNOWN and cell_traceback:
         return f"The scenario raised an exception.\n{cell_traceback.rstrip()}"
-    return f"The demo stopped: {outcome.seen.partition(OUTPUT_HEADING)[0].rstrip()}"
+    return f"The demo stopped: {parts_of(outcome.seen, outcome.failure).without_output().text}"

@@ -91,7 +91,7 @@ class ResultsTable:
             shown["repeat"] = f'check("{self.lab}", tests=["{test.name}"], seed={test.seed})'
             folded["command"] = command
         rows_above = len(self.overview()) + 2 * len(self.warnings) + (test.name in self.outputs)
-        return render_fields(shown, folded, _html_help(self.help.get(test.name)), rows_above)
+        return render_fields(test, shown, folded, _html_help(self.help.get(test.name)), rows_above)
 
     @property
     def decided(self) -> list[TestVerdict]:

@@ -51,7 +51,7 @@ from autograder.grading.tests import (
     weighted,
 )
 from autograder.own_labs import register
-from autograder.report.code_text import fit_excerpt
+from autograder.report.code_text import excerpt_of, fit_excerpt
 from autograder.report.failure_text import split_fields
 from autograder.report.progress import Stage, progress_lines
 from autograder.report.rule_status import cited_rule
@@ -161,7 +161,7 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
     def send_verdict(verdict: TestVerdict) -> None:
         name = verdict.name
         fields = {} if verdict.verdict is Verdict.PASS else split_fields(verdict, lab.name)[0]
-        fields |= {"code": fit_excerpt(verdict.code, *_CODE_SIZE)}
+        fields |= {"code": fit_excerpt(excerpt_of(verdict), *_CODE_SIZE)}
         message, place = format_fields(*fields.items()), fields.get("test", "")
         help = find_help(lab.name, name, cited_rule(verdict))
         output, advice = details.outputs.get(name, ""), details.advice.get(name, [])

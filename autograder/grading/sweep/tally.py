@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 
 from autograder.checkers.labels import counted
+from autograder.cluster.runner.judgment import INTERNAL_ERROR
 from autograder.cluster.runner.runs import Outcome, shortest_failure
 from autograder.cluster.shrinking.same_failure import normalize_message
 from autograder.verdict import Verdict
@@ -105,7 +106,7 @@ def failed_of(failed: int, runs: int) -> str:
 def headline(outcome: Outcome) -> str:
     """Return the line of a failure message that identifies the failure."""
     lines = outcome.seen.strip().splitlines() or [""]
-    if lines[0] == "internal error:":  # a traceback follows
+    if outcome.seen.startswith(INTERNAL_ERROR):
         return f"{lines[0]} {lines[-1]}"
     return lines[0]
 

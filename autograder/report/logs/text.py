@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from autograder.cluster.runner.excerpt import OUTPUT_HEADING
+from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.runs import Outcome
 from autograder.cluster.states import States
 from autograder.report.events.blame import relevant_nodes
 from autograder.report.logs.rows import Row, all_rows, printed_rows
 from autograder.report.states.page_data import Position
 from autograder.report.states.suspects import suspects_first
-from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, block, line
+from autograder.sanitize import MAX_EVIDENCE, MAX_SENTENCE, line
 from autograder.verdict import Verdict
 
 
@@ -41,7 +41,7 @@ class Log:
 
 def build_log(title: str, command: str, outcome: Outcome) -> Log:
     """Build the log of a run that kept its transcripts."""
-    failure = block(outcome.seen.partition(f"\n{OUTPUT_HEADING}")[0], MAX_EVIDENCE)
+    failure = parts_of(outcome.seen, outcome.failure).without_output().text
     rows: list[Row] = []
     states = outcome.states
     for transcript in outcome.transcripts:

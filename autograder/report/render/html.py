@@ -7,7 +7,7 @@ import hashlib
 import re
 from importlib.resources import files
 
-from autograder.cluster.runner.task_report import without_tasks
+from autograder.cluster.runner.message_parts import parts_of
 from autograder.failure import Failure
 from autograder.report.diagram_input import Scene, cause_fields
 from autograder.report.events.spans import Span
@@ -94,7 +94,7 @@ def render_failure(
 ) -> str:
     """Render the fields of a failure, omitting empty ones. `TestVerdict` describes the arguments."""
     first, _, rest = block(seen, MAX_EVIDENCE).partition("\n")
-    opened = " open" if without_tasks(seen) != seen else ""  # the tasks often show the cause
+    opened = " open" if parts_of(seen, failure).tasks else ""  # the tasks often show the cause
     more = f"<details{opened}><summary>full message</summary><pre>{escaped(rest)}</pre></details>"
     parts = [
         ("expected", render_prose(block(promise, MAX_SENTENCE)), ""),

@@ -1,8 +1,12 @@
-"""The two calls of the student's functions that a failure report quotes.
+"""The calls of the student's functions that a failure report quotes.
 
-The first ran at the moment of the violation. A function is relevant if it ran recently, changed a field,
-had just reached a new statement (code that has worked many times is rarely the cause), uses the words of
-the failure's message, or is waiting in a run that is too slow. The excerpt is evidence, and blames no line.
+After an exception, they are the calls on its stack. After a timer has fired too early, they are the
+handling of the message that should have restarted it.
+
+Otherwise two are chosen, of which the first ran at the moment of the violation. A function is relevant if
+it ran recently, changed a field, had just reached a new statement (code that has worked many times is
+rarely the cause), uses the words of the failure's message, or is waiting in a run that is too slow. The
+excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
@@ -11,19 +15,22 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
-from itertools import takewhile
 from statistics import median_high
 from typing import NamedTuple
 
+from msgspec.structs import replace
+
 from autograder.cluster.states import States
-from autograder.failure import Failure, Kind
-from autograder.report.code_text import LEGEND, Function, Line, format_function, without_comments
-from autograder.sanitize import line
+from autograder.failure import Failure, Frame, Kind, Traceback
+from autograder.report.code_text import bounded, without_comments
+from autograder.sanitize import MAX_EVIDENCE, line
+from autograder.verdict import Function, Line
 from labs.node.hosts.control import CodePath, FunctionSource, Visit
 
+_MAX_FUNCTIONS = 4
+_GETTER_VISITS = 2  # its `def` and its `return`
 _MAX_VALUES = 200  # characters
 _PLACE = re.compile(r"([\w/]+\.py):([0-9]{1,9})")
-_RAISED = re.compile(r"raised (\w+)")
 _STRING = re.compile(r"(?<!\w)'[^']*'")
 _WORD = re.compile(r"[A-Z][a-z]{2,}|[a-z]{3,}|[A-Z]{3,}")
 _CONTINUATION = re.compile(r" *(else|finally|\).*):")
@@ -55,7 +62,7 @@ class _Candidate:
     matches: int = 0  # the failure's keys and values among the arguments of `latest`
 
     def add(self, call: Call, subjects: set[str]) -> None:
-        lines = {(each.first, each.effects.startswith("raised ")) for each in call.path.visits}
+        lines = {(each.first, each.has_raised) for each in call.path.visits}
         if new := lines - self.seen:
             self.seen, self.newest, self.newest_step = self.seen | new, new, call.step
         if call.continues(self.unusual) or self.newest <= lines:
@@ -72,21 +79,68 @@ class _Candidate:
 
     def focus(self, path: CodePath) -> int:
         """Return the line at which a call waits or failed, or else the middle of its new lines."""
-        if not path.is_over or _exception(path):
+        if not path.is_over or path.visits[-1].has_raised:
             return path.visits[-1].first
         ran = sorted(each.first for each in path.visits)
         return median_high([number for number, _ in self.newest if number in ran] or ran)
 
 
+def stack_excerpt(states: States, calls: list[Call], traceback: Traceback) -> tuple[Function, ...]:
+    """Quote those of a node's calls that an exception has passed through, innermost first.
+
+    The mistake behind an `RPCError` is a missing `except`, so its outermost call comes first.
+    """
+    raising = [each for each in calls if any(visit.has_raised for visit in each.path.visits)]
+    raising = [each for each in raising if states.steps[each.step].begin <= traceback.time]
+    quoted: dict[tuple[str, int], Function] = {}
+    order = 1 if traceback.is_routine else -1
+    for frame in (each for raised in traceback.chain[::-1] for each in raised.frames[::order]):
+        call = next((each for each in reversed(raising) if _raised_at(each, frame)), None)
+        if call and call.path.function not in quoted:
+            function = _quote(states, call, frame.line, call.step, traceback.time)
+            end = max(each.last for each in call.path.visits)  # the lines below cannot be the cause
+            lines = tuple(
+                each for each in function.lines if each.number <= end or traceback.is_routine
+            )
+            quoted[call.path.function] = replace(function, lines=lines)
+    return _within_limits([*quoted.values()])
+
+
+def _raised_at(call: Call, frame: Frame) -> bool:
+    visits = call.path.visits if call.path.function[0] == frame.file else []
+    return any(each.has_raised and each.first <= frame.line <= each.last for each in visits)
+
+
+def handling_excerpt(states: States, calls: list[Call]) -> tuple[Function, ...]:
+    """Quote the handler among the calls of a step that received a message, and then its helpers.
+
+    A helper is a plain function in the same file that does more than return a value.
+    """
+
+    def is_async(call: Call) -> bool:
+        return states.functions[call.path.function].lines[0].startswith("async ")
+
+    calls = sorted(calls, key=lambda each: each.path.call)
+    if (handler := next(filter(is_async, calls), None)) is None:
+        return ()
+    chosen = {handler.path.function: handler}
+    for each in calls[calls.index(handler) + 1 :]:
+        path = each.path
+        is_getter = len(path.visits) <= _GETTER_VISITS and path.visits[-1].has_returned
+        if path.function[0] == handler.path.function[0] and not (is_getter or is_async(each)):
+            chosen.setdefault(path.function, each)
+    return _within_limits(
+        [
+            _quote(states, each, median_high(e.first for e in each.path.visits), each.step)
+            for each in chosen.values()
+        ]
+    )
+
+
 def code_excerpt(
     states: States, calls: list[Call], last_step: int, message: str, failure: Failure
-) -> str:
+) -> tuple[Function, ...]:
     """Quote the most relevant of the calls up to a step, for a failure with this message."""
-    # A run goes on after an exception has ended a task.
-    if raising := [n for n, each in enumerate(calls) if _raised_as_cited(states, each, message)]:
-        calls, later = calls[: raising[-1]], calls[raising[-1] :]
-        last_step = later[0].step
-        calls += takewhile(lambda each: each.step == last_step and _exception(each.path), later)
     functions: dict[tuple[str, int], _Candidate] = {}
     subjects = set(_STRING.findall(message.partition("\n")[0]))
     for call in calls:
@@ -94,21 +148,35 @@ def code_excerpt(
             functions[key] = _Candidate(states.functions[key], call, call)
         functions[key].add(call, subjects)
     chosen = _choose(states, [*functions.values()], message, failure) if functions else []
-    texts: list[str] = []
+    quoted: list[Function] = []
     for each in chosen:
         now = chosen[0].latest.step
-        source, cited = each.source, _cited_line(each.source, message)
         is_latest = each.latest.step == now and (each.matches or each.unusual.step < now)
         call = each.latest if is_latest else each.unusual
-        is_earlier = bool(texts) and call.step < now and call.path.is_over
-        step = states.steps[call.step]
-        time = min(step.end, failure.moment or step.end)
-        when = f"{'earlier, ' * is_earlier}at {time / 1e6:.3f} s"
-        place = f"{source.name} in {source.file}:{cited or each.focus(call.path)}"
-        heading = f"{when}, {call.owner} ran {place}{'' if texts else LEGEND}"
-        lines = _lines(source, call.path, _position(states, call, last_step))
-        texts.append(format_function(Function(source.file, heading, [*lines])))
-    return "\n".join(texts)
+        is_earlier = bool(quoted) and call.step < now and call.path.is_over
+        focus = _cited_line(each.source, message) or each.focus(call.path)
+        quoted.append(_quote(states, call, focus, last_step, failure.moment, is_earlier))
+    return _within_limits(quoted)
+
+
+def _quote(
+    states: States,
+    call: Call,
+    focus: int,
+    last_step: int,
+    moment: int | None = None,
+    is_earlier: bool = False,
+) -> Function:
+    source, end = states.functions[call.path.function], states.steps[call.step].end
+    when = f"{'earlier, ' * is_earlier}at {min(end, moment or end) / 1e6:.3f} s"
+    heading = f"{when}, {call.owner} ran {source.name} in {source.file}"
+    lines = tuple(_lines(source, call.path, _position(states, call, last_step)))
+    return Function(source.file, heading, lines, focus, is_earlier)
+
+
+def _within_limits(functions: list[Function]) -> tuple[Function, ...]:
+    functions = [each for each in functions if each.lines][:_MAX_FUNCTIONS]
+    return tuple(bounded(each, MAX_EVIDENCE // max(len(functions), 2)) for each in functions)
 
 
 def _choose(
@@ -119,6 +187,8 @@ def _choose(
     ranked = _ranked(functions, message, is_slow=is_late or failure.kind is Kind.COST)
     now = max(each.latest.step for each in ranked)
     first = next(e for e in ranked if e.latest.step == now or _cited_line(e.source, message))
+    if failure.kind is Kind.ERROR and _cited_line(first.source, message):
+        return [first]  # the library has named the line, as it does for a missing `await`
     ranked.remove(first)
     if is_late and failure.moment is not None and not states.steps[now].received:
         # A timer expired, which the handler of an earlier message may have failed to reset.
@@ -141,7 +211,7 @@ def _ranked(functions: Sequence[_Candidate], message: str, is_slow: bool) -> lis
         score = 1.5 * ran[index] + (3.5 if each.has_new_error_path() else 2) * new[index]
         score += 2 * overlaps[index] / max(*overlaps, 1) + len(name & asked) / max(len(name), 1)
         score += 0 if each.latest.path.is_over else 0.5 if is_slow else -0.5
-        score += 0.7 * any("(was " in visit.effects for visit in each.latest.path.visits)
+        score += 0.7 * any(visit.has_changed for visit in each.latest.path.visits)
         return bool(_cited_line(each.source, message)), score
 
     return [functions[each] for each in sorted(range(len(functions)), key=relevance, reverse=True)]
@@ -162,18 +232,8 @@ def _cited_line(source: FunctionSource, message: str) -> int:
     """Return the message's first location, such as an exception's, if it is in the function, or 0."""
     place = _PLACE.search(message)
     number = int(place[2]) if place and place[1] == source.file else 0
-    return number if 0 <= number - source.first < len(source.lines) else 0
-
-
-def _exception(path: CodePath) -> str:
-    """Return the name of the exception that a call's last statement raised, or ""."""
-    return match[1] if (match := _RAISED.match(path.visits[-1].effects)) else ""
-
-
-def _raised_as_cited(states: States, call: Call, message: str) -> bool:
-    name, last = _exception(call.path), call.path.visits[-1]
-    number = _cited_line(states.functions[call.path.function], message) if name else 0
-    return last.first <= number <= last.last and f":{number}: {name}" in message
+    is_inside = number and -1 <= number - source.first < len(source.lines)  # or is its decorator
+    return max(number, source.first) if is_inside else 0
 
 
 def _position(states: States, call: Call, last_step: int) -> str:
@@ -191,15 +251,16 @@ def _lines(source: FunctionSource, path: CodePath, position: str) -> Iterator[Li
     code = dict(enumerate(without_comments(source.lines), source.first))
     visits = {n: each for each in path.visits for n in code if each.first <= n <= each.last}
     for number, text in enumerate(source.lines, source.first):
-        visit, values = visits.get(number), ""
+        visit, values, is_notable = visits.get(number), "", False
         if visit and number == visit.last:
             is_current = visit is path.visits[-1] and not path.is_over
             effects = "" if _is_obvious(visit.effects, text) else visit.effects
             values = "; ".join(filter(None, [position * is_current, effects]))
+            is_notable = is_current or visit.has_changed or visit.has_raised or visit.has_waited
             values = values and _iteration(path, visit) + values
         if not visit and _CONTINUATION.match(text):  # Python has no event for it
             visit = visits.get(next((n for n in code if n > number and code[n]), 0))
-        yield Line(number, text, visit is not None, line(values, _MAX_VALUES))
+        yield Line(number, text, visit is not None, line(values, _MAX_VALUES), is_notable)
 
 
 def _iteration(path: CodePath, visit: Visit) -> str:

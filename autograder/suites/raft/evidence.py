@@ -11,7 +11,13 @@ from autograder.checkers.history import short
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.violation import record_of
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import Exchange, exchanges, last_replies, start_of_leadership
+from autograder.suites.raft.exchanges import (
+    Exchange,
+    exchanges,
+    last_replies,
+    missed_reset,
+    start_of_leadership,
+)
 from autograder.suites.raft.scripted_peers import accepted, agreed
 from autograder.suites.raft.timing import APPLY_LIMIT
 from autograder.suites.raft.wire import (
@@ -75,7 +81,7 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
         lines, moment = _snapshot_since(cluster, every, next(candidacy, first.arrived))
     elif unmet in (req.FOLLOWS, req.VOTER_WAITS):
         current = (e.replied for e in answered if e.reply and e.reply.term == e.request.term)
-        moment = max(current, default=None)
+        moment, record = max(current, default=None), _with_missed_reset(record, answered)
     elif unmet == req.STARTS_ELECTION:
         since = [each for each in answered if not sent or each.replied > sent[-1].sent]
         lines, moment = last_replies(since), max((each.replied for each in since), default=None)
@@ -92,6 +98,13 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     record = replace(record, at_fault="n1", moment=record.moment or moment)
     skipped = _unapplied_command(cluster, sent, symptom) if unmet == req.COMMITS else None
     return skipped or Violation(f"{symptom}{lines}").with_record(record)
+
+
+def _with_missed_reset(record: Failure, answered: list[Exchange]) -> Failure:
+    """Add the request that should have prevented an election, if the failure is a needless one."""
+    if record.moment is None or record.details.get("action") != "request_vote":
+        return record
+    return replace(record, missed_reset=missed_reset(answered, "n1", record.moment))
 
 
 def _unapplied_command(

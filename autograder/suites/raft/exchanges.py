@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from autograder.suites.raft import wire
+from autograder.suites.raft.timing import MAX_HEARTBEAT_GAP
 from autograder.testing import Cluster
 
 
@@ -55,6 +56,21 @@ def start_of_leadership(calls: Sequence[Exchange], term: int) -> int | None:
     """Return the time of the first request from the leader of a term, if it has sent one."""
     own = (each for each in calls if not isinstance(each.request, wire.RequestVote))
     return next((each.sent for each in own if each.request.term == term), None)
+
+
+def missed_reset(calls: Sequence[Exchange], server: str, election: int) -> tuple[str, int] | None:
+    """Find the request, shortly before an election, that should have restarted a server's timer.
+
+    That is a request from the leader of its term, or one for a vote that it granted.
+    """
+    arrivals = [
+        each.arrived
+        for each in calls
+        if each.dest == server and 0 <= election - each.replied <= MAX_HEARTBEAT_GAP * 1e6
+        if each.reply and each.reply.term == each.request.term
+        if not isinstance(each.reply, wire.Vote) or each.reply.vote_granted
+    ]
+    return (server, max(arrivals)) if arrivals else None
 
 
 def last_replies(calls: Sequence[Exchange], term: int = 0) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 
 from autograder.suites.raft import requirements as req
-from autograder.suites.raft.exchanges import exchanges, start_of_leadership
+from autograder.suites.raft.exchanges import exchanges, missed_reset, start_of_leadership
 from autograder.suites.raft.group import REQUEST_TYPES, start
 from autograder.testing import Cluster, enforces, points
 
@@ -30,7 +30,7 @@ async def test_quiet_group(cluster: Cluster) -> None:
     status = await group.look(leader)
     if status != (term, True):
         calls = exchanges(cluster)
-        cause = ""
+        cause, missed = "", None
         if vote := next((each for each in calls if each.request.term > term), None):
             heard = (e.arrived for e in calls if e.dest == vote.src and e.arrived <= vote.sent)
             pause = (
@@ -38,12 +38,14 @@ async def test_quiet_group(cluster: Cluster) -> None:
             )
             when = " itself" if vote.src == leader.id else pause
             cause = f"\n{vote.src} started the next election{when}."
+            missed = missed_reset(calls, vote.src, vote.sent)
         raise req.STABLE_LEADER.broken(
             f"{leader.id} was the leader of term {term}, and after 3 s without faults it reports {status}; "
             f"expected no change{cause}",
             involved=[leader.id],
             details={"led": term},
             moment=vote.sent if vote else None,
+            missed_reset=missed,
         )
     requests = group.sent(began, *REQUEST_TYPES)
     if requests > 3 * _MAX_GROUP_IDLE_RATE:

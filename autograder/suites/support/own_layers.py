@@ -120,7 +120,7 @@ class Attribution:
 
     def _restate(self, error: Exception, note: str = "") -> Violation:
         """Return a copy of an error with its complete record, and with a line added to its message."""
-        message = f"{failure_message(error)}\n{getattr(error, 'traceback', '')}{note}".rstrip()
+        message = f"{failure_message(error)}\n{note}".rstrip()
         restated = Violation(message, getattr(error, "evidence", ()), getattr(error, "cycle", ()))
         return restated.with_record(diagnose(self._cluster, error))
 

@@ -32,6 +32,9 @@ const field = (name, content) => element("div", "field", element("h4", "", name)
 const block = (text, className = "") => element("pre", className, ...withLinks(text));
 const sentence = (name, text) => text && field(name, element("p", "", ...withCode(text)));
 
+// Return the rows of a traceback. Each location in them opens the editor at its line.
+const frames = (rows) => rows.length && element("div", "frames", ...rows.map((row) => element("div", "", ...withLinks(row))));
+
 function fold(title, ...parts) {
   const box = element("details", "", element("summary", "", title), ...parts.filter(Boolean));
   box.addEventListener("toggle", () => {
@@ -77,10 +80,10 @@ function helpLinks(name, failure, step) {
 
 function describeFailure(name, result, step) {
   const { guarantee, optional } = lab.tests[name], { observed = "", problem } = result;
-  const { expected = guarantee, atFault, warning, faults, steps, code, functions = [], stub } = problem ?? {};
+  const { expected = guarantee, atFault, warning, faults, steps, code, functions = [], stub, stubPlace, task, traceback } = problem ?? {};
   const help = element("span", "help", ...helpLinks(name, result, step));
   if (stub) {
-    const [location] = observed.match(LOCATION) ?? [];
+    const location = stubPlace ?? observed.match(LOCATION)?.[0]; // a saved result may be older than that field
     return [element("p", "observed", ...withLinks(`Write ${stub}${location ? ` (${location})` : ""}.`)), help, element("div", "folds", printed(result))];
   }
   const causes = Object.entries({ Faults: faults, Steps: steps }).filter(([, text]) => text), isLong = ([, text]) => text.length > LONGEST_FIELD;
@@ -95,7 +98,10 @@ function describeFailure(name, result, step) {
     !result.notice && result.state && field("State", block(result.state)),
   );
   return [
+    task && field("Failed task", element("p", "observed", ...withLinks(task.split("\n")[0]))),
+    task && frames(task.split("\n").slice(1)),
     field("Observed", element("p", "observed", ...observed.split(/(?<=\n)/).map((line) => element("span", "", ...withLinks(line))))),
+    traceback && frames(traceback.split("\n")),
     warning && field("Warning", element("p", "", ...withLinks(warning))),
     expected ? field("Expected", element("p", "", ...withCode(expected), " ", help)) : help,
     ...causes.filter((each) => !isLong(each)).map(([label, text]) => sentence(label, text.replaceAll("\n", "; "))),

@@ -11,6 +11,8 @@ from collections import Counter
 from types import CodeType, FrameType
 from typing import Any
 
+from msgspec.structs import replace
+
 from labs.node.hosts.control import CodePath, FunctionSource, Visit
 from labs.node.hosts.error_reports import Roots
 from labs.node.hosts.sessions import current_invocation
@@ -74,6 +76,7 @@ class Call:
 
     Attributes:
         effects: The descriptions of what the current statement has done so far.
+        has_changed: Whether one of them is a new value of an existing field.
     """
 
     def __init__(
@@ -86,6 +89,7 @@ class Call:
         self._returning = 0  # the line of the latest `return`, which a `finally` may follow
         self._raised, self._is_unwinding, self._is_over = "", False, False
         self.effects: list[str] = []
+        self.has_changed = False
 
     def trace(self, frame: FrameType, event: str, arg: Any) -> None:
         """Record an event of `sys.settrace`."""
@@ -115,7 +119,7 @@ class Call:
             return
         self._leave(frame, following.first)
         self._statement, self._since, self._raised = following, self._paths.loop.now, ""
-        names = frame.f_globals
+        names, self.has_changed = frame.f_globals, False
         self.effects = _values(following.constants, names) if following.constants else []
 
     def _leave(self, frame: FrameType, following: int) -> None:
@@ -137,13 +141,17 @@ class Call:
             self.effects.append(f"took {round(wait / SECOND, 2):g} s")
         if statement.kind is ast.Return:
             self._returning = 0 if self._raised else statement.first
-        self._add_visit(self._visits)
+        self._add_visit(self._visits, bool(self._raised), has_waited=wait >= _MIN_WAIT)
 
-    def _add_visit(self, visits: dict[int, Visit]) -> None:
+    def _add_visit(
+        self, visits: dict[int, Visit], has_raised: bool = False, has_waited: bool = False
+    ) -> None:
         first, last = self._statement.first, self._statement.last
         times = visits.pop(first).times if first in visits else 0
         effects = encodable("; ".join(self.effects[:_MAX_EFFECTS]))
-        visits[first] = Visit(first, last, times + 1, effects)
+        visits[first] = Visit(
+            first, last, times + 1, effects, has_raised, False, self.has_changed, has_waited
+        )
 
     def _end(self, frame: FrameType, has_returned: bool, value: object) -> None:
         self._leave(frame, 0)
@@ -151,7 +159,7 @@ class Call:
         visit = self._visits.get(self._returning)
         if visit and has_returned and value is not None and (text := brief(value)):
             effects = encodable(f"returned {text}; {visit.effects}".removesuffix("; "))
-            self._visits[visit.first] = Visit(visit.first, visit.last, visit.times, effects)
+            self._visits[visit.first] = replace(visit, effects=effects, has_returned=True)
         # Of a loop's many calls that look the same, only the last is reported.
         pending, arguments = self._paths.pending, self._visits.get(self._source.first)
         key = self._source.file, self._invocation, arguments, has_returned, *self._visits

@@ -60,17 +60,48 @@ class Ended(msgspec.Struct, array_like=True, tag=True):
     code: int
 
 
+class Frame(msgspec.Struct, array_like=True, frozen=True):
+    """A frame of a traceback. `autograder.failure.Frame` describes the fields."""
+
+    file: str
+    line: int
+    function: str
+    source: str
+    expression: str = ""
+    omitted: int = 0
+
+
+class Link(enum.StrEnum):
+    """The relation of an exception to the next one in a chain."""
+
+    NONE = ""  # it is the last
+    CAUSE = "cause"  # `raise ... from`
+    CONTEXT = "context"  # the next one was raised while it was being handled
+    GROUP = "group"  # both are in one exception group
+
+
+class Raised(msgspec.Struct, array_like=True):
+    """An exception of a chain. `autograder.failure.Raised` describes the fields."""
+
+    text: str
+    frames: list[Frame]
+    hint: str = ""
+    link: Link = Link.NONE
+
+
 class Note(msgspec.Struct, array_like=True):
     """An entry in a node's log.
 
     The `kind` is "out" or "err" for a printed line, "fault" for a bug that fails the test, "advice"
-    for a warning, or "told" for JSON that a suite's program sends to the test.
+    for a warning, or "told" for JSON that a suite's program sends to the test. A fault's `chain` has
+    the contents of its `traceback` as data.
     """
 
     now: int
     kind: str
     text: str
     traceback: str = ""
+    chain: list[Raised] = []
 
 
 class Invocation(msgspec.Struct, array_like=True):
@@ -89,25 +120,31 @@ class Invocation(msgspec.Struct, array_like=True):
 class Response(msgspec.Struct, array_like=True):
     """The result of an `Invocation`: a value, or the code and text of an `RPCError`.
 
-    With a value, `text` is the name of its Python type, which JSON does not preserve.
+    With a value, `text` is the name of its Python type, which JSON does not preserve. With an error,
+    `frames` is its traceback.
     """
 
     number: int
     value: msgspec.Raw
     error: int | None = None
     text: str = ""
+    frames: tuple[Frame, ...] = ()
 
 
 class FailedTask(msgspec.Struct, array_like=True):
-    """An exception that ended a task at time `now`, and that the program has not retrieved.
+    """An exception that ended a task or a timer's callback at time `now`.
 
-    It is `routine` if correct programs also abandon such exceptions, as they do RPC errors.
+    It is `routine` if correct programs also abandon such exceptions, as they do RPC errors. It is also
+    `minor` if a call failed outside any loop, so that the task was probably meant to try only once.
     """
 
     now: int
     summary: str
     traceback: str
     routine: bool
+    chain: list[Raised] = []
+    minor: bool = False
+    exception: str = ""  # the name of its type
 
 
 class WaitingTasks(msgspec.Struct, array_like=True):
@@ -156,12 +193,20 @@ class FunctionSource(msgspec.Struct, array_like=True):
 
 
 class Visit(msgspec.Struct, array_like=True, frozen=True):
-    """A statement's first and last line, how often a call ran it, and its effects the last time."""
+    """A statement's first and last line, how often a call ran it, and its effects the last time.
+
+    `effects` is for display. The flags tell whether the statement raised an exception, returned a value,
+    replaced a field's value, or took a noticeable time.
+    """
 
     first: int
     last: int
     times: int
     effects: str
+    has_raised: bool = False
+    has_returned: bool = False
+    has_changed: bool = False
+    has_waited: bool = False
 
 
 class CodePath(msgspec.Struct, array_like=True):
@@ -205,10 +250,11 @@ class Report(msgspec.Struct, array_like=True):
         notes: The new log entries.
         responses: The results of the invocations that completed.
         asked: For each message in `sent`, the number of the invocation that sent it.
-        failed: The incarnation's failed tasks, or None if they have not changed.
+        failed: The incarnation's tasks with unretrieved exceptions, or None if they have not changed.
         earlier: The reports of this step that the node has not sent yet, oldest first.
         state: The changes to the node's state, if `Start.recorded` asks for them.
         files: The files in `Start.own` that the node has imported, or None if they have not changed.
+        ended: The spawned tasks and callbacks that an `RPCError` has ended, once for each traceback.
     """
 
     now: int
@@ -221,6 +267,7 @@ class Report(msgspec.Struct, array_like=True):
     earlier: list[Report] = []
     state: StepState | None = None
     files: list[str] | None = None
+    ended: list[FailedTask] | None = None
 
     @property
     def continues_at(self) -> int:

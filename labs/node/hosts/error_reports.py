@@ -71,13 +71,18 @@ def summarize(problem: BaseException, roots: Roots) -> str:
     """Return an exception's location and description in one line."""
     while isinstance(problem, BaseExceptionGroup):
         problem = problem.exceptions[0]
-    text = roots.shorten(_describe(problem, roots)) + _labs_import_hint(problem)
+    text = describe_exception(problem, roots)
     place = (
         None
         if isinstance(problem, UsageError) and problem.place
         else error_location(problem, roots)
     )
     return (f"{place}: {text}" if place else text)[:_MAX_SUMMARY_CHARS]
+
+
+def describe_exception(problem: BaseException, roots: Roots) -> str:
+    """Return an exception's type and message in one line, with advice on a common mistake."""
+    return roots.shorten(_describe(problem, roots)) + _labs_import_hint(problem)
 
 
 def _describe(problem: BaseException, roots: Roots) -> str:
@@ -187,17 +192,19 @@ def _trim(summary: traceback.TracebackException, roots: Roots) -> None:
             _trim(inner, roots)
 
 
+def stuck_frames(dump: str, roots: Roots) -> list[tuple[str, int, str]]:
+    """Return the program's files, lines and functions in a `faulthandler` dump, outermost first."""
+    found = re.findall(r'File "([^\0\n]+)", line (\d{1,9}) in (.+)', dump)
+    return [(file, int(line), name) for file, line, name in reversed(found) if roots.own(file)]
+
+
 def describe_stuck(problem: str, dump: str, roots: Roots) -> tuple[str, str]:
     """Return the summary and traceback of a stuck program, given its `faulthandler` dump."""
-    frames = [
-        f'  File "{roots.shorten(file)}", line {line}, in {name}'
-        for file, line, name in re.findall(r'File "(.+)", line (\d+) in (.+)', dump)
-        if roots.own(file)
-    ]
-    if not frames:
+    if not (frames := stuck_frames(dump, roots)):
         return problem, ""
-    place = re.sub(r'.*"(.+)", line (\d+).*', r"\1:\2", frames[0])
-    return f"{place}: {problem}", "\n".join(["Traceback (most recent call last):", *frames[::-1]])
+    lines = [f'  File "{roots.shorten(file)}", line {n}, in {name}' for file, n, name in frames]
+    traceback = "\n".join(["Traceback (most recent call last):", *lines])
+    return f"{roots.place(*frames[-1][:2])}: {problem}", traceback
 
 
 def describe_unawaited(coroutine: Any, roots: Roots) -> str:

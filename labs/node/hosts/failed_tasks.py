@@ -13,17 +13,17 @@ from collections.abc import Coroutine
 from typing import Any, TypeVar, cast
 from weakref import WeakKeyDictionary
 
-from labs.node.errors import RPCError
+from msgspec.structs import replace
+
 from labs.node.hosts.control import FailedTask
-from labs.node.hosts.error_reports import Roots, program_traceback, summarize
+from labs.node.hosts.error_reports import Roots
+from labs.node.hosts.tracebacks import ROUTINE, describe_task, origin_of
 from labs.node.hosts.virtual_loop import VirtualLoop
 
 T = TypeVar("T")
 MAX_FAILED = 10  # different exceptions in one report
 _MAX_WATCHED = 50  # failed tasks that are checked after each step
 _MAX_FORMATTED = 200  # formatting is slow, so later exceptions reuse the text of a similar one
-# Correct programs often abandon these, for example the remaining calls once a majority has replied.
-_ROUTINE = (RPCError, TimeoutError)
 
 
 class Task(asyncio.Task[Any]):
@@ -78,7 +78,7 @@ class FailedTasks:
         self._bugs: WeakKeyDictionary[Any, int] = WeakKeyDictionary()  # to the time of the failure
         self._routine: WeakKeyDictionary[Any, int] = WeakKeyDictionary()
         self._discarded: dict[object, FailedTask] = {}
-        self._described: dict[object, tuple[str, str]] = {}
+        self._described: dict[object, FailedTask] = {}
         self._formatted = 0
         self._reported: list[FailedTask] = []
         self._known: int | None = 0  # the size of `_bugs` at the last check; None after an addition
@@ -86,7 +86,7 @@ class FailedTasks:
 
     def add(self, task: Any, now: int) -> None:
         """Record a task that has just raised an exception."""
-        if isinstance(task._exception, _ROUTINE):
+        if isinstance(task._exception, ROUTINE):
             self._routine[task] = now
         elif len(self._bugs) < _MAX_WATCHED:
             self._bugs[task] = now
@@ -125,28 +125,13 @@ class FailedTasks:
         return list(found.values())
 
     def _describe(self, task: Any, now: int) -> FailedTask:
-        problem, key, roots = task._exception, _origin(task), self._roots
-        if key not in self._described or self._formatted < _MAX_FORMATTED:
+        """Describe a failure. A task's first description stays, because its hint quotes variables."""
+        known = self._described.get(key := _origin(task))
+        if known is None or (known.now != now and self._formatted < _MAX_FORMATTED):
             self._formatted += 1
-            self._described[key] = _format(problem, roots)
-        return FailedTask(now, *self._described[key], isinstance(problem, _ROUTINE))
-
-
-def _format(problem: BaseException, roots: Roots) -> tuple[str, str]:
-    """Return an exception's summary and traceback. This must never fail, as the program may be correct."""
-    try:
-        summary, traceback = summarize(problem, roots), program_traceback(problem, roots)
-    except Exception:  # for example, its chain of causes is too long
-        summary, traceback = f"{type(problem).__name__} (its details are unavailable)", ""
-    # A report cannot contain lone surrogates.
-    return summary.encode(errors="replace").decode(), traceback.encode(errors="replace").decode()
+            known = self._described[key] = describe_task(task._exception, self._roots, now)
+        return replace(known, now=now)
 
 
 def _origin(task: Any) -> object:
-    """Return a value that is equal for exceptions of one type that were raised along one path."""
-    problem = task._exception
-    path, entry = [], problem.__traceback__
-    while entry is not None:
-        path.append((entry.tb_frame.f_code.co_filename, entry.tb_lineno))
-        entry = entry.tb_next
-    return type(problem), *path
+    return origin_of(task._exception)

@@ -15,7 +15,9 @@ from labs.node.disk import Disk, DiskAnswer, DiskOperation
 from labs.node.errors import RPCError
 from labs.node.hosts import control, limits, load
 from labs.node.hosts.control import (
+    FailedTask,
     FileOperation,
+    Frame,
     Note,
     Report,
     Response,
@@ -35,6 +37,7 @@ from labs.node.hosts.error_reports import (
 from labs.node.hosts.output import LineStream
 from labs.node.hosts.sessions import Sessions, create_sessions, current_invocation
 from labs.node.hosts.state_recorder import StateRecorder
+from labs.node.hosts.tracebacks import describe_chain, describe_task, origin_of
 from labs.node.node import Node, create
 
 MAX_WARNINGS = 50  # per incarnation
@@ -59,6 +62,9 @@ class Process:
         self.origin = round(start.origin * 1e6)  # the monotonic clock's start, in microseconds
         self.jump = 0  # the offset of the wall clock, in microseconds
         self._advised: set[str] = set()
+        self._ended: list[FailedTask] = []  # see `Report.ended`
+        self._origins: set[object] = set()  # of the tasks that were ever in `_ended`
+        self._frames: dict[object, tuple[Frame, ...]] = {}  # see `frames_of`
         self.streams = LineStream(self, "out", start.output), LineStream(self, "err", start.output)
 
     def now(self) -> int:
@@ -92,10 +98,19 @@ class Process:
         """Buffer an invocation's result for the next report."""
         self.responses.append(response)
 
+    def frames_of(self, error: RPCError) -> tuple[Frame, ...]:
+        """Return the frames of an operation's error. Such errors are common, so this has a cache."""
+        if (origin := origin_of(error)) not in self._frames and len(self._frames) < MAX_WARNINGS:
+            chain = describe_chain(error, self.roots)
+            self._frames[origin] = tuple(chain[-1].frames) if chain else ()
+        return self._frames.get(origin, ())
+
     def take_report(self, waits: control.Waits) -> Report:
         """Build a report from the buffered output and clear the buffers."""
         report = Report(self.now(), waits, self.sent, self.notes, self.responses, self.asked)
         self.sent, self.notes, self.responses, self.asked = [], [], [], []
+        if self._ended:
+            report.ended, self._ended = self._ended, []
         return report
 
     def deliver(self, node: Node, resume: Resume, call: Callable[..., object]) -> None:
@@ -122,7 +137,17 @@ class Process:
         if isinstance(problem, RPCError | SystemExit):
             self.advise(text, traceback)
         else:
-            self.note("fault", text, traceback)
+            chain = describe_chain(problem, self.roots)
+            self.notes.append(Note(self.now(), "fault", text, traceback, chain))
+        if isinstance(problem, RPCError) and traceback:  # it has escaped from the program's code
+            self._record_end(problem)
+
+    def _record_end(self, problem: RPCError) -> None:
+        if (origin := origin_of(problem)) not in self._origins and len(
+            self._origins
+        ) < MAX_WARNINGS:
+            self._origins.add(origin)
+            self._ended.append(describe_task(problem, self.roots, self.now()))
 
     def report_context(self, context: dict[str, Any]) -> None:
         """Log an error passed to the event loop's exception handler."""

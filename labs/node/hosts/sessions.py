@@ -17,7 +17,7 @@ import msgspec
 
 from labs.node.errors import RPCError, UsageError, source_location
 from labs.node.hosts import load
-from labs.node.hosts.control import TOLD, Invocation, Response, SessionSpec
+from labs.node.hosts.control import TOLD, Frame, Invocation, Response, SessionSpec
 from labs.node.messages import ENCODE_ERRORS, encode_json
 from labs.node.node import Node
 from labs.node.type_errors import explain, type_of
@@ -32,6 +32,9 @@ class Responder(Protocol):
 
     def respond(self, response: Response) -> None:
         """Send an invocation's result to the cluster."""
+
+    def frames_of(self, error: RPCError) -> tuple[Frame, ...]:
+        """Return the program's frames in the traceback of an operation's error."""
 
 
 class Sessions:
@@ -56,7 +59,8 @@ class Sessions:
         try:
             value = await method(*invocation.args)
         except RPCError as error:
-            response = Response(invocation.number, _JSON_NULL, error.code, error.text)
+            frames = self._responder.frames_of(error)
+            response = Response(invocation.number, _JSON_NULL, error.code, error.text, frames)
         else:
             response = Response(invocation.number, _as_json(value, method), text=type_of(value))
         self._responder.respond(response)

@@ -200,7 +200,8 @@ class StateRecorder:
             if has_looked := event in ("line", "return") and is_watched():
                 self._look(writes[current])
                 if call:
-                    call.effects[:0] = self._tree.effects
+                    call.effects[:0] = [each.text for each in self._tree.effects]
+                    call.has_changed |= any(each.has_old_value for each in self._tree.effects)
             current = frame.f_lineno
             if call:
                 try:

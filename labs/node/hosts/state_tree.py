@@ -12,7 +12,7 @@ import marshal
 from collections.abc import Mapping
 from itertools import islice
 from operator import is_
-from typing import Any
+from typing import Any, NamedTuple
 
 from labs.node.hosts.control import Change, FieldKind
 from labs.node.hosts.state_values import (
@@ -43,6 +43,13 @@ _ROUTINE = (asyncio.TimerHandle, asyncio.Task, asyncio.Event)  # they change in 
 _NOTHING = object()
 
 Path = tuple[str, ...]
+
+
+class Effect(NamedTuple):
+    """A change in words, and whether it replaced or removed a different value."""
+
+    text: str
+    has_old_value: bool
 
 
 class _Field:
@@ -81,7 +88,7 @@ class StateTree:
         self._known: dict[int, str] = {}  # the parts and enclosing values in the current update
         self._line, self._skips_routine = "", False
         self._size = self._described = self.compared = 0
-        self.effects: list[str] = []
+        self.effects: list[Effect] = []
 
     def update(self, line: str, is_final: bool = True) -> int:
         """Look for changes, and attribute them to a line of the program, or to none if it is "".
@@ -258,15 +265,18 @@ class StateTree:
         start = len(self.effects)
         for child in field.children.values():
             self._remove(child, is_cut)
-        self.effects[start:] = [] if is_cut else [f"{field.label} removed (was {field.text})"]
+        self.effects[start:] = (
+            [] if is_cut else [Effect(f"{field.label} removed (was {field.text})", True)]
+        )
         self._size -= 1
         kind = FieldKind.ROUTINE if is_cut else FieldKind.VALUE
         self._changes[field.path] = Change(field.path, None, kind, self._line)
         return self._line
 
 
-def _effect(label: str, new: str, old: str | None) -> str:
-    return f"{label} = {new}" + ("" if old in (None, new) else f" (was {old})")
+def _effect(label: str, new: str, old: str | None) -> Effect:
+    has_old = old not in (None, new)
+    return Effect(f"{label} = {new}" + f" (was {old})" * has_old, has_old)
 
 
 def _stamp(form: Form, size: int, keys: list[Any], values: list[Any]) -> bytes | None:

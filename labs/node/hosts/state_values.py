@@ -177,6 +177,12 @@ def attributes(value: object, form: Form) -> dict[str, Any]:
     return found
 
 
+def member_names(value: object) -> list[str]:
+    """Return the names that an object's classes define, or that a class itself does."""
+    cls = value if form_of(value).base is type else type(value)
+    return [name for base in _bases_of(cls) for name in _members_of(base)]
+
+
 def last_items(value: Any, form: Form) -> tuple[int, list[Any], list[Any]]:
     """Return a collection's size, and the keys (of a mapping) and values of its last `MAX_ITEMS`."""
     base = form.base

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 
 from autograder.cluster.errors import Unfinished
 from autograder.cluster.runner.diagnosis import LOCAL_EXCEPTIONS, exception_name
+from autograder.cluster.runner.judgment import FOLDER
 from autograder.cluster.runner.violation import attach_record, mistake_then_symptom, record_of
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis import data, files, liveness, scheduling
@@ -101,8 +102,8 @@ def find_cause(run: Evidence, error: Exception) -> Exception | None:
 
 def _explain_exception(run: Evidence, fault: NodeFault) -> Exception | None:
     """Find the mistake behind a node's exception, or blame its program if its input was valid."""
-    summary, text = str(fault).partition("\n")[0], f"{fault}\n{fault.traceback}".rstrip()
-    name, text = exception_name(summary), text.replace(str(run.job.folder), "<folder>")
+    summary, text = str(fault).partition("\n")[0], str(fault)
+    name, text = exception_name(summary), text.replace(str(run.job.folder), FOLDER)
     if not name or name in _SELF_EVIDENT or fault.infinite_loop:
         return None
     is_worker = fault.node != run.coordinator
