@@ -1009,7 +1009,7 @@ NAMES: dict[str, str] = {
         open_moments=select_events thing=_noun""",
     "report.grades": "grouped=group_failures undecided=undecided_suffix",
     "report.happenings": """
-        BEFORE=_CRASH_POINT QUIET=_FILE_KINDS SAID=_VERBS VERBS=_FILE_VERBS happening=_node_event
+        QUIET=_FILE_KINDS SAID=_VERBS VERBS=_FILE_VERBS happening=_node_event
         happenings=node_events touched=_describe_file_operation""",
     "report.joined": """
         LONG=_LONG_RESULT join=_merge joined=merge_with_messages says_more=_adds_information""",
@@ -1065,14 +1065,12 @@ NAMES: dict[str, str] = {
         mark=highlight_evidence named=named_entries only=_sole_server told_of=_is_mentioned""",
     "report.raft.group": """
         Group=GroupHistory Held=LogEntry LARGEST=MAX_INDEX Loss=LostEntry Spell=TermPeriod
-        TOLD=autograder.report.events.nodes:_NOTIFICATION same=_is_same_entry
-        told_in=autograder.report.events.nodes:decode_notification""",
+        same=_is_same_entry""",
     "report.raft.logs": "Logs=LogTracker",
     "report.raft.reading": "Reader=TraceReader body_of=_decode_rpc read=infer_history",
     "report.raft.retelling": """
         BALLOTS=_ELECTION_MESSAGES _QUOTES applied_in=_applied_entry
         applies=_describe_applied deletes=_describe_loss elections=_election_events
-        OVER=autograder.report.events.nodes:_TEST_OVER
         is_over=autograder.report.events.nodes:_is_final_exit
         joined=_merge_applied retell=_relabel retold=relabel_events""",
     "report.failure_text": """
@@ -1382,7 +1380,7 @@ NAMES: dict[str, str] = {
     "suites.mapreduce.workers": "NEARLY=BEFORE_TIMEOUT",
     "suites.messages": "Fits=MessagePredicate KINDS=_MESSAGE_NOUNS lost=describe_losses",
     "suites.quorum.harness": "PATIENCE=CANCEL_AFTER",
-    "suites.raft.figure3": "Asked=_SentRequest ROOT=_LOG_START TOLD=_REPORT_DECODER",
+    "suites.raft.figure3": "Asked=_SentRequest ROOT=_LOG_START",
     "suites.raft.group": """
         AGREEMENT=autograder.suites.raft.timing:APPLY_LIMIT
         ELECTION=autograder.suites.raft.timing:ELECTION_LIMIT LOOK=_POLL_INTERVAL
@@ -1431,8 +1429,7 @@ NAMES: dict[str, str] = {
     "suites.replicated.requests": "call_text=autograder.checkers.history:format_call",
     "suites.replicated.stage": """
         ORDERED=FAKE_RAFT SOON=REPLY_LIMIT Stage=ManualGroup
-        ORDER=autograder.suites.support.fake_raft:_ORDER
-        TOLD=autograder.suites.support.fake_raft:_REPORT_DECODER""",
+        ORDER=autograder.suites.support.fake_raft:_ORDER""",
     "suites.replicated.test_clerk": """
         AGAIN=_RECOVERY_LIMIT BUSIEST=_MAX_RATE FOUND=_FIND_LIMIT LONGEST=_MAX_OUTAGE _ROUNDS
         SILENT=FAILOVER_LIMIT""",

@@ -7,7 +7,6 @@ from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import asynccontextmanager
 from typing import Any
 
-from autograder.checkers.history import format_call
 from autograder.cluster import seeds
 from autograder.cluster.context import Endpoint
 from autograder.cluster.crash_points import FileRule
@@ -16,7 +15,7 @@ from autograder.cluster.member import Member, Program
 from autograder.cluster.replay import Loop
 from autograder.cluster.sessions import Session, decode_result
 from autograder.cluster.simulation import ResultT, Simulation
-from autograder.cluster.trace import Event, Message
+from autograder.cluster.trace import Event, Message, MethodCall
 from labs.node.hosts.control import SessionSpec
 from labs.node.messages import Request
 
@@ -324,7 +323,8 @@ class Cluster(Simulation):
             SessionLost: If the node is down, or crashes before the method returns.
             NodeFault: If the result is not of the expected type.
         """
-        self.trace.add(self.engine.now, "ask", member.id, detail=format_call(name, *args))
+        call = MethodCall(name, args)
+        self.trace.record(Event(self.engine.now, "ask", member.id, detail=str(call), call=call))
         value, returned = await self.invocations.ask(member, name, args)
         return decode_result(member.id, name, value, type, returned.type_name)
 

@@ -11,11 +11,12 @@ from typing import Protocol
 
 from msgspec import Raw
 
+from autograder.cluster.crash_points import FileAccess
 from autograder.cluster.engine import Engine
 from autograder.cluster.history import OrderedHistory
 from autograder.cluster.member import Member
 from autograder.cluster.state_log import StateLog
-from autograder.cluster.trace import Message, Trace
+from autograder.cluster.trace import Message, Reason, Trace
 from autograder.cluster.transcript import Transcript
 from labs.node.hosts.control import Response
 
@@ -57,6 +58,8 @@ class Context(Protocol):
     def invocations(self) -> _Invocations: ...
     @property
     def routes_messages(self) -> bool: ...
-    def terminate(self, member: Member, kind: str, detail: str, code: int | None = ...) -> None: ...
+    def terminate(
+        self, member: Member, kind: str, detail: str | Reason | FileAccess, code: int | None = ...
+    ) -> None: ...
     def notify(self) -> None: ...
     async def until(self, condition: Callable[[], bool], within: float, what: str) -> None: ...

@@ -17,7 +17,7 @@ from autograder.cluster.crash_points import GO, FileAccess, FileRule
 from autograder.cluster.errors import NodeFault, Unsupported
 from autograder.cluster.hosts.base import ExitStatus, NodeHandle
 from autograder.cluster.member import Member, State
-from autograder.cluster.trace import Message
+from autograder.cluster.trace import Event, Message, Reason
 from labs.node.disk import DiskAnswer, DiskOperation, Perform
 from labs.node.hosts import limits
 from labs.node.hosts.control import (
@@ -75,8 +75,9 @@ class Scheduler:
             return
         member = self._cluster.members.get(message.dest)
         if member is None or member.state is _DOWN:
-            why = "no such node" if member is None else "down"
-            self._trace.add(now, "drop", message.dest, message, why)
+            reason = Reason.NO_SUCH_NODE if member is None else None
+            why = reason.value if reason else "down"
+            self._trace.record(Event(now, "drop", message.dest, message, why, reason=reason))
             return
         self._trace.add(now, "deliver", message.dest, message)
         member.inbox.append(message.line)
@@ -271,7 +272,7 @@ class Scheduler:
                 stderr = "\n".join(member.printed("err")[-_LAST_LINES:])
                 raise NodeFault(member.id, f"exited unexpectedly with code {waits.code}", stderr)
         elif member.file_size is not None:
-            self._cluster.terminate(member, "crash", "while writing a file")
+            self._cluster.terminate(member, "crash", Reason.TORN_WRITE)
         else:
             self._cluster.terminate(member, "exit", "unexpectedly")
             assert member.exit_status is not None
@@ -283,14 +284,14 @@ class Scheduler:
         access = FileAccess.of(member.id, waits)
         kind = "disk" if isinstance(waits, DiskOperation) else "file"
         now = self._cluster.history.recorded_time(self._engine.now)  # not before its invocation
-        self._trace.add(now, kind, member.id, detail=access.description)
+        self._trace.record(Event(now, kind, member.id, detail=access.description, access=access))
         for rule in self.file_rules:
             decision = rule(access)
             if decision.size is not None and member.handle is not None:
                 member.file_size = decision.size
                 member.handle.limit_file_size(decision.size)
             elif decision is not GO:
-                self._cluster.terminate(member, "crash", f"before {access.description}")
+                self._cluster.terminate(member, "crash", access)
                 return False
         return True
 

@@ -12,6 +12,7 @@ from typing import Any, TypeVar
 from autograder.cluster import seeds
 from autograder.cluster.client import Client
 from autograder.cluster.context import Endpoint
+from autograder.cluster.crash_points import FileAccess
 from autograder.cluster.engine import Engine
 from autograder.cluster.history import OrderedHistory
 from autograder.cluster.hosts.base import ExitStatus, Host
@@ -21,7 +22,7 @@ from autograder.cluster.replay import FaultReplay
 from autograder.cluster.scheduler import Scheduler
 from autograder.cluster.sessions import Invocations, Session
 from autograder.cluster.state_log import StateLog, recorded_ids
-from autograder.cluster.trace import Trace
+from autograder.cluster.trace import Event, Reason, Trace
 from autograder.cluster.transcript import Transcript
 from labs.node.hosts.control import Note, Start
 from labs.node.hosts.limits import OUTPUT
@@ -123,7 +124,7 @@ class Simulation:
         try:
             for member in self.members.values():
                 if member.running:
-                    self.terminate(member, "exit", "the test is over")
+                    self.terminate(member, "exit", Reason.TEST_OVER)
         finally:
             self.host.close()
 
@@ -179,14 +180,18 @@ class Simulation:
         )
 
     def terminate(
-        self, member: Member, kind: str, detail: str = "", code: int | None = None
+        self,
+        member: Member,
+        kind: str,
+        detail: str | Reason | FileAccess = "",
+        code: int | None = None,
     ) -> None:
         """Kill a node's process if necessary, and record that it has ended.
 
         Args:
             member: The node. Nothing happens if it is already down.
             kind: The trace event, `"crash"` or `"exit"`.
-            detail: The circumstances, for diagrams.
+            detail: The circumstances in words, a `Reason`, or the file operation that a crash prevents.
             code: The exit code, if the program exited by itself.
         """
         if member.handle is None:
@@ -195,7 +200,7 @@ class Simulation:
         member.state, member.inbox = State.DOWN, []
         self.invocations.lose(member)
         member.ended_at = self.engine.now
-        self.trace.add(self.engine.now, kind, member.id, detail=detail)
+        self.trace.record(_end_event(self.engine.now, kind, member.id, detail, code))
         status = handle.end()
         member.disk.roll_back()
         member.disk.free_locks()
@@ -207,3 +212,13 @@ class Simulation:
             if self.transcript is not None:
                 self.transcript.record(member.id, member.notes[-1:], self.engine.now)
         self.notify()
+
+
+def _end_event(
+    now: int, kind: str, node: str, why: str | Reason | FileAccess, code: int | None
+) -> Event:
+    if isinstance(why, Reason):
+        return Event(now, kind, node, detail=why.value, reason=why)
+    if isinstance(why, FileAccess):
+        return Event(now, kind, node, detail=f"before {why.description}", access=why)
+    return Event(now, kind, node, detail=why, exit_code=code)

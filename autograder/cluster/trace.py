@@ -2,14 +2,19 @@
 
 from __future__ import annotations
 
+import enum
 import hashlib
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import contextmanager
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
+from autograder.checkers.history import format_call
+from autograder.cluster.crash_points import FileAccess
 from autograder.error_codes import ErrorTable
+
+_decode_list = msgspec.json.Decoder(list[Any]).decode
 
 
 class Message(msgspec.Struct, frozen=True, gc=False):
@@ -42,8 +47,28 @@ class Message(msgspec.Struct, frozen=True, gc=False):
         return msgspec.json.decode(self.line)["body"]
 
 
+class MethodCall(NamedTuple):
+    """A test's direct call of a node's method."""
+
+    name: str
+    args: tuple[Any, ...]
+
+    def __str__(self) -> str:
+        return format_call(self.name, *self.args)
+
+
+class Reason(enum.Enum):
+    """A cause of an event that checks or diagrams distinguish. Its value is the event's `detail`."""
+
+    TORN_WRITE = "while writing a file"  # of a crash
+    TEST_OVER = "the test is over"  # of an exit
+    NO_SUCH_NODE = "no such node"  # of a drop
+
+
 class Event(msgspec.Struct, frozen=True, gc=False):
     """One entry in a trace.
+
+    `detail` is for readers, and its wording may change. A check reads the other attributes instead.
 
     Attributes:
         now: The time in microseconds.
@@ -57,6 +82,10 @@ class Event(msgspec.Struct, frozen=True, gc=False):
         message: The message, for a message event.
         detail: A description for diagrams.
         peers: The node's `peers`, for a `start` event.
+        call: The method's `name` and `args`, for an `ask` event.
+        access: The `FileAccess` of a `file` or `disk` event, or the one that a `crash` has prevented.
+        reason: The `Reason` for a `crash`, `exit` or `drop`, if it is one of those.
+        exit_code: The code of an `exit` event, if the program has exited by itself.
     """
 
     now: int
@@ -65,6 +94,31 @@ class Event(msgspec.Struct, frozen=True, gc=False):
     message: Message | None = None
     detail: str = ""
     peers: tuple[str, ...] = ()
+    call: MethodCall | None = None
+    access: FileAccess | None = None
+    reason: Reason | None = None
+    exit_code: int | None = None
+
+    @property
+    def program(self) -> str:
+        """The program of a `start` event, such as `kv/server.py:KVServer`, or else ""."""
+        return self.detail if self.kind == "start" else ""
+
+    @property
+    def notification(self) -> list[Any]:
+        """The values that a node has sent in a `told` event, or else an empty list."""
+        try:
+            return _decode_list(self.detail) if self.kind == "told" else []
+        except (msgspec.DecodeError, UnicodeError, RecursionError):
+            return []
+
+    def calls(self, *methods: str) -> bool:
+        """Return whether the event is the test's call of one of these methods."""
+        return self.call is not None and self.call.name in methods
+
+    def notifies(self, *names: str) -> bool:
+        """Return whether the event is a notification whose first value is one of these."""
+        return any(first in names for first in self.notification[:1])
 
 
 class Trace:
@@ -114,8 +168,11 @@ class Trace:
         detail: str = "",
         peers: tuple[str, ...] = (),
     ) -> None:
+        """Create an event and append it."""
+        self.record(Event(now, kind, node, message, detail, peers))
+
+    def record(self, event: Event) -> None:
         """Append an event."""
-        event = Event(now, kind, node, message, detail, peers)
         self.events.append(event)
         for watcher in self.watchers:
             watcher(event)

@@ -9,8 +9,6 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-import msgspec
-
 from autograder.cluster.cluster import Cluster
 from autograder.cluster.member import Member
 from autograder.testing import Kind, Requirement
@@ -69,7 +67,7 @@ def must_agree(cluster: Cluster) -> None:
     first: dict[int, tuple[str, Any]] = {}
     for event in cluster.trace.events:
         if event.kind == "told":
-            _, index, term, command = msgspec.json.decode(event.detail)
+            _, index, term, command = event.notification
             server, expected = first.setdefault(index, (event.node, command))
             _AGREEMENT.check(
                 expected == command,

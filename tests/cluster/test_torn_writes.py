@@ -9,6 +9,7 @@ import pytest
 from autograder.cluster import Cluster
 from autograder.cluster.crash_points import GO, CrashDecision, FileAccess, tear
 from autograder.cluster.runner.runs import Outcome, Runner
+from autograder.cluster.trace import Reason
 from autograder.verdict import Verdict
 from tests.helpers import runner, write_root
 
@@ -105,7 +106,7 @@ def test_node_crashes_at_the_chosen_byte(session: Runner, way: str) -> None:
         outcome = torn_at(session, way, size)
         assert outcome.verdict is Verdict.PASS, outcome.seen
         [crash] = [event for event in outcome.trace.events if event.kind == "crash"]
-        assert crash.detail == "while writing a file"
+        assert (crash.detail, crash.reason) == ("while writing a file", Reason.TORN_WRITE)
         assert outcome.digest == usual.digest == torn_at(session, way, size).digest
 
 

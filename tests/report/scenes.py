@@ -9,7 +9,8 @@ from typing import Any
 import msgspec
 
 from autograder.checkers.history import Operation
-from autograder.cluster.trace import Event, Message
+from autograder.cluster.crash_points import FileAccess
+from autograder.cluster.trace import Event, Message, MethodCall
 from autograder.error_codes import ErrorTable
 from autograder.failure import Failure, Kind
 from autograder.report.diagram import Scene
@@ -26,8 +27,16 @@ class RunBuilder:
     operations: list[Operation] = field(default_factory=list)
     sent: int = 0
 
-    def happens(self, at: float, kind: str, node: str, detail: str = "") -> None:
-        self.events.append(Event(int(at * MS), kind, node, None, detail))
+    def happens(self, at: float, kind: str, node: str, detail: str = "", **facts: Any) -> None:
+        self.events.append(Event(int(at * MS), kind, node, None, detail, **facts))
+
+    def touches(self, at: float, kind: str, node: str, *operation: str) -> None:
+        access = FileAccess(node, *operation)
+        self.happens(at, kind, node, access.description, access=access)
+
+    def calls(self, at: float, node: str, name: str, *args: Any) -> None:
+        call = MethodCall(name, args)
+        self.happens(at, "ask", node, str(call), call=call)
 
     def sends(
         self,
@@ -219,7 +228,7 @@ def hostile(text: str) -> Scene:
     story.happens(3, "start", text, text)
     story.happens(4, "pause", "p1", text)
     story.happens(5, text, "n1", text)
-    story.happens(5, "file", "n1", text)
+    story.touches(5, "file", "n1", text, text, text)
     asked = story.asks(text, "p1", "put", text, text, 0, at=6, until=9, result=text)
     story.asks(
         text, "p1", text, text, text, text, text, text, at=10, until=12, result=[text, {text: text}]

@@ -154,10 +154,10 @@ def test_intervening_write_is_shown() -> None:
 def test_events_after_simulated_crash_are_folded(snapshot: SnapshotAssertion) -> None:
     story = started("n1")
     first = story.asks("c1", "n1", "put", "x", "a", 0, at=1, until=5)
-    story.happens(2, "disk", "n1", "disk.create x.new")
+    story.touches(2, "disk", "n1", "disk.create", "x.new")
     story.happens(3, "strike", "n1", "killed before the append of x.new")
     for n in range(20):
-        story.happens(4 + n / 100, "disk", "n1", "disk.append x.new")
+        story.touches(4 + n / 100, "disk", "n1", "disk.append", "x.new")
     last = story.asks("c1", "n1", "recover", at=6, until=9, error=1003)
     assert opened(story.scene("test", [first, last], seen="x does not open")) == snapshot
 

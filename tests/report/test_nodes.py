@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from syrupy.assertion import SnapshotAssertion
 
+from autograder.cluster.trace import Reason
 from autograder.report.diagram import draw
 from tests.report import scenes
 from tests.report.helpers import rows
@@ -23,7 +24,7 @@ def test_crashes_and_pauses_have_spans() -> None:
 def test_exit_at_end_of_test_is_omitted() -> None:
     story = started("n1", "n2")
     story.happens(1, "crash", "n1")
-    story.happens(9, "exit", "n2", "the test is over")
+    story.happens(9, "exit", "n2", "the test is over", reason=Reason.TEST_OVER)
     story.happens(10, "told", "n2", "the end of its last step")
     drawing = draw(story.scene("test")).drawing
     assert [(span.look, span.last) for span in drawing.spans] == [("band down", -1)]
@@ -51,10 +52,10 @@ def test_unknown_kinds_are_marks_with_their_detail() -> None:
 
 def test_disk_and_file_labels(snapshot: SnapshotAssertion) -> None:
     story = started("n1")
-    story.happens(1, "disk", "n1", "disk.replace a.new to a")
-    story.happens(2, "disk", "n1", "disk.sync ")
-    story.happens(3, "file", "n1", "open mr-0-0")
-    story.happens(4, "crash", "n1", "before disk.append a")
+    story.touches(1, "disk", "n1", "disk.replace", "a.new", "a")
+    story.touches(2, "disk", "n1", "disk.sync", "")
+    story.touches(3, "file", "n1", "open", "mr-0-0")
+    story.touches(4, "crash", "n1", "disk.append", "a")
     assert [row.text for row in rows(story.scene("test"), "mark")] == snapshot
 
 

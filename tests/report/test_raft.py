@@ -200,7 +200,7 @@ def test_heartbeats_and_test_calls_are_folded() -> None:
     story.appends(1, "n1", "n2", 1, (0, 0), (1, "a"))
     for n in range(200):
         story.appends(10 + 4 * n, "n1", "n2", 1, (1, 1))
-        story.happens(11 + 4 * n, "ask", "n2", "look()")
+        story.calls(11 + 4 * n, "n2", "look")
     drawing = story.draw("n2 fell silent")
     assert len(drawing.open) <= 12
     assert "200 calls by the test" in " ".join(drawing.folds)
@@ -267,7 +267,7 @@ def test_commands_and_names_are_escaped(text: str) -> None:
     sendable = text.encode(errors="replace").decode()
     story = group_of("n1", sendable)
     story.appends(1, "n1", sendable, 1, (0, 0), (1, sendable), (1, {sendable: [sendable]}))
-    story.happens(4, "ask", "n1", f"submit({text!r})")
+    story.calls(4, "n1", "submit", text)
     story.happens(5, "told", "n1", text)
     page = draw(story.scene("test", seen=sendable)).page()
     assert "<script>hacked" not in page

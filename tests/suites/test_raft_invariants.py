@@ -20,7 +20,7 @@ def first_violation(story: Servers) -> str:
     cluster = SimpleNamespace(trace=Trace(), engine=engine, now=0.0)
     Figure3(cast(Cluster, cluster), ("n1", "n2", "n3"))
     for event in story.events:
-        cluster.trace.add(event.now, event.kind, event.node, event.message, event.detail)
+        cluster.trace.record(event)
     return str(failures[0]).partition("\n")[0]  # pytest appends its explanation
 
 

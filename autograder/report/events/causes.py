@@ -8,6 +8,7 @@ from itertools import pairwise
 from autograder.cluster.trace import Event, Message
 from autograder.report.diagram_input import Scene, decode_body
 from autograder.report.events.model import DiagramEvent
+from labs.node.errors import Unavailable
 
 Events = Sequence[DiagramEvent]
 
@@ -160,7 +161,7 @@ def _last_exchanges(scene: Scene, events: Events) -> Iterator[int]:
         if not (message := _message_of(events[copy])) or "number" not in decode_body(message):
             return []
         equal = (i for i in requests if i < copy and _content(events[i]) == _content(events[copy]))
-        handled = [i for i in equal if not events[requests[i]].text.endswith("Unavailable")]
+        handled = [i for i in equal if _code_of(events[requests[i]]) != Unavailable.code]
         return [handled[0], copy] if handled else []
 
     for last in requests.keys() & _last_requests(scene, events):
@@ -168,6 +169,11 @@ def _last_exchanges(scene: Scene, events: Events) -> Iterator[int]:
         same_key = (i for i in requests if i < last and events[i].key == events[last].key)
         for i in with_original(last) or [*with_original(max(same_key, default=last)), last]:
             yield from (i, requests[i])
+
+
+def _code_of(event: DiagramEvent) -> object:
+    message = _message_of(event)
+    return decode_body(message).get("code") if message and message.type == "error" else None
 
 
 def _content(event: DiagramEvent) -> tuple[str, str]:

@@ -56,7 +56,7 @@ def _make_lane(id: str, name: str, kind: str) -> Lane:
 
 def _program_names(scene: Scene) -> dict[str, str]:
     """Name each node after its class: `KVServer` becomes `KV server`."""
-    started = ((event.node, event.detail) for event in scene.events if event.kind == "start")
+    started = ((event.node, event.program) for event in scene.events)
     return {
         node: _split_class_name(program.rpartition(":")[2]) for node, program in started if program
     }

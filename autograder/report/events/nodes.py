@@ -2,22 +2,18 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator
 from typing import Any
 
-import msgspec
-
 from autograder.checkers.labels import format_value
-from autograder.cluster.trace import Event
+from autograder.cluster.crash_points import FileAccess
+from autograder.cluster.trace import Event, Reason
 from autograder.report.diagram_input import Scene, end_time
 from autograder.report.events.messages import MessageIndex
 from autograder.report.events.model import MAX_DETAIL, MAX_LABEL, DiagramEvent
 from autograder.sanitize import line
 
-_NOTIFICATION = msgspec.json.Decoder(list[Any])
 _FILE_KINDS = {"file", "disk"}
-_CRASH_POINT = re.compile(r"before ((?:disk|os)\.\w+.*|open .*)")
 _FILE_VERBS = {"replace": "rename", "append": "append to", "names": "list"}
 _VERBS = {
     "start": "starts",
@@ -35,7 +31,6 @@ _VERBS = {
 }
 # The call through which a test controls the fake Raft. It is hidden because the fake reports the effect.
 _FAKE_RAFT_CONTROL = "order_of_the_test"
-_TEST_OVER = "the test is over"  # the reason in the trace when the harness stops a node
 
 
 def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
@@ -65,11 +60,13 @@ def node_events(scene: Scene, mail: MessageIndex) -> Iterator[DiagramEvent]:
         seen_nodes.add(event.node)
 
 
-def _describe_file_operation(detail: str) -> str:
+def _describe_file_operation(access: FileAccess) -> str:
     """Describe a file or disk operation: `rename a.new to a`, `sync the directory`."""
-    verb, _, path = detail.partition(" ")
-    verb = verb.removeprefix("disk.").removeprefix("os.")
-    return f"{_FILE_VERBS.get(verb, verb)} {path or 'the directory'}"
+    verb = access.event.removeprefix("disk.").removeprefix("os.")
+    target = access.target and f" to {access.target}"
+    return line(
+        f"{_FILE_VERBS.get(verb, verb)} {access.path or 'the directory'}{target}", MAX_DETAIL
+    )
 
 
 def _node_event(event: Event, lane: str, is_restart: bool) -> DiagramEvent:
@@ -103,8 +100,9 @@ def _name_and_text(event: Event, kind: str, is_restart: bool) -> tuple[str, str]
     text, name = f"{verb} {detail}".strip(), kind
     if match := _describe_fake_raft(event):
         name, text = match
-    elif kind in _FILE_KINDS:
-        text = f"{kind}: {_describe_file_operation(detail)}"
+    elif event.access:
+        action = _describe_file_operation(event.access)
+        text = f"{verb} before it can {action}" if kind == "crash" else f"{kind}: {action}"
     elif kind == "strike":
         text = f"{text.removeprefix('when ')} (simulated on a copy of the disk)"
     elif kind == "cut" and detail.startswith("the network is"):
@@ -117,29 +115,21 @@ def _name_and_text(event: Event, kind: str, is_restart: bool) -> tuple[str, str]
         text = f"{verb} ({detail})"
     elif kind == "heal":
         text = f"end of network fault ({detail})"
-    elif kind == "crash":
-        text = _CRASH_POINT.sub(
-            lambda match: f"before it can {_describe_file_operation(match[1])}", text
-        )
     return name, text
 
 
 def _is_final_exit(event: DiagramEvent) -> bool:
     source = event.source
-    return isinstance(source, Event) and (source.kind, source.detail) == ("exit", _TEST_OVER)
+    return isinstance(source, Event) and source.reason is Reason.TEST_OVER
 
 
 def _is_fake_raft_control(event: Event) -> bool:
-    return (event.kind == "ask" and event.detail.startswith(_FAKE_RAFT_CONTROL)) or (
-        event.kind == "told" and event.detail.startswith(('["began"', '["rsm"'))
-    )
+    return event.calls(_FAKE_RAFT_CONTROL) or event.notifies("began", "rsm")
 
 
 def _describe_fake_raft(event: Event) -> tuple[str, str] | None:
     """Return the event name and label for a notification from the fake Raft, or else None."""
-    if event.kind != "told":
-        return None
-    match decode_notification(event.detail):
+    match event.notification:
         case ["submitted", index, term, command]:
             return (
                 "entry",
@@ -160,14 +150,6 @@ def _describe_fake_raft(event: Event) -> tuple[str, str] | None:
         case ["filled", is_full]:
             return "disk", "its disk is full" if is_full else "its disk has free space again"
     return None
-
-
-def decode_notification(detail: str) -> list[Any]:
-    """Decode a node's notification to the test, or return [] if it is not a JSON list."""
-    try:
-        return _NOTIFICATION.decode(detail)
-    except (msgspec.DecodeError, UnicodeError, RecursionError):
-        return []
 
 
 def _describe_command(command: Any) -> str:

@@ -11,7 +11,7 @@ import msgspec
 
 from autograder.checkers.history import Operation
 from autograder.cluster.states import States
-from autograder.cluster.trace import Event, Message
+from autograder.cluster.trace import Event, Message, Reason
 from autograder.cluster.transcript import Entry, Transcript
 from autograder.error_codes import ErrorTable
 from autograder.report.states.page_data import Position, position
@@ -158,15 +158,15 @@ def _event_row(event: Event) -> Row:
     if event.kind in _FAULT_PHASES:
         text = f"{_FAULT_PHASES[event.kind]}: {event.detail}"
         return Row(event.now, event.node, "fault", line(text, MAX_DETAIL))
-    if event.kind == "start" and os.path.isabs(event.detail):  # one of the suite's programs
-        return Row(event.now, event.node, kind, line(os.path.basename(event.detail), MAX_DETAIL))
+    if os.path.isabs(event.program):  # one of the suite's programs
+        return Row(event.now, event.node, kind, line(os.path.basename(event.program), MAX_DETAIL))
     if message is None:
         return Row(event.now, event.node, kind, line(event.detail, MAX_DETAIL))
     src, dest = line(message.src, MAX_NAME), line(message.dest, MAX_NAME)
     reason = f" ({event.detail})" if event.detail else ""
     text = f"{src}->{dest} #{message.number}{reason} {_body(message)}"
     # A message to a node that does not exist has no column of its own.
-    node = src if kind == "send" or event.detail == "no such node" else dest
+    node = src if kind == "send" or event.reason is Reason.NO_SUCH_NODE else dest
     return Row(event.now, node, kind, text, message=message.number)
 
 

@@ -60,4 +60,4 @@ async def each_crash_point(
             node.disk.become(disk)
             forget_replies(cluster, began)
             await cluster.restart(node)
-            yield when
+            yield str(when)

@@ -139,7 +139,10 @@ def grow(walk: CrashWalk, random: Random, size: int) -> Steps:
 
     yield walk.isolate(last)
     yield build_backlog(contract.burst(random, size), contract.burst(random, size))
-    rewrites_files = any(event.detail.startswith(REWRITES) for event in events[began:])
+    rewrites_files = any(
+        each.kind == "disk" and each.access and each.access.event in REWRITES
+        for each in events[began:]
+    )
     yield walk.verify()
     if first is not last:
         for node in first, last:

@@ -87,7 +87,7 @@ class Game(game.Game):
 
     def goals(self) -> dict[str, bool]:
         holder, holders = self._sections.holder(_NAME), {w.client for w in self._sections.waits}
-        has_doubted = any("Maybe" in e.detail for e in self.cluster.trace.injected)
+        has_doubted = self._store.maybes_sent > 0
         is_orphaned = holder is not None and not holder.member.running
         return {
             "pass the lock from one client to another.": len(holders) > 1,

@@ -11,6 +11,7 @@ from random import Random
 from typing import Any
 
 from autograder.checkers.labels import join_names
+from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.causes import find_cause
 from autograder.suites.mapreduce.diagnosis.evidence import (
@@ -139,7 +140,7 @@ class Job(Workers):
         trace.diagnoses = diagnoses
         trace.watchers.remove(self._observe)
         for member in self.running():
-            self.cluster.terminate(member, "exit", "the test is over")
+            self.cluster.terminate(member, "exit", Reason.TEST_OVER)
 
     def is_settled(self) -> bool:
         """Return whether every worker has exited, is paused, or only polls a completed job."""

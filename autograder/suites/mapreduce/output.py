@@ -21,8 +21,9 @@ _MAX_QUOTED_CHARS = 60  # of a key or value in a failure message
 
 
 class Line(NamedTuple):
-    """A line of an output file. `place` is its file name and line number."""
+    """A line of an output file. `place` describes it by the file's name and its number."""
 
+    file: str
     place: str
     key: str
     value: str
@@ -65,7 +66,7 @@ def check_contents(folder: Path, n_reduce: int, expected: Mapping[str, str]) -> 
     # Altered keys can collide even if the partitioning is right.
     for line in lines if found.keys() == expected.keys() else ():
         if (other := first.setdefault(line.key, line)) is not line:
-            names = [each.place.partition(",")[0] for each in (other, line)]
+            names = [other.file, line.file]
             where = " and ".join(names)
             raise WrongOutput(
                 f"the key {_quote(line.key)} appears in {where}; expected it in only one output file",
@@ -135,9 +136,7 @@ def read_output(path: Path) -> Iterable[Line]:
     *complete, rest = text.split("\n")
     if rest:
         raise WrongOutput(f"{path.name} ends in the middle of a line: {_quote(rest)}")
-    lines = [
-        _parse_line(f"{path.name}, line {n}", line) for n, line in enumerate(complete, start=1)
-    ]
+    lines = [_parse_line(path.name, n, line) for n, line in enumerate(complete, start=1)]
     for line, following in pairwise(sorted(lines, key=lambda line: line.key)):
         if following.key == line.key:
             raise WrongOutput(
@@ -162,13 +161,14 @@ def read_file(path: Path) -> bytes:
         raise WrongOutput(f"{path.name} cannot be read: {error.strerror}") from None
 
 
-def _parse_line(place: str, line: str) -> Line:
+def _parse_line(file: str, number: int, line: str) -> Line:
+    place = f"{file}, line {number}"
     fields = re.fullmatch(r"([^\t\r]*)\t([^\t\r]*)", line)
     if fields is None:
         raise WrongOutput(
             f"{place}: {_quote(line)} is malformed; expected a key, a tab and a value, as from format_line"
         )
-    return Line(place, unescape(fields[1]), unescape(fields[2]))
+    return Line(file, place, unescape(fields[1]), unescape(fields[2]))
 
 
 def unescape(text: str) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -28,14 +29,22 @@ from autograder.suites.raft.wire import (
 )
 from autograder.testing import Cluster, Failure, Kind, Requirement, Violation
 
-_RESTART = "restarted"
 _MAX_CHANGES = 4
 _VOTES = req.ONE_VOTE, req.ONE_VOTE_DESPITE_FAULTS, req.SAVES_VOTE
 _REPLICATION = req.COMMITS, req.SENDS_COMMIT_INDEX, req.REPAIRS, req.REPAIR_COST, req.SENDS_SNAPSHOT
 
 
-def _log_changes(cluster: Cluster, every: int, heartbeat: bool) -> list[tuple[int, str]]:
-    """Return the time and description of each event that may have changed n1's log, latest first.
+class _Change(NamedTuple):
+    """A step of n1. It `writes` unless it is a restart or a rejection, and a snapshot `rewrites`."""
+
+    now: int
+    text: str
+    writes: bool = True
+    rewrites: bool = False
+
+
+def _log_changes(cluster: Cluster, every: int, heartbeat: bool) -> list[_Change]:
+    """Return each event that may have changed n1's log, latest first.
 
     The state machine compacts every `every` commands. `heartbeat` includes a final heartbeat.
     """
@@ -46,21 +55,24 @@ def _log_changes(cluster: Cluster, every: int, heartbeat: bool) -> list[tuple[in
         is_heartbeat = isinstance(request, AppendEntries) and not request.entries
         if each.arrived and (not is_heartbeat or (heartbeat and each is calls[-1])):
             if not isinstance(reply, Appended) or reply.success:
-                changes.append((each.arrived, f"received {describe_request(request)}"))
+                text = f"received {describe_request(request)}"
+                is_snapshot = not isinstance(request, AppendEntries)
+                changes.append(_Change(each.arrived, text, rewrites=is_snapshot))
             elif reply.term == request.term:
-                changes.append((each.arrived, f"rejected {describe_request(request)}"))
+                text = f"rejected {describe_request(request)}"
+                changes.append(_Change(each.arrived, text, writes=False))
     for event in cluster.trace.events:
         if event.kind == "crash":
-            changes.append((event.now, _RESTART))
+            changes.append(_Change(event.now, "restarted", writes=False))
             held = 0
-        elif event.kind == "ask" and event.detail.startswith(("submit(", "compact(")):
-            changes.append((event.now, f"ran {event.detail}"))
+        elif event.calls("submit", "compact"):
+            changes.append(_Change(event.now, f"ran {event.call}", rewrites=event.calls("compact")))
         elif event.kind == "told" and every and event.now < cluster.engine.now:
-            call, index, *_, data = json.loads(event.detail)
+            call, index, *_, data = event.notification
             held = held + 1 if call == "applied" else len(json.loads(data or "[]"))
             if call == "applied" and held % every == 0:
-                changes.append((event.now, f"ran compact({index}, ...)"))
-    return sorted(changes, key=lambda change: change[0])[::-1]
+                changes.append(_Change(event.now, f"ran compact({index}, ...)", rewrites=True))
+    return sorted(changes, key=lambda change: change.now)[::-1]
 
 
 def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation | None:
@@ -111,7 +123,7 @@ def _unapplied_command(
     cluster: Cluster, sent: list[Exchange], symptom: Violation
 ) -> Violation | None:
     """Find a command that the leader announced as committed long ago, but never applied."""
-    told = [json.loads(event.detail) for event in cluster.trace.events if event.kind == "told"]
+    told = [event.notification for event in cluster.trace.events if event.kind == "told"]
     applied = {index for _, index, *_ in told}
     commands: dict[int, object] = {}
     for each in sent:
@@ -144,19 +156,19 @@ def _unapplied_command(
 def _log_history(cluster: Cluster, record: Failure, every: int) -> tuple[str, int | None]:
     action = record.details.get("action")
     changes = _log_changes(cluster, every, heartbeat=action == "applied")[:_MAX_CHANGES]
-    writes = [now for now, text in changes if not text.startswith((_RESTART, "rejected"))]
+    writes = [change.now for change in changes if change.writes]
     if not writes:
         return "", None
-    steps = "".join(f"\n- {text}" for _, text in changes)
+    steps = "".join(f"\n- {change.text}" for change in changes)
     is_last_step = action in ("applied", "restored", "append_entries")
     return f"\nn1's last steps, latest first:{steps}", None if is_last_step else writes[0]
 
 
 def _snapshot_since(cluster: Cluster, every: int, since: int) -> tuple[str, int]:
     """Describe the last snapshot since a term or vote was due on disk, because it rewrites the disk."""
-    for now, text in _log_changes(cluster, every, heartbeat=False):
-        if now >= since and text.startswith(("ran compact", "received InstallSnapshot")):
-            return f"\nIn that term or later, n1 {text}.", now
+    for change in _log_changes(cluster, every, heartbeat=False):
+        if change.now >= since and change.rewrites:
+            return f"\nIn that term or later, n1 {change.text}.", change.now
     return "", since
 
 

@@ -17,8 +17,6 @@ from functools import partial
 from itertools import count
 from typing import Any, NamedTuple
 
-import msgspec
-
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft import wire
@@ -84,7 +82,7 @@ class Harness(ScriptedPeers):
         elif event.kind == "crash":
             self.restarted = True
         elif event.kind == "told":
-            report = msgspec.json.decode(event.detail)
+            report = event.notification
             self._reports.append(report)
             if report[0] == "applied":
                 self.applied_at[report[1]] = self.cluster.now

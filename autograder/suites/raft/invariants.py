@@ -45,7 +45,6 @@ _OLD_TERM_EFFECTS = {
     )
 }
 _EMPTY_MACHINE = "\nSince it last started, it had called neither `restore` nor `apply`."
-_REPORT_DECODER = msgspec.json.Decoder(list[Any])
 
 
 class _SentRequest(NamedTuple):
@@ -108,7 +107,7 @@ class Figure3:
             return None
         is_about_apply = record.details.get("action") == "applied"
         for event in self._cluster.trace.events if is_about_apply else ():
-            report = _REPORT_DECODER.decode(event.detail) if event.kind == "told" else []
+            report = event.notification
             if report[3:] == [None]:
                 return req.SKIPS_NO_OPS.broken(
                     f"{event.node} called `apply` with the command None for entry {report[1]}",
@@ -144,7 +143,7 @@ class Figure3:
                 self._livelock.note_work(event)
             elif event.kind == "told" and event.node in self.machines:
                 self._livelock.note_work(event)
-                self._on_report(event.node, _REPORT_DECODER.decode(event.detail))
+                self._on_report(event.node, event.notification)
             elif event.kind == "start" and event.node in self.machines:
                 self.machines[event.node] = Machine()
         except (AssertionError, NodeFault) as violation:
@@ -418,7 +417,7 @@ class ScriptedFigure3(Figure3):
             return
         applied = self.applied[index][1]
         inputs = (e for e in reversed(self._cluster.trace.events) if e.kind in ("ask", "deliver"))
-        if next((e.detail for e in inputs if e.node == server), "").startswith("submit("):
+        if next((e.calls("submit") for e in inputs if e.node == server), False):
             raise req.ONLY_LEADER_APPENDS.broken(
                 f"{server} was not the leader, but `submit` made it apply {short(applied)}",
                 details={"index": index, "action": "applied"},

@@ -43,9 +43,9 @@ class LivelockDetector:
         """Restart a server's counts when its service acts, because each call may cause a heartbeat."""
         if event.kind == "told":
             self._busy.discard(event.node)
-        elif event.detail.startswith("submit("):
+        elif event.calls("submit"):
             self._busy.add(event.node)
-        if not event.detail.startswith("look("):
+        if not event.calls("look"):
             self._replies.pop(event.node, None)
 
     def check(self, call: Exchange) -> None:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import json
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, suppress
 
@@ -65,7 +64,7 @@ class Game(GroupGame):
         self._reader.read(event)
         server, sends = event.node, event.kind == "send"
         if event.kind == "told":
-            self._applied[server] = json.loads(event.detail)[1]
+            self._applied[server] = event.notification[1]
         elif event.kind == "crash":
             self._applied[server] = 0
         if server not in self._status or event.kind not in ("start", "send", "deliver"):

@@ -6,7 +6,6 @@ log while the request waited, and not on the scenario.
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 
 from autograder.checkers import MAYBE, Operation, VersionedStore, check
@@ -199,7 +198,7 @@ def _comes_from_snapshot(cluster: Cluster, exchange: Exchange, earlier: list[Exc
     """Return whether a request is the first for its key since a restore that covered the key."""
     if not earlier or earlier[-1].arrived > exchange.restored:
         return False
-    _, last = json.loads(cluster.trace.events[exchange.restored].detail)
+    _, last = cluster.trace.events[exchange.restored].notification
     return any(index <= last for index, _ in earlier[0].places("submitted"))
 
 
@@ -293,9 +292,7 @@ def _was_lost(cluster: Cluster, exchange: Exchange, exchanges: list[Exchange]) -
         if all(each.request.body.get(name) == body.get(name) for name in ("client", "number"))
         for place in each.places("submitted")
     ]
-    return not any(
-        e.kind == "told" and json.loads(e.detail)[:3] in places for e in cluster.trace.events
-    )
+    return not any(e.notification[:3] in places for e in cluster.trace.events)
 
 
 def diagnose_clerk(group: FakeGroup, error: Exception) -> Violation | None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
+from dataclasses import dataclass
 from random import Random
 from typing import NamedTuple, Protocol
 
@@ -122,7 +123,7 @@ async def record_crash_points(store: CrashStore, puts: Sequence[Put]) -> list[Cr
             # The disk performs a whole step's operations at once, so their times are known only now.
             times = iter(store.disk_times(at))
             for copy, when in steps:
-                at = next(times, at) if when.startswith("before") else at
+                at = at if when.is_halfway else next(times, at)
                 crash_points.append(
                     CrashPoint(copy, done, f"{when} in put {done + 1}", at, done + 1)
                 )
@@ -132,24 +133,35 @@ async def record_crash_points(store: CrashStore, puts: Sequence[Put]) -> list[Cr
     return crash_points
 
 
+@dataclass(frozen=True)
+class Moment:
+    """The time just before a disk operation or halfway through it: "before the fsync of a"."""
+
+    operation: DiskOperation
+    is_halfway: bool = False
+
+    def __str__(self) -> str:
+        return f"{'during' if self.is_halfway else 'before'} {_describe_operation(self.operation)}"
+
+
 @contextmanager
 def record_steps(
     disk: SimulatedDisk, on_copy: Callable[[], None] = lambda: None
-) -> Iterator[list[tuple[SimulatedDisk, str]]]:
+) -> Iterator[list[tuple[SimulatedDisk, Moment]]]:
     """Copy a disk before each operation and halfway through each write, and call `on_copy` each time.
 
     Yields:
-        A growing list of the copies, each with a description such as "before the fsync of a".
+        A growing list of the copies, each with the moment at which it was made.
     """
-    steps: list[tuple[SimulatedDisk, str]] = []
+    steps: list[tuple[SimulatedDisk, Moment]] = []
 
     def record(operation: DiskOperation) -> None:
-        steps.append((disk.copy(), f"before {_describe_operation(operation)}"))
+        steps.append((disk.copy(), Moment(operation)))
         on_copy()
         if operation.verb == "append":
             half = disk.copy()
             half.perform(_half_of(operation))
-            steps.append((half, f"during {_describe_operation(operation)}"))
+            steps.append((half, Moment(operation, is_halfway=True)))
             on_copy()
 
     disk.before = record

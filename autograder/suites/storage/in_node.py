@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from itertools import groupby, takewhile
 from pathlib import Path
 from typing import Any
@@ -17,7 +16,7 @@ from autograder.suites.storage.conformance import FAILED as FAILED
 from autograder.suites.storage.conformance import Entries, Entry, describe_outcome, unexpected
 from autograder.suites.storage.json_file import FILE, describe_content, is_json, problem_with
 from autograder.suites.support.wire import cites
-from autograder.testing import Cluster, Session, Violation
+from autograder.testing import Cluster, FileAccess, Session, Violation
 from labs.node import RPCError
 
 APPS = Path(__file__).parent / "apps"
@@ -28,8 +27,7 @@ _ACTIONS = {
     "items_before": "items or the put after it",
 }
 _OPENINGS = "open", "opens", "recover"
-_NAMES_FILE = re.compile(r" store\.json([; ]|\.$)")
-_STEPS = {"sync": "sync the directory", "names": "list the files"}
+_STEPS = {"disk.sync": "sync the directory", "disk.names": "list the files"}
 _MAX_STEPS = 8  # disk operations that a message lists for one call
 
 
@@ -95,7 +93,7 @@ class NodeStorage:
         if cited := [n for n, op in enumerate(puts) if op in error.evidence]:
             return [(f"put {cited[0] + 1} without a crash", puts[cited[0]])]
         shown = [("the last successful put", op) for op in puts if op.error is None][-1:]
-        if puts and puts[-1].error and _NAMES_FILE.search(self._steps("", puts[-1])):
+        if puts and puts[-1].error and self._has_touched_file(puts[-1]):
             shown.append(("the failed put", puts[-1]))
         return shown
 
@@ -104,11 +102,21 @@ class NodeStorage:
         own = [op for op in self._cluster.history if op.client == self._session.id]
         return own if own and own[-1] == self._cluster.history[-1] else []
 
-    def _steps(self, name: str, operation: Operation) -> str:
+    def _accesses(self, operation: Operation) -> list[FileAccess]:
+        """Return the disk operations of a call, without immediate repetitions."""
         during = range(operation.invoked, operation.returned or self.now)
         events = (e for e in self._cluster.trace.events if e.kind == "disk" and e.now in during)
-        own = (e.detail.removeprefix("disk.").strip() for e in events if e.node == self.member.id)
-        steps = [_STEPS.get(step, step) for step, _ in groupby(own)]
+        own = (e.access for e in events if e.access and e.node == self.member.id)
+        return [access for access, _ in groupby(own)]
+
+    def _has_touched_file(self, operation: Operation) -> bool:
+        return any(FILE in (each.path, each.target) for each in self._accesses(operation))
+
+    def _steps(self, name: str, operation: Operation) -> str:
+        steps = [
+            _STEPS.get(each.event) or each.description.removeprefix("disk.").strip()
+            for each in self._accesses(operation)
+        ]
         if len(steps) > _MAX_STEPS:
             steps[:-_MAX_STEPS] = ["..."]
         return f"Disk operations of {name}: {'; '.join(steps) or 'none'}."

@@ -14,7 +14,6 @@ from autograder.suites.storage.conformance import (
     put,
 )
 from autograder.suites.storage.crash_simulation import (
-    OPERATION_PHRASES,
     describe_unsynced,
     power_failures,
     record_steps,
@@ -221,7 +220,7 @@ async def put_on_failing_disk(
     disk = store.simulated
 
     def repair() -> None:
-        if once and any(OPERATION_PHRASES[failing[0]] in when for _, when in steps[:-1]):
+        if once and any(when.operation.verb == failing[0] for _, when in steps[:-1]):
             disk.failing = ()
 
     disk.failing = failing

@@ -9,8 +9,6 @@ from __future__ import annotations
 from collections.abc import Collection
 from typing import Any, NamedTuple
 
-import msgspec
-
 from autograder.checkers.history import short
 from autograder.suites.raft import requirements as raft
 from autograder.suites.raft.invariants import Figure3, Place
@@ -22,7 +20,6 @@ _LATE = 0.2  # seconds; far more than a commit may take without faults
 # The requirements that `own_group.py` cites.
 ELECTS_LEADER, COMMITS, LATENCY = raft.ELECTS_LEADER, raft.COMMITS, raft.LATENCY
 LOG_SIZE, SENDS_SNAPSHOT = raft.LOG_SIZE, raft.SENDS_SNAPSHOT
-_decode_report = msgspec.json.Decoder(list[Any]).decode
 
 
 class Accepted(NamedTuple):
@@ -133,7 +130,7 @@ class RsmContract:
 
     def _on_event(self, event: Event) -> None:
         is_ours = event.kind == "told" and event.node in self._servers
-        if is_ours and (problem := self._problem(event.node, _decode_report(event.detail))):
+        if is_ours and (problem := self._problem(event.node, event.notification)):
             self._cluster.engine.fail(BrokenContract("replicated", problem))
 
     def _problem(self, server: str, report: list[Any]) -> Violation | None:
@@ -143,13 +140,13 @@ class RsmContract:
                 if (earlier := self._positions.setdefault(id, position)) != position or first != id:
                     problem = _disorder(server, position, earlier, witness)
                     return rsm.EXECUTES_ONCE.broken(problem, involved=[server, witness])
-            case ["rsm", "refused", str(id), _]:
+            case ["rsm", "refused", str(id), *_]:
                 self._refused[id] = server
-            case ["rsm", "misreported", _, str(outcome)]:
-                requirement = rsm.OWN_RESULT if outcome.startswith("returned") else rsm.REPLIES
+            case ["rsm", "misreported", _, bool(has_raised), str(outcome)]:
+                requirement = rsm.REPLIES if has_raised else rsm.OWN_RESULT
                 return requirement.broken(
-                    f"{server}'s `submit` {outcome}; expected the result or the error of executing "
-                    "that call's own command",
+                    f"{server}'s `submit` {'raised' if has_raised else 'returned'} {outcome}; expected "
+                    "the result or the error of executing that call's own command",
                     at_fault=server,
                 )
             case ["rsm", "escaped", _, str(error)]:
@@ -158,8 +155,9 @@ class RsmContract:
                     "machine's error to the waiting `submit`",
                     at_fault=server,
                 )
-            case ["rsm", "stuck", str(why), float(seconds)]:
-                requirement = rsm.STOPS_WAITING if why == "was not the leader" else rsm.REPLIES
+            case ["rsm", "stuck", bool(is_executed), float(seconds)]:
+                requirement = rsm.REPLIES if is_executed else rsm.STOPS_WAITING
+                why = "had executed its command" if is_executed else "was not the leader"
                 return requirement.broken(
                     f"{server}'s `submit` kept waiting for {seconds:g} s although the server {why}; "
                     "expected it to end within 1 s (rules 1, 3 and 4 of lab `replicated`)",

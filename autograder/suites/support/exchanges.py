@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
@@ -92,7 +91,7 @@ class _Reader:
             self._answered.clear()
         match event.kind, event.message:
             case "told", _:
-                self._on_report(position, json.loads(event.detail))
+                self._on_report(position, event.notification)
             case "start", _:
                 self._waiting, self._leads = {}, False
             case "deliver", Message(in_reply_to=None) as request:

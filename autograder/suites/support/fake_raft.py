@@ -25,7 +25,6 @@ FAKE_RAFT = {"$class": f"{SUITES}/support/apps/ordered_raft.py:Ordered"}
 _ORDER = "order_of_the_test"  # this name and the next two are shared with `apps/ordered_raft.py`
 _SNAPSHOT_FILE = "raft.snapshot"
 _ENTRY_OVERHEAD = 20
-_REPORT_DECODER = msgspec.json.Decoder(list[Any])
 _SNAPSHOT_TYPE = Requirement(
     None,
     Kind.ERROR,
@@ -92,7 +91,7 @@ class Server:
         if event.node != self.id:
             return
         if event.kind == "told":
-            self._on_report(_REPORT_DECODER.decode(event.detail))
+            self._on_report(event.notification)
         elif event.kind == "start":
             self.appended.clear()
             self._write_snapshot()

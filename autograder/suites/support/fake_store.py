@@ -123,6 +123,7 @@ class FakeStore:
         policy: The function that chooses the `ReplyMode` for each request.
         requests: All requests that were executed or rejected, in order.
         busy: The number of upcoming requests that get `Unavailable` and are not executed.
+        maybes_sent: The number of replies so far that were `Maybe`.
         ends_maybes: Whether a call that keeps putting soon gets a definite reply, whatever the policy.
     """
 
@@ -131,6 +132,7 @@ class FakeStore:
         self.policy = policy
         self.requests: list[HandledRequest] = []
         self.busy = 0
+        self.maybes_sent = 0
         self.ends_maybes = False
         self._maybes: dict[int | None, list[float]] = {}  # each call's streak, as times
         self._cluster = cluster
@@ -199,6 +201,7 @@ class FakeStore:
             mode = self._limit_streak(message.operation, mode)
         if mode.maybe and handled.allows_maybe:
             reply = error_body(MAYBE, "the put may have been applied")
+            self.maybes_sent += 1
             outcome = "an applied" if handled.applied else "a rejected"
             self._cluster.injected(f"the store reports Maybe for {outcome} put")
         if mode.late >= _NOTABLE_DELAY:

@@ -28,12 +28,12 @@ def _find(word: Any, text: str) -> re.Match[str] | None:
 
 
 def _reports(cluster: Cluster, end: int) -> list[tuple[str, list[Any]]]:
-    return [(e.node, json.loads(e.detail)) for e in cluster.trace.events[:end] if e.kind == "told"]
+    return [(e.node, e.notification) for e in cluster.trace.events[:end] if e.kind == "told"]
 
 
 def describe_restore(cluster: Cluster, exchange: Exchange) -> str:
     """Quote the snapshot that a server had restored before a request, and a wrong index if it had one."""
-    _, last = json.loads(cluster.trace.events[exchange.restored].detail)
+    _, last = cluster.trace.events[exchange.restored].notification
     server, applied = exchange.request.dest, dict[str, int]()
     descriptions, covered = dict[str, str](), ""
     for node, report in _reports(cluster, exchange.restored):

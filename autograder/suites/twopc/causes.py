@@ -29,7 +29,7 @@ def find_exit(cluster: Cluster, error: Exception) -> Violation | None:
     rule = req.FAILOVER if f"{COORDINATOR}2" in cluster.members else req.PROGRESS
     for event in cluster.trace.events:
         if event.kind == "exit" and event.node.startswith(COORDINATOR):
-            ending = "returned" if event.detail == "code 0" else "raised an exception"
+            ending = "returned" if event.exit_code == 0 else "raised an exception"
             mistake = f"{event.node} exited at {event.now / 1e6:.1f} s, because its main() {ending}"
             return replace(req.KEEPS_RUNNING, rule=rule).broken(
                 mistake_then_symptom(mistake, error),

@@ -36,7 +36,7 @@ _PROGRAMS = "twopc/participant.py:", "twopc/coordinator.py:"
 def twopc_timeline(scene: Scene) -> Timeline | None:
     """Return the timeline of a run, or None unless it has this lab's servers or messages."""
     for event in scene.events:
-        if event.kind == "start" and event.detail.startswith(_PROGRAMS):
+        if event.program.startswith(_PROGRAMS):
             return TransactionTimeline(scene)
         message = event.message
         if message and message.type in ("transact", "prepare") and body_of(message).client:

@@ -20,7 +20,7 @@ from autograder.suites.twopc.ledger import (
 from autograder.testing import Event, Message
 
 _MAX_REQUESTS, _MAX_STEPS = 7, 11  # to fit on a report's first screen
-_REPORTS = {'["installed"': "restored a snapshot", '["leading"': "became leader"}
+_REPORTS = {"installed": "restored a snapshot", "leading": "became leader"}
 
 
 def _content(message: Message) -> str:
@@ -36,7 +36,9 @@ def _content(message: Message) -> str:
 
 def _change(event: Event) -> str:
     """Describe a server's crash, election or restore. Return "" for any other event."""
-    return "crashed" if event.kind == "crash" else _REPORTS.get(event.detail.partition(",")[0], "")
+    if event.kind == "crash":
+        return "crashed"
+    return next((text for name, text in _REPORTS.items() if event.notifies(name)), "")
 
 
 def at_participant(

@@ -33,7 +33,7 @@ RELEASE_LIMIT = 5.0  # seconds within which a group must receive the decision (r
 SLACK = 0.3  # seconds added to each limit, for the network and the log
 # seconds; rule 6 says 1, and a timer may start before the `Prepare` is sent
 _MIN_VOTE_TIMEOUT = 0.9
-_LEADER_REPORTS = '["leading"', '["following"', '["resigned"'  # from the fake log or a watched Raft
+_LEADER_REPORTS = "leading", "following", "resigned"  # from the fake log or a watched Raft
 
 
 class Decision(NamedTuple):
@@ -183,10 +183,10 @@ class Monitor:
     def _on_event(self, event: Event) -> None:
         sighting = self.ledger.observe(event)
         if sighting is None or event.message is None:
-            changes_leader = event.kind == "crash" or event.detail.startswith(_LEADER_REPORTS)
+            changes_leader = event.kind == "crash" or event.notifies(*_LEADER_REPORTS)
             if changes_leader and group_of_server(event.node) == COORDINATOR:
                 self.note_interruption()
-                if event.detail.startswith('["leading"'):
+                if event.notifies("leading"):
                     self._leader, self._resumed = event.node, set()
             return
         if (event.kind, event.message.type) == ("deliver", "prepare_ok") and not sighting.body.yes:

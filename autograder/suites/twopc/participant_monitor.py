@@ -135,8 +135,8 @@ class ParticipantMonitor:
         if event.node not in self._servers:
             return
         if (message := event.message) is None:
-            self._elections[event.node] += event.detail.startswith('["leading"')
-            if event.detail.startswith('["installed"'):
+            self._elections[event.node] += event.notifies("leading")
+            if event.notifies("installed"):
                 self._restored.add(event.node)
         elif event.kind == "deliver" and message.type in _REQUESTS:
             self._on_request(message)

@@ -11,6 +11,7 @@ from autograder.cluster import Cluster
 from autograder.cluster.trace import Event
 from autograder.suites.raft.scripted_peers import as_dict
 from autograder.suites.raft.wire import RequestVote
+from autograder.testing import FileAccess
 from book.figures.drawing import Canvas, Tone
 from book.figures.figure_8 import RAFT
 from book.figures.group import MEMBER
@@ -64,12 +65,12 @@ def _actions(events: Iterable[Event], records: Sequence[str]) -> Iterator[Action
             yield Action("granted" if event.message.body["vote_granted"] else "denied", candidate)
             if candidate == _CANDIDATES[-1]:
                 return
-        elif event.detail == f"disk.append {_JOURNAL}":
+        elif _is_on_journal(event, "disk.append"):
             written += 1
-        elif event.detail == f"disk.fsync {_JOURNAL}" and written > synced:
+        elif _is_on_journal(event, "disk.fsync") and written > synced:
             synced = written
             yield Action("write, fsync", records[synced - 1])
-        elif event.detail == f"disk.read {_JOURNAL}":
+        elif _is_on_journal(event, "disk.read"):
             yield Action("read", records[synced - 1])
 
 
@@ -97,3 +98,7 @@ def draw_disk(actions: Sequence[Action]) -> Figure:
         canvas.arrow((start, y), (end, y), tone)
         canvas.label(((start + end) / 2, y - 11), kind, tone, bold=tone != "plain")
     return canvas.figure("\n".join(": ".join(filter(None, action)) for action in actions))
+
+
+def _is_on_journal(event: Event, operation: str) -> bool:
+    return event.kind == "disk" and event.access == FileAccess(event.node, operation, _JOURNAL)

@@ -56,8 +56,11 @@ class FileChange(NamedTuple):
 
 def file_changes(events: Iterable[Event]) -> list[FileChange]:
     """Return the file operations among some events."""
-    parts = ((event, *event.detail.partition(" ")) for event in events if event.kind == "file")
-    return [FileChange(e.now / 1e6, e.node, verb, PurePath(path)) for e, verb, _, path in parts]
+    return [
+        FileChange(each.now / 1e6, each.node, each.access.event, PurePath(each.access.path))
+        for each in events
+        if each.kind == "file" and each.access
+    ]
 
 
 def exit_time(member: Member) -> float:

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from pathlib import PurePath
 
 from autograder.checkers.labels import counted
+from autograder.cluster.trace import Reason
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, FileChange, Mistake
 from autograder.suites.mapreduce.diagnosis.protocol import ASSIGNMENTS, REPORTS, Step, Task
@@ -33,7 +34,7 @@ def deleted_file(run: Evidence) -> Iterator[Mistake]:
 def torn_file(run: Evidence) -> Iterator[Mistake]:
     """Find a worker that was killed while it wrote a file that already had its final name."""
     for event in run.events:
-        if (event.kind, event.detail) != ("crash", "while writing a file"):
+        if event.reason is not Reason.TORN_WRITE:
             continue
         own = [change for change in run.changes if change.node == event.node]
         if own and own[-1].operation in WRITING and own[-1].is_final:

@@ -11,7 +11,6 @@ from collections.abc import Sequence
 from typing import Any
 
 from autograder.checkers.history import short
-from autograder.report.events.nodes import decode_notification
 from autograder.suites.raft import wire
 from autograder.suites.raft.diagram.history import (
     MAX_INDEX,
@@ -178,9 +177,9 @@ class LogTracker:
             copy.applied = now
             index -= 1
 
-    def on_notification(self, now: int, server: str, detail: str) -> None:
+    def on_notification(self, now: int, server: str, notification: list[Any]) -> None:
         """Record that a state machine applied an entry or restored a snapshot."""
-        match decode_notification(detail):
+        match notification:
             case ["applied", int(index), int(term), command] if 0 < index <= MAX_INDEX:
                 self._put(now, server, index, Entry(term, command))
                 self._confirm(now, server, index)
@@ -231,10 +230,10 @@ class TraceReader:
                 self._on_send(event.now, event.message)
             case "deliver" if event.message is not None:
                 self._on_deliver(event.now, event.message)
-            case "ask" if event.detail.startswith("submit("):
-                self.logs.on_submit(event.now, event.node, event.detail[7:-1])
+            case "ask" if event.call and event.call.name == "submit" and event.call.args:
+                self.logs.on_submit(event.now, event.node, short(event.call.args[0]))
             case "told":
-                self.logs.on_notification(event.now, event.node, event.detail)
+                self.logs.on_notification(event.now, event.node, event.notification)
             case "start":
                 self.group.started.add(event.node)
                 self.group.sizes[event.node] = len(event.peers)

@@ -8,9 +8,10 @@ from itertools import groupby
 from typing import Any, NamedTuple
 
 from autograder.checkers import labels
+from autograder.checkers.history import short
+from autograder.cluster.trace import MethodCall
 from autograder.report.events.lanes import natural_key
 from autograder.report.events.model import MAX_LABEL, DiagramEvent
-from autograder.report.events.nodes import decode_notification
 from autograder.sanitize import line
 from autograder.suites.raft.diagram.history import UNKNOWN, Body, GroupHistory, LostEntry
 from autograder.suites.raft.wire import (
@@ -159,10 +160,10 @@ def _relabel(
             event.look += ["ballot" if event.name in _ELECTION_MESSAGES else event.name]
             if not event.has("late"):
                 event.sent = None  # only delayed messages get a slanted arrow
-        case Event(kind="ask", detail=call) if call.startswith("submit("):
+        case Event(call=MethodCall("submit", [command])):
             event.name = "command"
-            event.text = line(f"receives command {call[7:-1].strip(_QUOTES)}", MAX_LABEL)
-        case Event(kind="ask", detail=call):
+            event.text = line(f"receives command {short(command).strip(_QUOTES)}", MAX_LABEL)
+        case Event(call=MethodCall() as call):
             event.name, event.text = "question", line(f"the test calls {call}", MAX_LABEL)
 
 
@@ -196,7 +197,7 @@ def _applied_entry(event: DiagramEvent, group: GroupHistory) -> Applied | None:
     source = event.source
     if not isinstance(source, Event) or source.kind != "told":
         return None
-    match decode_notification(source.detail):
+    match source.notification:
         case ["applied", int(index), int(term), command]:
             holders = group.holders(index, term, event.at)
             return Applied(index, term, format_command(command), len(holders))

@@ -44,7 +44,7 @@ def _group_at_fault(failure: Failure | None) -> str:
 
 def _has_layers(scene: Scene) -> bool:
     """Return whether a run belongs to a higher lab, in which a wrapper watches each Raft."""
-    return any(event.detail == '["rsm","watched"]' for event in scene.events)
+    return any(event.notification == ["rsm", "watched"] for event in scene.events)
 
 
 class RaftTimeline(Timeline):

@@ -49,7 +49,7 @@ class Log:
         except RPCError as error:
             if error.code not in (call.error, Deposed.code):
                 kind = "refused" if error.code == Unavailable.code else "misreported"
-                notify_test(self._node, "rsm", kind, id, f"raised {error!r:.100}")
+                notify_test(self._node, "rsm", kind, id, True, f"{error!r:.100}")
             raise
         finally:
             del self._machine.calls[id]
@@ -57,7 +57,7 @@ class Log:
         match result:
             case [value, str(executed)] if executed == id:
                 return value
-        notify_test(self._node, "rsm", "misreported", id, f"returned {result!r:.100}")
+        notify_test(self._node, "rsm", "misreported", id, False, f"{result!r:.100}")
         raise Deposed("the test ends here")
 
 
@@ -75,20 +75,13 @@ class Call:
         self._node, self._raft = node, raft
         self._check(None)
 
-    def _check(self, previous: tuple[str, int] | None) -> None:
+    def _check(self, previous: tuple[bool, bool, int] | None) -> None:
         """Report the call if it had the same reason to end at the previous check."""
-        why = (
-            "had executed its command"
-            if self.is_executed
-            else ""
-            if self._raft.leads
-            else "was not the leader"
-        )
-        if why and (why, self._raft.term) == previous:
-            notify_test(self._node, "rsm", "stuck", why, RETURN_LIMIT)
-        self.timer = asyncio.get_running_loop().call_later(
-            RETURN_LIMIT, self._check, (why, self._raft.term)
-        )
+        should_end = self.is_executed or not self._raft.leads
+        state = should_end, self.is_executed, self._raft.term
+        if should_end and state == previous:
+            notify_test(self._node, "rsm", "stuck", self.is_executed, RETURN_LIMIT)
+        self.timer = asyncio.get_running_loop().call_later(RETURN_LIMIT, self._check, state)
 
 
 class Machine:
