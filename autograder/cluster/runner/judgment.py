@@ -28,7 +28,13 @@ from autograder.cluster.runner.message_parts import parts_of, sanitized
 from autograder.cluster.runner.task_report import describe_tasks, describe_unnoticed, is_timeout
 from autograder.cluster.runner.tracebacks import sanitized_chain
 from autograder.cluster.runner.variants import Test
-from autograder.cluster.runner.violation import Violation, first_exception, record_of, timed_out
+from autograder.cluster.runner.violation import (
+    Violation,
+    first_exception,
+    record_of,
+    stored_form,
+    timed_out,
+)
 from autograder.cluster.sessions import RAISED_BY
 from autograder.error_codes import current_table
 from autograder.failure import Failure, Kind, Parts, Traceback, case_prefix
@@ -141,7 +147,7 @@ def _judge_failure(cluster: Cluster, error: Exception, has_ended: bool = True) -
             cause = find_cause(cause) or cause
         except Exception as bug:  # the check has still failed, and its own message is true
             trouble = f"\n({DIAGNOSIS_FAILED}: {type(bug).__name__} at {_failure_location(bug)})"
-    failure = diagnose(cluster, cause)
+    failure = stored_form(diagnose(cluster, cause))
     tasks, failed = describe_tasks(cluster.members.values(), error) if has_ended else ("", ())
     message = _explain(cluster, cause, error, failure) + trouble
     stack = error.traceback.rstrip() if isinstance(error, NodeFault) else ""

@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from itertools import count
 from typing import Self, TypedDict, Unpack
+
+from msgspec.structs import astuple
 
 from autograder.checkers import Model, Operation, check
 from autograder.checkers.finding import Dependency
@@ -71,12 +74,14 @@ class Requirement:
         kind: The kind of a failure to meet the requirement.
         expected: The requirement in one sentence, which a report shows as "expected".
         guarantee: For a safety requirement, a phrase that follows "breaks" next to the score.
+        identity: A number that tells requirements apart. A copy from `dataclasses.replace` keeps it.
     """
 
     rule: Rule | None
     kind: Kind
     expected: str
     guarantee: str = ""
+    identity: int = field(default_factory=count().__next__, repr=False, kw_only=True)
 
     def __post_init__(self) -> None:
         if (self.kind is Kind.SAFETY) != bool(self.guarantee):
@@ -90,7 +95,7 @@ class Requirement:
         **facts: Unpack[Facts],
     ) -> Violation:
         """Return the `Violation` for a check to raise."""
-        return Violation(sentence, evidence, cycle).with_record(self._record(facts))
+        return Violation(sentence, evidence, cycle).with_record(self.record(facts))
 
     def check(self, condition: object, sentence: str, **facts: Unpack[Facts]) -> None:
         """Raise a `Violation` unless the condition is true."""
@@ -110,11 +115,12 @@ class Requirement:
             error = first_exception(raised)
             is_wrong_result = isinstance(error, AssertionError) and not timed_out(error)
             if record_of(error) is None and (is_wrong_result or self.kind is not Kind.SAFETY):
-                attach_record(error, self._record(facts))
+                attach_record(error, self.record(facts))
             raise
 
-    def _record(self, facts: Facts) -> Failure:
-        return Failure(
+    def record(self, facts: Facts) -> Failure:
+        """Return the record of a failure to meet this requirement, for an exception of another class."""
+        return _Citation(
             self.kind,
             self.rule,
             self.expected,
@@ -126,7 +132,24 @@ class Requirement:
             moment=facts.get("moment"),
             subjects=tuple(facts.get("subjects", ())),
             missed_reset=facts.get("missed_reset"),
+            requirement=self,
         )
+
+
+class _Citation(Failure, frozen=True, kw_only=True):
+    """A record that has its `Requirement`, for the diagnoses of a run. A verdict stores the rest."""
+
+    requirement: Requirement
+
+
+def cited_requirement(error: BaseException) -> Requirement | None:
+    """Return the requirement that a failed check has cited, even if its failure was restated."""
+    return record.requirement if isinstance(record := record_of(error), _Citation) else None
+
+
+def stored_form(record: Failure) -> Failure:
+    """Return a record without the requirement that `cited_requirement` reads."""
+    return Failure(*astuple(record)[:-1]) if isinstance(record, _Citation) else record
 
 
 def attach_record(error: BaseException, failure: Failure) -> None:

@@ -1,5 +1,7 @@
 """The rules of the `gossip` handout, and the requirements that the suite's checks cite."""
 
+from dataclasses import replace
+
 from autograder.testing import Kind, Requirement, Rule
 
 ACKNOWLEDGMENTS = Rule("gossip", "Acknowledgments", 4, "General rules")
@@ -256,4 +258,4 @@ NO_DIRTY_READS = Requirement(
     "it.",
     "isolation",
 )
-COMMITTED_WRITE_ORDER = Requirement(READ_COMMITTED, Kind.SAFETY, WRITE_ORDER.expected, "isolation")
+COMMITTED_WRITE_ORDER = replace(WRITE_ORDER, rule=READ_COMMITTED, guarantee="isolation")

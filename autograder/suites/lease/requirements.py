@@ -1,5 +1,7 @@
 """The rules of the `lease` handout, and the requirements that the suite's checks cite."""
 
+from dataclasses import replace
+
 from autograder.testing import Kind, Requirement, Rule
 
 DURATION = Rule("lease", "Duration", 1, guarantee="the lease's duration")
@@ -65,9 +67,7 @@ MAYBE_NOT_APPLIED = Requirement(
     "the lease's duration",
 )
 # The same requirement, as the cause of two equal tokens.
-MAYBE_EARNS_NO_TOKEN = Requirement(
-    MAYBE, Kind.SAFETY, MAYBE_NOT_APPLIED.expected, HIGHER_TOKEN.guarantee
-)
+MAYBE_EARNS_NO_TOKEN = replace(MAYBE_NOT_APPLIED, guarantee=HIGHER_TOKEN.guarantee)
 MAYBE_APPLIED = Requirement(
     MAYBE,
     Kind.PROGRESS,

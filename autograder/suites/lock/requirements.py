@@ -1,5 +1,7 @@
 """The rules of the `lock` handout, and the requirements that the suite's checks cite."""
 
+from dataclasses import replace
+
 from autograder.failure import INVARIANTS
 from autograder.testing import Kind, Requirement, Rule
 
@@ -119,4 +121,4 @@ STORES_ID = Requirement(
     "Each Lock object stores an ID that no other has, in its own process or in another.",
 )
 # The same requirement, as the cause of two observed holders.
-UNIQUE_ID = Requirement(HOLDER_ID, Kind.SAFETY, STORES_ID.expected, "mutual exclusion")
+UNIQUE_ID = replace(STORES_ID, kind=Kind.SAFETY, guarantee="mutual exclusion")

@@ -12,7 +12,7 @@ from typing import NamedTuple
 from autograder.checkers.labels import join_names
 from autograder.cluster.runner.violation import attach_record
 from autograder.suites.mapreduce import requirements as req
-from autograder.testing import Failure, Requirement
+from autograder.testing import Requirement
 
 _UNESCAPED = {r"\\": "\\", r"\t": "\t", r"\n": "\n", r"\r": "\r"}
 MAX_FILE_BYTES = 1 << 26
@@ -37,17 +37,7 @@ class WrongOutput(AssertionError):
         # A wrong assignment can cause the other errors.
         by_worker = req.OUTPUT_FORMAT, req.SORTED_OUTPUT, req.ONE_OUTPUT_FILE
         files = req.WORKER_FILES if broken in by_worker else ()
-        attach_record(
-            self,
-            Failure(
-                broken.kind,
-                broken.rule,
-                broken.expected,
-                broken.guarantee,
-                files=files,
-                subjects=names,
-            ),
-        )
+        attach_record(self, broken.record({"files": files, "subjects": names}))
 
 
 def check_output(folder: Path, n_map: int, n_reduce: int, expected: Mapping[str, str]) -> None:

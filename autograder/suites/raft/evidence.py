@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from autograder.checkers.history import short
 from autograder.checkers.labels import counted
-from autograder.cluster.runner.violation import record_of
+from autograder.cluster.runner.violation import cited_requirement, record_of
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.exchanges import (
     Exchange,
@@ -27,7 +27,7 @@ from autograder.suites.raft.wire import (
     RequestVote,
     describe_request,
 )
-from autograder.testing import Cluster, Failure, Kind, Requirement, Violation
+from autograder.testing import Cluster, Failure, Kind, Violation
 
 _MAX_CHANGES = 4
 _VOTES = req.ONE_VOTE, req.ONE_VOTE_DESPITE_FAULTS, req.SAVES_VOTE
@@ -79,7 +79,7 @@ def add_evidence(cluster: Cluster, every: int, symptom: Exception) -> Violation 
     """Extend a failure's message, and record the moment of the mistake, for `Trace.diagnoses`."""
     if not isinstance(symptom, Violation) or (record := record_of(symptom)) is None:
         return None
-    unmet = Requirement(record.rule, record.kind, record.expected, record.guarantee)
+    unmet = cited_requirement(symptom)
     sent = exchanges(cluster, src="n1")
     answered = [each for each in exchanges(cluster, dest="n1") if each.reply]
     term = record.details.get("voted_in")

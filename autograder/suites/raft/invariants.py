@@ -28,22 +28,20 @@ from autograder.suites.raft.wire import (
     RequestVote,
     Vote,
 )
+from autograder.suites.support.wire import cites
 from autograder.testing import Cluster, Event, Message, NodeFault, Violation
 
 Place = tuple[int, int]  # an index and a term, which identify an entry in all logs
 _LOG_START: Place = (0, 0)
 _STATE_MACHINE_SAFETY = "State Machine Safety (§5.4.3)"
 # The failures that a server can cause by staying in its old term. None of them is about safety.
-_OLD_TERM_EFFECTS = {
-    each.expected
-    for each in (
-        req.ADOPTS_TERM,
-        req.REJECTS_OLD_TERM,
-        req.FOLLOWS,
-        req.ELECTS_LEADER,
-        req.ALL_APPLY,
-    )
-}
+_OLD_TERM_EFFECTS = (
+    req.ADOPTS_TERM,
+    req.REJECTS_OLD_TERM,
+    req.FOLLOWS,
+    req.ELECTS_LEADER,
+    req.ALL_APPLY,
+)
 _EMPTY_MACHINE = "\nSince it last started, it had called neither `restore` nor `apply`."
 
 
@@ -115,8 +113,8 @@ class Figure3:
                     details={"index": report[1], "action": "applied"},
                     moment=event.now,
                 )
-        is_uncounted = not self._lenient and record.expected == req.COMMITS_BY_MAJORITY.expected
-        is_effect = is_uncounted or record.expected in _OLD_TERM_EFFECTS
+        is_uncounted = not self._lenient and cites(symptom, req.COMMITS_BY_MAJORITY)
+        is_effect = is_uncounted or cites(symptom, *_OLD_TERM_EFFECTS)
         for each in exchanges(self._cluster) if is_effect else ():
             if each.reply and wire.has_old_term(each.reply, each.request):
                 mistake = (

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import enum
 from contextlib import ExitStack
 
 from autograder.suites.raft.group import INVARIANTS, Group, ids, start
@@ -28,22 +29,21 @@ async def test_all_crash(cluster: Cluster) -> None:
     await group.settle()
 
 
-_ENDINGS = (
-    "idle",
-    "with an unreplicated command",
-    "with a command sent to one follower",
-    "with a committed command",
-)
+class _Ending(enum.Enum):
+    IDLE = "idle"
+    UNREPLICATED = "with an unreplicated command"
+    ONE_FOLLOWER = "with a command sent to one follower"
+    COMMITTED = "with a committed command"
 
 
-def _endings(leader: str) -> dict[str, str]:
-    return {f"{leader} leader {ending}": ending for ending in _ENDINGS}
+def _endings(leader: str) -> dict[str, _Ending]:
+    return {f"{leader} leader {ending.value}": ending for ending in _Ending}
 
 
 @points(1)
 @enforces(section=INVARIANTS)
 @variants(first=_endings("first"))
-async def test_three_leaders(cluster: Cluster, first: str) -> None:
+async def test_three_leaders(cluster: Cluster, first: _Ending) -> None:
     """§5.4.2: an applied command survives, at whichever point three successive leaders are partitioned."""
     # The 64 sequences of three endings contain the 21 shorter ones as prefixes. They share a group,
     # which agrees on a command between two sequences. Compare Bano and others, Twins, OPODIS 2021.
@@ -64,20 +64,20 @@ async def test_three_leaders(cluster: Cluster, first: str) -> None:
     await group.settle()
 
 
-async def _end_term(group: Group, leader: Member, ending: str) -> None:
+async def _end_term(group: Group, leader: Member, ending: _Ending) -> None:
     """Play out a new leader's term: let it repair its follower's log, and then submit one command.
 
-    `ending` selects how far the command is replicated. If it is "idle", none is submitted.
+    `ending` selects how far the command is replicated. If it is `IDLE`, none is submitted.
     """
     await asyncio.sleep(COMMIT_LIMIT)
-    if ending == "idle":
+    if ending is _Ending.IDLE:
         return
     others = [name for name in ids(group.reachable) if name != leader.id]
     with ExitStack() as cuts:
         network = group.cluster.network
-        if ending == "with an unreplicated command":
+        if ending is _Ending.UNREPLICATED:
             cuts.enter_context(network.cut([leader.id], others))
-        elif ending == "with a command sent to one follower":
+        elif ending is _Ending.ONE_FOLLOWER:
             cuts.enter_context(network.cut(others, [leader.id]))
             if others[1:]:
                 cuts.enter_context(network.cut([leader.id], others[1:]))

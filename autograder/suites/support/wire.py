@@ -11,7 +11,12 @@ from typing import NamedTuple
 import msgspec
 
 from autograder.checkers import Operation
-from autograder.cluster.runner.violation import mistake_then_symptom, record_of, timed_out
+from autograder.cluster.runner.violation import (
+    cited_requirement,
+    mistake_then_symptom,
+    record_of,
+    timed_out,
+)
 from autograder.error_codes import error_name
 from autograder.testing import Cluster, Kind, Message, NodeFault, Requirement, Violation
 from labs.node.messages import DECODE_ERRORS
@@ -245,8 +250,8 @@ def evidence_of(error: Exception) -> tuple[Operation, ...]:
 
 def cites(error: Exception, *requirements: Requirement) -> Requirement | None:
     """Return the requirement that a failed check has cited, if it is among `requirements`."""
-    record = record_of(error)
-    return next((r for r in requirements if record and record.expected == r.expected), None)
+    cited = cited_requirement(error)
+    return next((each for each in requirements if cited and each.identity == cited.identity), None)
 
 
 def explain_failures(

@@ -16,6 +16,7 @@ from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.diagnosis import data, files, liveness, scheduling
 from autograder.suites.mapreduce.diagnosis.evidence import Evidence, Mistake
 from autograder.suites.mapreduce.diagnosis.protocol import REPORTS, describe
+from autograder.suites.support.wire import cites
 from autograder.testing import Failure, Kind, NodeFault, Requirement, Violation
 
 _Search = Callable[[Evidence], Iterator[Mistake]]
@@ -80,7 +81,7 @@ def find_cause(run: Evidence, error: Exception) -> Exception | None:
     if isinstance(error, NodeFault):
         return _explain_exception(run, error)
     record = record_of(error)
-    symptom = next((each for each in _CAUSES if record and each.expected == record.expected), None)
+    symptom = cites(error, *_CAUSES)
     if isinstance(error, Unfinished):
         symptom = req.PROGRESSES
     if symptom is None:
@@ -137,10 +138,10 @@ def _first(run: Evidence, searches: Iterable[_Search]) -> Mistake | None:
 
 
 def _violation(run: Evidence, mistake: Mistake, symptom: str) -> Violation:
-    sentence, expected = mistake.sentence, mistake.requirement.expected
+    sentence, identity = mistake.sentence, mistake.requirement.identity
     if run.coordinator != "coordinator":  # which is the ID of an earlier job's node
         sentence = sentence.replace("the coordinator", run.coordinator)
-    is_on_data = run.steps and any(expected == each.expected for each in _ON_DATA)
+    is_on_data = run.steps and any(identity == each.identity for each in _ON_DATA)
     blamed: tuple[str, ...] = ()
     if run.steps and mistake.at_fault == run.coordinator:
         blamed = req.COORDINATOR_FILES
