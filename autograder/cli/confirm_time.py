@@ -68,7 +68,7 @@ def _dismiss(arrivals: Arrivals, student: str) -> str:
     holds = list(dict.fromkeys(doubts.of(student) + doubts.of(student, loses_points=True)))
     with updating_log((batches or evidence.batches)[0], arrivals.lab) as log:
         if holds:
-            keys = [doubts.key(student, each) for each in holds]
+            keys = [key for each in holds for key in doubts.keys(student, each)]
             log.update(student, confirmed=log.of(student).confirmed + keys)
             return f"Dismissed for {student}: {'; '.join(each.reason for each in holds)}."
         log.update(student, confirmed_at=collection_times.now())

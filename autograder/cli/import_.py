@@ -153,7 +153,7 @@ def _problems(arrivals: Arrivals, withdrawn: Sequence[str]) -> Iterator[str]:
     policy = Policy(arrivals.settings, name, platform_deadlines={name: extended})
     for student in evidence.students:
         # `_questions` lists the unassigned files.
-        holds = [hold for hold in doubts.of(student) if UNASSIGNED not in hold.reason]
+        holds = [hold for hold in doubts.of(student) if hold.fact[:1] != (UNASSIGNED,)]
         unknowns = [policy.missing_extension(name, student)] if student in extended else []
         unknowns += _unusable_time(evidence, student)
         if unknowns:

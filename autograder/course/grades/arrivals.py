@@ -152,7 +152,7 @@ class Arrivals:
         if found and found.rival:
             return f"Remove {found.directory} or {found.rival}"
         if holds := doubts.holds(student, is_absent):
-            return f"In {name}, {'. '.join(holds[0])}"
+            return f"In {name}, {holds[0].reason}. {holds[0].remedy}"
         if is_absent and rules.due:
             end = Policy(self.settings, name).on_time_until(student)
             end += self.settings.grace_hours_per_term * HOUR

@@ -23,7 +23,7 @@ from autograder.course.grades.misplaced_work import (
     misdirected_uploads,
     shared_uploads,
 )
-from autograder.course.grades.policy import DISMISSAL, Hold
+from autograder.course.grades.policy import Hold
 from autograder.course.lms.download import Entry
 from autograder.course.lms.download_times import is_after
 from autograder.course.lms.findings_writer import IMPORT_AGAIN, short_path
@@ -37,7 +37,8 @@ from autograder.course.submissions.receipts import read_receipt, work_digest
 from autograder.course.submissions.status import Status
 from autograder.course.submissions.timestamps import parse_date
 
-UNASSIGNED = "the student may own a file that import has not assigned"
+UNASSIGNED = "unassigned"  # the name of a `Hold.fact`
+_DISMISSAL = "accept the files and time as they are"
 
 
 @dataclass(frozen=True)
@@ -71,11 +72,19 @@ class Doubts:
                 holds += self._loose_files
         confirmed = {key for each in self.evidence.findings(student) for key in each.confirmed}
         holds = list(dict.fromkeys(holds))
-        return [each for each in holds if not confirmed or self.key(student, each) not in confirmed]
+        return [
+            each
+            for each in holds
+            if not confirmed or confirmed.isdisjoint(self.keys(student, each))
+        ]
 
-    def key(self, student: str, hold: Hold) -> str:
-        """Return the digest under which a dismissed doubt is stored. Other code revives the doubt."""
-        return hash_inputs([hold.reason, self.evidence.digest(student)])
+    def keys(self, student: str, hold: Hold) -> list[str]:
+        """Return the digests under which a dismissed doubt is stored. Other code revives the doubt.
+
+        Earlier releases stored only the digest of the reason.
+        """
+        code = self.evidence.digest(student)
+        return [hash_inputs([*each, code]) for each in ([hold.reason], hold.fact) if each]
 
     def holds(self, student: str, loses_points: bool = False) -> list[Hold]:
         """Return the open doubts, with the command that dismisses those that it can see."""
@@ -84,7 +93,7 @@ class Doubts:
         stored = self._without_gradebook.of(student, loses_points) if holds else []
         last = [each for each in holds if each in stored][-1:]  # one command dismisses them all
         return [
-            each._replace(remedy=f"{each.remedy}. To {DISMISSAL}, run {command}")
+            each._replace(remedy=f"{each.remedy}. To {_DISMISSAL}, run {command}", kind="doubt")
             if [each] == last
             else each
             for each in holds
@@ -93,10 +102,11 @@ class Doubts:
     def _stored(self, student: str) -> Iterator[Hold]:
         for batch, log in self.evidence.logs.items():
             if student in log.unfinished:
-                yield Hold("the last import was interrupted", "Run it again")
+                yield Hold("the last import was interrupted", "Run it again", ("interrupted",))
             if log.refused:
                 when = format_time(log.refused, self.evidence.settings.zone)
-                yield Hold(f"the import of the download from {when} failed", IMPORT_AGAIN)
+                fact = "refused", log.refused.isoformat()
+                yield Hold(f"the import of the download from {when} failed", IMPORT_AGAIN, fact)
             for doubt in log.of(student).doubts:
                 if self._is_open(doubt, student, batch):
                     yield Hold(doubt.reason, doubt.remedy)
@@ -104,7 +114,7 @@ class Doubts:
         given = self.evidence.statuses.get(student, Status()).participant
         if imported and given and given not in imported:
             reason = "the worksheet is for another assignment than the imported one"
-            yield Hold(reason, "Use this assignment's worksheet")
+            yield Hold(reason, "Use this assignment's worksheet", ("other_worksheet",))
         if student in self._candidates:
             yield from self._unassigned
 
@@ -128,12 +138,15 @@ class Doubts:
         try:
             versions = read_receipt(found.directory, evidence.lab).versions
         except CourseError as error:
-            yield Hold("the submission's receipt is unreadable", str(error))
+            yield Hold(
+                "the submission's receipt is unreadable", str(error), ("unreadable_receipt",)
+            )
             return
         seen, due = evidence.sighting(student), evidence.rules.due
         if seen and due and seen.last.latest < due < self._newest.get(seen.platform, due):
             remedy = f"{IMPORT_AGAIN}, or remove {found.directory}"
-            yield Hold("only a download from before the due date had this submission", remedy)
+            reason = "only a download from before the due date had this submission"
+            yield Hold(reason, remedy, ("early_download",))
         if status.doubt:
             yield Hold(status.doubt, "Check the submission on the platform, and import again")
         if not (versions and versions[-1].source in ("Moodle", "Gradescope")):
@@ -145,10 +158,12 @@ class Doubts:
         is_removed = status.has_work is False and versions[-1].source == "Moodle"
         if modified and (is_newer or (download and is_after(modified, download))):
             when = format_time(modified, zone)
-            yield Hold(f"the platform has an upload of {when} that was not imported", IMPORT_AGAIN)
+            reason = f"the platform has an upload of {when} that was not imported"
+            yield Hold(reason, IMPORT_AGAIN, ("newer_upload", modified.isoformat()))
         elif is_removed and student not in evidence.rules.submitted_at:
             reason = f"there are files, but the platform's status is {status.text!r}"
-            yield Hold(reason, f"Import a new worksheet, or remove {found.directory}")
+            remedy = f"Import a new worksheet, or remove {found.directory}"
+            yield Hold(reason, remedy, ("removed_upload", repr(status.text)))
 
     def _about_absence(self, student: str, loses_points: bool) -> Iterator[Hold]:
         """Yield everything that contradicts the conclusion that a student submitted nothing."""
@@ -158,30 +173,31 @@ class Doubts:
         )
         if (status.has_work and not has_unusable_files) or (status.doubt and loses_points):
             reason = f"no files were imported, but the platform's status is {status.text!r}"
-            yield Hold(reason, IMPORT_AGAIN)
+            yield Hold(reason, IMPORT_AGAIN, ("missing_upload", repr(status.text)))
         if not loses_points:
             return
         if status.is_unknown and not status.doubt:
             reason = "no files were imported, and the platform's status is in an unknown language"
-            yield Hold(reason, "If it means that work was submitted, import a new download")
+            remedy = "If it means that work was submitted, import a new download"
+            yield Hold(reason, remedy, ("unknown_status",))
         if seen := evidence.seen(student):
-            yield Hold(f"the submission in {seen.batch} is gone", "Restore it, and grade it")
+            reason = f"the submission in {seen.batch} is gone"
+            yield Hold(reason, "Restore it, and grade it", ("lost_submission", seen.batch))
         had_code = any(e.sighting and e.sighting.files for e in evidence.findings(student))
         if had_code and status.has_work is not False:
-            yield Hold(
-                "the imported files are gone", "Unless you removed them on purpose, import again"
-            )
+            remedy = "Unless you removed them on purpose, import again"
+            yield Hold("the imported files are gone", remedy, ("lost_files",))
         yield from self._unassigned
         is_unlisted = (
             evidence.enrolled and evidence.main_platform and student not in evidence.enrolled
         )
         if is_unlisted and student in evidence.statuses:
-            yield Hold(
-                "no imported roster lists the student", "Import with the whole class's roster"
-            )
+            remedy = "Import with the whole class's roster"
+            yield Hold("no imported roster lists the student", remedy, ("unlisted",))
         section = evidence.enrolled.get(student, Findings()).section
         if status.has_work is None and section in self._empty_sections:
-            yield Hold(f"no download had anyone from the section {section}", IMPORT_AGAIN)
+            reason = f"no download had anyone from the section {section}"
+            yield Hold(reason, IMPORT_AGAIN, ("empty_section", section))
 
     @cached_property
     def _without_gradebook(self) -> Doubts:
@@ -196,7 +212,8 @@ class Doubts:
         first, *others = sorted(unowned)
         files = short_path(first) + (f" and {len(others)} more" if others else "")
         remedy = IMPORT_AGAIN if unowned[first].problem else "Answer in whose.csv, and import again"
-        return [Hold(f"{UNASSIGNED}: {files}", remedy)]
+        reason = f"the student may own a file that import has not assigned: {files}"
+        return [Hold(reason, remedy, (UNASSIGNED, short_path(first), str(len(others))))]
 
     @cached_property
     def _loose_files(self) -> list[Hold]:
@@ -205,6 +222,7 @@ class Doubts:
             Hold(
                 f"{short_path(file.name)} is in no student's directory",
                 f"Move it out of {file.parent}, and import it",
+                ("loose_file", short_path(file.name)),
             )
             for file in files
             if Entry((file.name,)).is_gradable and not file.is_dir()

@@ -102,7 +102,7 @@ def current_grades(term: Term, class_list: Sequence[str] = ()) -> Ledger:
 
     def is_manual(name: str) -> bool:
         was, safety = old.statements[name], term.safety(name)
-        if was.has_doubt or any("submitted_at" in remedy for remedy in was.remedies):
+        if was.is_held_for("doubt") or was.is_held_for("time"):
             return False
         if (tests := old.origins.get(name, Origin()).test_points) is not None:
             safety = safety._replace(points=tests)

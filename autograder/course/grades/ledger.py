@@ -76,7 +76,7 @@ class Ledger(msgspec.Struct):
                 dropped = " ".join(step for step in was.steps if step not in new.steps)
                 added = [step for step in new.steps if step not in was.steps]
                 reasons += added if added or not dropped else [f"This no longer applies: {dropped}"]
-            if was.has_doubt and not new.pending:
+            if was.is_held_for("doubt") and not new.pending:
                 reasons.append(f"It was held because {' and '.join(was.pending)}.")
             if not (reasons or was.pending or new.pending):
                 reasons = ["The tests' results or points have changed."]

@@ -42,7 +42,8 @@ def shared_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
             if each.source and (each.source, each.upload, each.date) in own
         ) and same[0].files == work_digest(found.directory, lab):
             remedy = "Remove the student's directory for the wrong one, and import its own download"
-            yield Hold(f"the same upload was also imported for {other.assignment}", remedy)
+            reason = f"the same upload was also imported for {other.assignment}"
+            yield Hold(reason, remedy, ("shared_upload", other.assignment))
 
 
 def lost_batch(evidence: Evidence, found: Located, course: Path) -> Iterator[Hold]:
@@ -56,7 +57,9 @@ def lost_batch(evidence: Evidence, found: Located, course: Path) -> Iterator[Hol
         )
         if not is_newer and evidence.digest(student) != seen.files:
             reason = f"other code was graded from {seen.batch}, which is gone"
-            yield Hold(reason, "Restore it, or grade it under its new name")
+            yield Hold(
+                reason, "Restore it, or grade it under its new name", ("lost_batch", seen.batch)
+            )
 
 
 def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
@@ -70,7 +73,8 @@ def misdirected_uploads(evidence: Evidence, student: str) -> Iterator[Hold]:
                 continue
             if work_digest(directory, lab) not in ("", evidence.digest(student)):
                 reason = f"the upload for {other.assignment} may be meant for this assignment"
-                yield Hold(reason, f"Copy {directory} to {directory.with_name(lab.assignment)}")
+                remedy = f"Copy {directory} to {directory.with_name(lab.assignment)}"
+                yield Hold(reason, remedy, ("misdirected_upload", other.assignment))
 
 
 def empty_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
@@ -79,7 +83,7 @@ def empty_uploads(evidence: Evidence, found: Located) -> Iterator[Hold]:
         for name, text in collect_own(found.directory, evidence.lab).files.items():
             if name in evidence.lab.files and not text.strip(b" \n\0"):
                 reason = f"{name} is empty, so the upload may have failed"
-                yield Hold(reason, "Restore the code, and enter submitted_at")
+                yield Hold(reason, "Restore the code, and enter submitted_at", ("empty_file", name))
 
 
 def _other_assignments(evidence: Evidence, student: Path) -> Iterator[tuple[Path, Lab, Receipt]]:

@@ -16,7 +16,7 @@ from dataclasses import dataclass, field
 from datetime import datetime, timedelta, tzinfo
 from itertools import zip_longest
 from pathlib import Path
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 import msgspec
 
@@ -37,15 +37,27 @@ from autograder.course.settings.unnamed_tables import unnamed_tables
 from autograder.course.submissions.findings import DISTANT_FUTURE, DISTANT_PAST
 from autograder.course.submissions.receipts import Times, UnknownTime, absent_time, marked_late
 
-DISMISSAL = "accept the files and time as they are"  # identifies a doubt in a stored `Statement`
+# The words in a remedy by which a `Statement` of an earlier release shows the kind of its hold.
+_RELEASED_WORDS = {"doubt": "accept the files and time as they are", "time": "submitted_at"}
 _MAX_UNKNOWN = 20  # names to list; finding a similar name compares it with every student's
 
 
+HoldKind = Literal["doubt", "time", "other"]  # a doubt that can be dismissed, or an unknown time
+
+
 class Hold(NamedTuple):
-    """A reason why a grade is not final, and the instructor's step that clears it."""
+    """A reason why a grade is not final, and the instructor's step that clears it.
+
+    Attributes:
+        fact: A name and the values that identify a doubt, so that it stays dismissed if its reason
+            is reworded. Their digest is stored, so a name must not change. A doubt that an import
+            has stored needs none, because its text is stored with it.
+    """
 
     reason: str
     remedy: str
+    fact: tuple[str, ...] = ()
+    kind: HoldKind = "other"
 
 
 class Statement(msgspec.Struct, frozen=True):
@@ -57,6 +69,7 @@ class Statement(msgspec.Struct, frozen=True):
         steps: A sentence for each rule that applies to the student.
         pending: The reasons why the grade is not final. Nothing is deducted for them.
         remedies: The instructor's step for each of those reasons.
+        kinds: The kind of each of those holds, or None if it was not recorded.
     """
 
     earned: float
@@ -65,11 +78,27 @@ class Statement(msgspec.Struct, frozen=True):
     steps: list[str] = []
     pending: list[str] = []
     remedies: list[str] = []
+    kinds: list[HoldKind] | None = None
 
-    @property
-    def has_doubt(self) -> bool:
-        """Whether the grade is held for a doubt that the instructor may dismiss."""
-        return any(DISMISSAL in remedy for remedy in self.remedies)
+    @classmethod
+    def held_for(
+        cls,
+        holds: Sequence[Hold],
+        earned: float = 0,
+        points: float = 0,
+        max_points: float = 0,
+        steps: Sequence[str] = (),
+    ) -> Statement:
+        """Return the statement of a grade that has these holds, if any."""
+        reasons, remedies = [each.reason for each in holds], [each.remedy for each in holds]
+        kinds = [each.kind for each in holds] or None
+        return cls(earned, points, max_points, [*steps], reasons, remedies, kinds)
+
+    def is_held_for(self, kind: Literal["doubt", "time"]) -> bool:
+        """Return whether the grade is held for a doubt that can be dismissed, or for an unknown time."""
+        if self.kinds is None:
+            return any(_RELEASED_WORDS[kind] in remedy for remedy in self.remedies)
+        return kind in self.kinds
 
     def holds(self) -> list[str]:
         """Return each reason to hold the grade back with its remedy, for the instructor."""
@@ -206,9 +235,8 @@ class Policy:
         if adjustment := rules.adjustments.get(student):
             steps.append(f"Adjustment of {adjustment.points:+g} points: {adjustment.reason}")
             points += adjustment.points
-        reasons, remedies = [each.reason for each in pending], [each.remedy for each in pending]
         points = round(max(0.0, points), 2) if rules.has_policy else earned
-        return Statement(earned, points, max_points, steps, reasons, remedies)
+        return Statement.held_for(pending, earned, points, max_points, steps)
 
     def late_penalty(self, student: str, points: float, times: Times) -> float:
         """Return the points that `apply` deducts from a submission for lateness."""
@@ -294,7 +322,7 @@ class Policy:
                 if self._cost(earned, case)[0] == before:
                     continue
                 if is_time and isinstance(time, UnknownTime):
-                    holds.append(Hold(time.reason, f"{time.remedy}, and grade again"))
+                    holds.append(Hold(time.reason, f"{time.remedy}, and grade again", kind="time"))
                 else:
                     holds.append(self.missing_extension(name, student))
         return holds

@@ -119,14 +119,14 @@ class Term:
         elif points and not self.scores:
             earned, most = points.points, points.max_points
         elif name not in self.arrivals.located and (doubts := self.arrivals.doubts.holds(name)):
-            return Statement(0, 0, 0, [], [d.reason for d in doubts], [d.remedy for d in doubts])
+            return Statement.held_for(doubts)
         else:
             reason = (
                 "the verdict is unusable"
                 if name in self.points
                 else "submitted, but not graded yet"
             )
-            return Statement(0, 0, 0, [], [reason], [self.remedies.regrade(name)])
+            return Statement.held_for([Hold(reason, self.remedies.regrade(name))])
         holds = self.outdated(name) or [*self._unfinished(name, score), *self._unknown_safety(name)]
         times, policy = self._times(name), self.arrivals.policy
         is_absent = policy.assignment not in times

@@ -157,7 +157,7 @@ class Collect(ExchangeCollect):  # type: ignore[misc]  # nbgrader has no types
         """Replace the doubts of a student's last collection, and keep those of imports."""
         student, files = upload["username"], work_digest(directory, self._inbound.lab)
         doubts = [each for each in log.of(student).doubts if each.entry != SOURCE]
-        for reason, remedy in self._check(upload, directory):
+        for reason, remedy, *_ in self._check(upload, directory):
             self.log.warning("%s", line(f"{student}: {reason}. {remedy}.", MAX_EVIDENCE))
             doubts.append(Doubt(line(reason, MAX_EVIDENCE), remedy, files, entry=SOURCE))
         uploads = self._uploads[student]

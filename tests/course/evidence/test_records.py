@@ -9,6 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from autograder.catalog import LABS
+from autograder.course.grades import doubts
+from autograder.course.grades.policy import Hold, Statement
 from autograder.course.lms.submission_writer import Writer
 from autograder.course.submissions.findings import Doubt
 from autograder.course.submissions.import_log import updating_log
@@ -127,3 +129,18 @@ def test_a_removed_student_gets_a_remedy_that_works():
     assert "use confirm-time" in run("import 10.zip --lab lock --roster roster.csv").output
     run("confirm-time alee --lab lock")
     assert collect("10.zip") == 0
+
+
+def test_a_dismissed_doubt_stays_dismissed_if_it_is_reworded(monkeypatch):
+    collect(zipped(BKIM, 10))
+    Path("12.zip").write_bytes(b"PK")
+    assert (collect(date("12.zip", 12)), grade(), confirmed()) == (2, HELD, "0")
+    monkeypatch.setattr(doubts, "Hold", lambda reason, *rest: Hold(reason.upper(), *rest))
+    assert grade() == "0"
+
+
+@pytest.mark.parametrize("kind", ["doubt", "time"])
+def test_the_kind_of_a_hold_does_not_depend_on_its_remedy(kind):
+    assert Statement.held_for([Hold("why", "Fix it", kind=kind)]).is_held_for(kind)
+    remedy = "Enter submitted_at, or accept the files and time as they are"
+    assert not Statement.held_for([Hold("why", remedy)]).is_held_for(kind)
