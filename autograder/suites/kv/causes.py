@@ -39,13 +39,18 @@ def find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     cluster = wire.cluster
     clerks = [session.id for session in cluster.sessions if session.member.running]
     if slow := cites(error, req.ONE_REQUEST, req.PACE, req.LOSSY_PACE):
+        # 200 operations take 10 s. The clerk may sleep before each Put, or the server before each
+        # reply.
         return wire.blame_pace(slow, req.SERVER_REPLIES)
     history = [operation for operation in cluster.history if operation.client in clerks]
     if cites(error, req.RETRY_INTERVAL, req.REQUEST_RATE):  # a silent clerk may have given up
+        # A Get is lost, and the clerk sends nothing for 6 s, or 100 retries in a second.
         return most_serious(chain(clerk_mistakes(wire, history), timing_mistakes(wire, history)))
     if cites(error, req.REJECTS_INVALID):
+        # The test sends put('x', 'b', -1) itself, and the server replies PutOk.
         return server_mistake(wire)
     if record and not cites(error, req.LINEARIZABLE, req.DOCUMENTED_OUTCOME):
+        # The check knows its rule, as when the server's memory grows.
         return None
     return _audit(wire, error, history)
 
@@ -67,18 +72,24 @@ def _audit(wire: Wire, error: Exception, history: list[Operation]) -> Mistake | 
         clerk_mistakes(wire, history),
     )
     if mistake := most_serious(mistakes):
+        # A get finds no key. The audit finds an earlier put that returned although it was lost, and
+        # reports that put first.
         is_earlier = any(
             str(each) not in mistake.proof.split("\n")[0] for each in evidence_of(error)
         )
         return mistake._replace(leads=symptom is None or is_earlier)
     if delay:
+        # A put is overdue, although every reply and every outcome so far was right.
         return _delay(wire, delay, suspects) if clerks else Mistake(req.SERVER_REPLIES)
     if symptom is None:
         return None
     if not suspects:
+        # A fake clerk gets an unexpected result, but no reply is provably wrong.
         return Mistake(req.DOCUMENTED_OUTCOME)
     failed, attempts = suspects[0], Attempts(wire, suspects[0])
-    if failed.name == "put" and attempts.extra:  # a Get can absorb a fault meant for the Put
+    if failed.name == "put" and attempts.extra:
+        # A put sends a Get first. The test drops that reply and expects Maybe, but the Put
+        # succeeds.
         return Mistake(req.ONLY_PUT, str(attempts), failed.client)
     return Mistake(req.DOCUMENTED_OUTCOME, str(attempts))
 
@@ -99,7 +110,9 @@ def _delay(wire: Wire, requirement: Requirement, suspects: list[Operation]) -> M
         return wire.blame_delay(requirement, req.SERVER_REPLIES, "")
     attempts = Attempts(wire, suspects[0])
     if attempts.has_outcome and suspects[0].returned is None:
+        # A Put gets PreconditionFailed, and the clerk keeps sending it.
         return Mistake(req.ENDS_AT_REPLY, str(attempts), suspects[0].client)
+    # No Put gets a prompt result. The server's reply times show which program is slow.
     mistake = wire.blame_delay(requirement, req.SERVER_REPLIES, suspects[0].client)
     return mistake._replace(proof=mistake.proof or f"{attempts}{attempts.timing}")
 
@@ -113,6 +126,7 @@ def _error_reply(wire: Wire, evidence: Iterable[Operation]) -> Mistake | None:
             not is_documented(request, reply)
             and (request.type, arguments(request), reply.code) in raised
         ):
+            # The server replies Aborted to a Put, and the clerk raises Aborted.
             proof = f"{wire.server} replied {reply.name} to {describe_request(request)}."
             return Mistake(req.DOCUMENTED_OUTCOME, proof, wire.server)
     return None

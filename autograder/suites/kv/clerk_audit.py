@@ -1,6 +1,9 @@
 """The judge of a clerk, which compares each call's outcome with its requests and their replies.
 
 An unfounded outcome gets a safety label only if it is also false.
+
+The comment at a branch is an example of a call that reaches it. It lists the fate of each attempt, and
+then the call's outcome: "lost, PutOk -> Maybe" is a put that raised Maybe after its retry had succeeded.
 """
 
 from __future__ import annotations
@@ -104,13 +107,22 @@ class Attempts:
         if broken.kind is not Kind.SAFETY:
             return mistake
         if not self._is_true(operation.returned):
+            # applied but its reply lost, PreconditionFailed -> PreconditionFailed
             return self._other_request() or mistake
-        if operation.name == "get":  # the clerk may know the entry from its other calls
+        if operation.name == "get":
+            # The clerk puts 'a', and a get returns ('a', 1) without a request. Nobody else has
+            # written, and the clerk may know the entry from its other calls.
             return None
+        # lost before it arrived, PreconditionFailed -> PreconditionFailed, which is true by luck.
+        # Without any Put: a put of version 0 sends a Get, sees version 1 -> PreconditionFailed
         return mistake.without_harm() if self.calls else mistake._replace(requirement=req.ONLY_PUT)
 
     def _is_true(self, returned: int) -> bool:
-        """Return whether the outcome agrees with the puts that the server has applied."""
+        """Return whether the outcome agrees with the puts that the server has applied.
+
+        The call's replies don't justify the outcome, so the clerk has guessed. The key's version is
+        the number of applied puts, which lies between `first` and `last` during the call.
+        """
         operation = self._operation
         applied = (call for call, reply in self._wire.replies if reply.type == "put_ok")
         puts = [call for call in applied if call.body.key == operation.args[0]]
@@ -118,10 +130,16 @@ class Attempts:
         last = sum((put.arrived or 0) <= returned for put in puts)
         versions = range(first, last + 1)  # of the key during the call
         if operation.name == "get":
+            # 'a' was put before the get, and 'b' during it: ('a', 1) and ('b', 2) are both true. At
+            # version 0 the entry is None, like the result of a get that raised KeyDoesNotExist.
             entries = [(puts[n - 1].body.value, n) if n else None for n in versions]
             return (operation.result and tuple(operation.result)) in entries
         if operation.error is None:
+            # applied but its reply lost, PreconditionFailed -> success is true, because one of the
+            # call's own attempts was applied before it returned.
             return any(put in self.calls for put in puts[:last])
+        # A rejection is false if an attempt was applied, even after the call. It is also false if
+        # no reply arrived and the key had the put's version throughout: lost -> PreconditionFailed
         has_reason = bool(self._codes) or [*versions] != [operation.args[2]]
         return has_reason and not any(put in self.calls for put in puts)
 
@@ -149,6 +167,7 @@ class Attempts:
         operation = self._operation
         sent = [call for call in self._from_own_task if call.body.type == operation.name]
         others = [call for call in sent if not _matches(call, operation)]
+        # put('x', 'b', 1) and put('x', 'c', 1) share a clerk, and the first retries with 'c'.
         return self._blame_request(req.OWN_REQUEST, others[0]) if others else None
 
     def wrong_request(self) -> Mistake | None:
@@ -156,10 +175,14 @@ class Attempts:
         operation, history = self._operation, self._wire.cluster.history
         for call in (each for each in self._from_own_task if each.body.type == operation.name):
             if call.message.dest != self._wire.server:
+                # A clerk for n1 sends its Put to n2, the server of a clerk that was created later.
                 return self._blame_request(req.OWN_SERVER, call)
             is_probe = operation.name == "get" and self.calls
             asked = (each.args for each in chain([operation], history))
             if not is_probe and arguments(call.body) not in asked:
+                # put('x', 'a', 0) retries with version 1, or put('x', 'a\n', 0) sends 'a'. Only the
+                # second has changed an unusual string. A get that also reads another key is
+                # harmless.
                 strings = zip(operation.args[:2], arguments(call.body), strict=False)
                 is_unusual = any(given != sent and not is_plain(given) for given, sent in strings)
                 return self._blame_request(
@@ -179,7 +202,9 @@ class Attempts:
         gaps = (((end - start) / 1e6, end) for start, end in pairwise(times))
         pause, end = next((gap for gap in gaps if gap[0] > MAX_RETRY_INTERVAL + 0.1), (0, None))
         if not pause or (self.has_outcome and not self._operation.returned):
+            # No long pause; or PutOk, and the call never returns, which breaks another rule.
             return None
+        # lost, and then no attempt for 6 s
         proof = f"The clerk was silent for {pause:.1f} s. {self}{self.timing}"
         return self._blame(req.RETRY_INTERVAL, proof, end)
 
@@ -187,6 +212,7 @@ class Attempts:
         """Return the mistake of a clerk that has sent too many attempts in a second."""
         for first, last in zip(self.calls, self.calls[MAX_REQUEST_RATE:], strict=False):
             if (span := (last.sent - first.sent) / 1e6) < 0.99:  # timers may round a period down
+                # 51 attempts in 0.5 s, because each one times out after 10 ms
                 proof = f"The clerk sent {MAX_REQUEST_RATE + 1} requests in {span:.2f} s. {self}"
                 return self._blame(req.REQUEST_RATE, proof, last.sent)
         return None
@@ -202,32 +228,46 @@ class Attempts:
             and None in self._replies
             and RPCError.from_code(error, "").definite
         ):
+            # no reply, Unavailable -> Unavailable, although the first Put may have been applied
             return req.OPEN_AFTER_UNAVAILABLE
         if last and error == last.code:
+            # Unavailable -> Unavailable
             return None
         if error == MAYBE and not is_put:
+            # lost, KeyDoesNotExist -> Maybe
             return req.NO_MAYBE_FOR_GET
         if error == CallTimeout.code or not (is_refused or _RESULTS & {*self._codes}):
+            # lost, lost -> CallTimeout or Maybe
             return req.KEEPS_RETRYING
         if error == MAYBE:
             return self._needless_maybe(is_refused)
+        # Allowed: no reply, Unavailable -> Crashed, which leaves the outcome open.
+        # Wrong: PreconditionFailed -> Aborted
         return None if is_refused else req.RIGHT_ERROR
 
     def _needless_maybe(self, is_refused: bool) -> Requirement | None:
         if self._replies[-1] == Body("put_ok") or None in self._prompt:
+            # lost, PutOk -> Maybe; or, without a retry, PutOk -> Maybe
             return req.NO_MAYBE_AFTER_SUCCESS if None in self._replies else req.RIGHT_ERROR
         if len(self.calls) > 1:
+            # no reply, PreconditionFailed -> Maybe
             return None
+        # Unavailable -> Maybe; or PreconditionFailed -> Maybe
         return req.RIGHT_ERROR if is_refused else req.NO_MAYBE_WITHOUT_RETRY
 
     def _wrong_put(self) -> Requirement | None:
         error, codes = self._operation.error, self._codes
         if error in codes and error != MISMATCH:
+            # lost, PutOk -> success; or KeyDoesNotExist -> KeyDoesNotExist
             return None
         if MISMATCH in codes and (None in self._replies or None in codes):
+            # a prompt PutOk, PreconditionFailed -> PreconditionFailed, which ignores the PutOk; or
+            # no reply, PreconditionFailed -> PreconditionFailed or success, instead of Maybe
             return req.REPORTS_REPLY if None in self._prompt else req.MAYBE_AFTER_RETRY
         if error in codes:
+            # PreconditionFailed -> PreconditionFailed
             return None
+        # KeyDoesNotExist -> PreconditionFailed, the wrong rejection; or lost -> success
         return (
             req.RIGHT_REJECTION if error and {MISSING, MISMATCH} & {*codes} else req.REPORTS_REPLY
         )
@@ -235,17 +275,22 @@ class Attempts:
     def _wrong_get(self) -> Requirement | None:
         operation = self._operation
         if operation.error is not None:
+            # Wrong: Unavailable -> KeyDoesNotExist
             return None if operation.error in self._codes else req.MISSING_KEY
         entries = [(r.value, r.version) for r in self._replies if r and r.code is None]
         match operation.result:
             case [value, version] if (value, version) in entries:
                 return None
             case [str(), int(version)] if entries and version == entries[-1][1]:
+                # GetOk('a', 1) -> ('b', 1); or, with an unusual string, GetOk('a\n', 1) -> ('a', 1)
                 return req.CURRENT_ENTRY if is_plain(entries[-1][0]) else req.SAME_STRINGS
             case [str(value), int()] if entries and value == entries[-1][0]:
+                # GetOk('a', 1) -> ('a', 0)
                 return req.CURRENT_ENTRY
             case [str(), int()]:
+                # KeyDoesNotExist -> ('', 0); or lost -> the entry from an earlier get
                 return req.MISSING_KEY if MISSING in self._codes else req.FRESH_READ
+        # GetOk('a', 1) -> 'a', which is not a pair
         return req.DOCUMENTED_OUTCOME
 
     def __str__(self) -> str:

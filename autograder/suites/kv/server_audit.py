@@ -1,4 +1,7 @@
-"""A search for the first reply in a failed run that a correct server could not have sent."""
+"""A search for the first reply in a failed run that a correct server could not have sent.
+
+The comment at a branch is an example of a run that reaches it, with the server's reply after "->".
+"""
 
 from __future__ import annotations
 
@@ -89,6 +92,7 @@ def _first_mistake(wire: Wire, excused: set[int]) -> Mistake | None:
         ):
             finding = check(_server_history(wire, request.key, excused), VersionedStore)
             if finding.verdict is not Verdict.FAIL:
+                # A Put and a Get overlap, and the Get sees the new value but is answered first.
                 explained.add(request.key)
                 continue
             others = [p.body.value for key in applied if key != request.key for p in applied[key]]
@@ -142,9 +146,12 @@ def _explain(wire: Wire, call: Call, reply: Body, past: _Past) -> Mistake:
     why, named = _describe_past(reply, past), None
     for rival in rivals:
         if reply.type == "put_ok" and rival.body.version == request.version and rival in past.puts:
+            # put('x', 'a', 0) and put('x', 'b', 0) overlap, and both -> PutOk
             broken, named = req.ONE_WINNER, rival
             why = f"and also to {rival.sender}'s concurrent {describe_request(rival.body)}"
         elif request.type == "get" and (rival.answered or 0) > (call.answered or 0):
+            # While put('x', 'b', 1) is being handled, get('x') -> GetOk('b', 1), with the old
+            # version.
             broken, named = req.ATOMIC_WRITE, rival
             why = f"while it was still handling {rival.sender}'s {describe_request(rival.body)}"
     note = f" ({short(call.error_text)})" if reply.code == MISMATCH and call.error_text else ""
@@ -178,26 +185,36 @@ def _describe_earlier(wire: Wire, call: Call, wrong: Body, named: Call | None) -
 
 def _broken_by_put(request: Body, reply: Body, past: _Past) -> Requirement:
     if reply.code is not None and request.version != len(past.puts):
+        # x is missing, and put('x', 'a', 1) -> PreconditionFailed instead of KeyDoesNotExist
         return req.RIGHT_REJECTION
     is_confused = reply.code == MISMATCH and past.others and not (past.puts or past.rejected)
+    # Only y was put, and put('x', 'a', 0) -> PreconditionFailed, so the keys are confused.
+    # Otherwise: x has version 2, and put('x', 'c', 3) -> PutOk
     return req.INDEPENDENT_KEYS if is_confused else req.VERSION_CHECK
 
 
 def _broken_by_get(reply: Body, past: _Past) -> Requirement:
     values = [put.body.value for put in past.puts]
     if reply.code is not None:
+        # x was put, perhaps with the value '', and get('x') -> KeyDoesNotExist
         return req.SAME_STRINGS if values[-1:] == [""] else req.MISSING_KEY
     if reply.value in past.rejected and reply.value not in values[-2:]:
+        # 'a' was accepted and 'b' rejected, and get('x') -> GetOk('b', 1)
         return req.LAST_ACCEPTED_VALUE
     if not values:
         is_confused = reply.version and reply.value in past.others
+        # Only y = 'a' was put, and get('x') -> GetOk('a', 1); or it -> GetOk('', 0)
         return req.INDEPENDENT_KEYS if is_confused else req.MISSING_KEY
     if reply.version != len(values):
+        # 'a' was accepted, and get('x') -> GetOk('a', 0)
         return req.CURRENT_ENTRY
     if reply.value in past.rejected[-1:]:
+        # 'a' and 'b' were accepted and 'a' was then rejected, and get('x') -> GetOk('a', 2)
         return req.LAST_ACCEPTED_VALUE
     if reply.value in values or (is_plain(values[-1]) and reply.value not in past.others):
+        # 'a' and 'b' were accepted, and get('x') -> GetOk('a', 2)
         return req.CURRENT_ENTRY
+    # '007' was accepted, and get('x') -> GetOk('7', 1)
     return req.SAME_STRINGS
 
 

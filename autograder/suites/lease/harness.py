@@ -242,6 +242,7 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
         return causes.find(error)
     mistake = causes.two_holders(*acquires)
     if mistake.requirement is req.MAYBE_NOT_APPLIED:
+        # c1's put earns token 1. c2's is rejected and raises Maybe, and c2 returns token 1 too.
         return mistake._replace(requirement=req.MAYBE_EARNS_NO_TOKEN)
     # Of two acquires with the same token, the one with an accepted put has earned it.
     accepted = {id(call.operation) for call, reply in wire.replies if reply.type == "put_ok"}

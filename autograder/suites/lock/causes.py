@@ -1,6 +1,7 @@
 """The usual causes of a second holder or of a long wait, from the puts that the fake store handled.
 
 The labs `lock` and `lease` share them. A program may store any values, so they are never interpreted.
+The comment at a branch is an example of a run that reaches it, in which "" stands for a free lock.
 """
 
 from __future__ import annotations
@@ -95,9 +96,13 @@ class Causes:
         """Return the mistake that the puts prove, or else list the failed call's last requests."""
         req, evidence = self._req, evidence_of(error)
         if timed_out(error) and record_of(error) is None:
+            # c2 calls acquire, and is still waiting at the test's deadline.
             return self._long_wait()
         if cites(error, req.ONE_HOLDER) and [each.name for each in evidence] == ["acquire"] * 2:
+            # c1's acquire returns, and c2's returns before c1 has called release.
             return self.two_holders(*evidence)
+        # c1's put raises Maybe, and so does its acquire. The check has found the rule already, so
+        # only the call's requests are added.
         of_release = cites(error, req.RELEASE_RETURNS, req.RELEASE_FREES)
         cited = of_release or cites(error, req.HANDLES_ERRORS, req.REQUEST_RATE, req.KEEPS_POLLING)
         calls = evidence or self._pending("release" if of_release else "acquire")
@@ -118,6 +123,7 @@ class Causes:
     def two_holders(self, first: Operation, second: Operation) -> Mistake:
         """Explain why two acquires have both returned."""
         if not self._has_proof:
+            # The student's own server may have replied PutOk to both clients' puts of version 0.
             return self.blame(self._req.ONE_HOLDER, "", second)
         return (
             self._intrusion(first)
@@ -128,24 +134,40 @@ class Causes:
         )
 
     def _intrusion(self, holder: Operation) -> Mistake | None:
-        """Find a put by anything but an acquire that replaced the holder's value."""
+        """Find a put by anything but an acquire that replaced the holder's value.
+
+        Only the first applied put after the holder's own matters, because a correct client may take
+        the lock once that put has freed it. If the holder has no put, its call's start counts instead.
+        """
         req, own = self._req, _of(holder, self._applied)
         since = own[-1].now if own else holder.invoked
         keys = {call.body.key for call in self._calls(holder)}
         write = next((w for w in self._applied if w.now > since and w.body.key in keys), None)
         if write is None or self._is_claim(write):
+            # Nothing follows c1's put, or the next one is from c2's acquire; see `_takeover`.
             return None
         culprit, puts = write.operation, _of(write.operation, self._applied)
+        # The put is the first of a release, whose client has acquired the lock before.
         if (released := self._acquires.get(id(culprit))) and write is puts[0]:
             if not own and write.is_late and culprit.client == holder.client:
+                # c1's release returns while its put is in flight. c1's next acquire reads its own
+                # ID and returns. The put then frees the lock, and c2 acquires it.
                 proof = f"{write}. Meanwhile, its next acquire returned without an applied put"
                 return self.blame(req.RELEASE_COMPLETES, proof, culprit)
             if own and (mistake := self._unearned(released)):
+                # c2's put is applied. c1's is not, but its acquire returns anyway. c1's release
+                # then frees c2's lock, and c3 acquires it. The mistake is in c1's acquire.
                 return mistake
             if not own or write.now < (holder.returned or 0) or released is holder:
-                return None  # a holder may free the lock or hand it over
+                # A holder may free its own lock, or hand it over: c1's release puts c2's ID, and
+                # c2's acquire returns without a put.
+                return None
+        # c1 holds the lock, "" is put over its ID, and c3 acquires the lock. The put came from c2's
+        # release, from the cleanup of a discarded Lock, or from that of a canceled acquire.
         proof = f"While {holder.client} was the holder, {write}"
         if puts[0] is not write and puts[0].maybe:
+            # c2's release puts "", which is applied but raises Maybe. c1 acquires the lock, and c2
+            # repeats the put with the new version.
             proof += ". Its earlier put had raised Maybe, but had been applied too"
         broken = {"release": req.RELEASES_OWN, "forget": req.NO_TAKEOVER}
         mistake = self.blame(broken.get(culprit.name, req.CANCELS_SAFELY), proof, culprit)
@@ -157,8 +179,11 @@ class Causes:
             return None
         req, puts, calls = self._req, _of(acquire, self._writes), self._calls(acquire)
         if puts and puts[-1].maybe and calls[-1].body.type == "put":
+            # c1 and c2 both put on version 0. c2's put is rejected and raises Maybe, and its
+            # acquire returns without a get.
             proof = f"{puts[-1]}. It then returned without another request"
             return self.blame(req.MAYBE_NOT_APPLIED, proof, acquire)
+        # c2's put raises PreconditionFailed, or c2 sends no put, and its acquire returns anyway.
         proof = f"{acquire.client}'s acquire returned "
         proof += "although its put was not applied" if puts else "without sending a put"
         claims = (w for w in self._applied if w.operation.name == "acquire" and w.body.value)
@@ -166,12 +191,16 @@ class Causes:
         read = calls[-1].reply_during(acquire) if calls else None
         if read and (owner := owners.get(read.value)):
             if owner.client == acquire.client and owner.result == CANCELED:
-                return None  # it may adopt the put of its canceled predecessor
+                # c1's acquire is canceled after its put was applied. Its next acquire reads that ID
+                # and returns, which is allowed.
+                return None
             other = f"{owner.client} (in process {owner.node})"
             if puts and puts[-1].body.value == read.value and owner.client != acquire.client:
+                # c1 puts the ID "1". c2's put of "1" is rejected, and c2 reads "1" as its own ID.
                 both = f"{other} and {acquire.client} (in {acquire.node})"
                 mistake = self.blame(req.UNIQUE_ID, f"{both} both put {brief(read.value)}", acquire)
                 return mistake._replace(moment=calls[0].sent)
+            # c2 reads c1's ID again and again, and finally gives up waiting and returns.
             proof += f", after reading {brief(read.value)}, which {other} had stored"
         return self.blame(req.WINS_FIRST, proof, acquire)
 
@@ -180,7 +209,10 @@ class Causes:
         req = self._req
         wins = [write for each in (first, second) for write in _of(each, self._applied)[-1:]]
         if len(wins) < 2 or wins[0].body.key != wins[1].body.key:
+            # c1 and c2 each create a key of their own for the same lock.
             return self.blame(req.ONE_HOLDER, ". ".join(map(str, wins)), second, sure=False)
+        # c1 puts its ID as version 1. c2 reads it, and puts its own ID on version 1. If c1 has
+        # crashed in between, the broken rule is the one about crashed holders.
         earlier = min(wins, key=lambda write: write.found)
         successor = earlier.body.key, earlier.found + 1
         later = next(w for w in self._applied if (w.body.key, w.found) == successor)
@@ -198,28 +230,36 @@ class Causes:
         """Explain why an acquire has missed its deadline."""
         req, now, waiters = self._req, self._wire.cluster.engine.now, self._pending("acquire")
         if not waiters:
+            # The deadline has passed while no running client was in acquire.
             return Mistake(req.ACQUIRES)
         waiter = min(reversed(waiters), key=self._has_holder)
         if not self._has_proof:
+            # The student's own server or clerk may have kept the client waiting.
             return self.blame(req.ACQUIRES, "", waiter)
         if not (calls := self._calls(waiter)):
+            # c1's acquire sleeps past the deadline before its first get.
             return Mistake(req.ACQUIRES, f"{describe(waiter)} has sent no request.")
         key = ([call for call in calls if call.body.type == "get"] or calls)[-1].body.key
         if not (writes := [write for write in self._applied if write.body.key == key]):
+            # c1's gets keep raising KeyDoesNotExist, and it never puts.
             proof = f"No put has created the key {short(key)}"
             return self.blame(req.ACQUIRES, proof, waiter, sure=False)
         if not (own := [write for write in writes if write.operation.args == waiter.args]):
+            # c1 holds the lock "a". c2's acquire of "a " strips the name, and polls the key "a".
             both = f"{describe(writes[-1].operation)} and {describe(waiter)}"
             proof = f"{both} use the same key {short(key)}"
             return self.blame(req.INDEPENDENT_NAMES, proof, waiter)
         # Leases that their owners do not recognize expire and replace each other.
         for write in takewhile(lambda w: w.maybe and w.operation in waiters, reversed(writes)):
             if now - write.now > _SETTLED:
+                # c1's put is applied but raises Maybe. c1 then waits for its own ID to go away.
                 proof = f"{write}. That acquire is still waiting"
                 return self.blame(req.MAYBE_APPLIED, proof, write.operation)
             now = write.now
+        # c1's release puts "free", and the next acquire keeps waiting for "".
         proof = f"The key last changed when {own[-1]}"
         if len(own) > 1 and own[-1].body.value == own[-2].body.value:
+            # c1's release puts c1's ID again.
             proof += ", but left the value unchanged"
         waiter = own[-1].operation if own[-1].operation in waiters else waiter
         return self._wrong_release(own[-1]) or self.blame(req.ACQUIRES, proof, waiter, sure=False)
@@ -228,9 +268,11 @@ class Causes:
         """Find a release that should have undone the last put, or should not have sent it."""
         writer = last.operation
         if writer.name == "release" and not self._acquires[id(writer)]:
+            # The lock is free. c1 calls release without an acquire, and puts its ID.
             return self.blame(self._req.IDLE_RELEASE, f"{last}, although it held nothing", writer)
         for release in self._history:
             if release.returned is not None and self._acquires.get(id(release)) is writer:
+                # c1 acquires the lock. Its release returns without a put, or after a rejected one.
                 proof = f"{describe(release)} returned, but the store has received no put from it"
                 if puts := _of(release, self._writes):
                     proof = str(puts[-1])

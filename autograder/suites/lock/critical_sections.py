@@ -345,8 +345,10 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     """Return the mistake behind a failure. A wait for a busy lock does not break rule 2."""
     causes = Causes(wire, req)
     if cites(error, req.PACE):
+        # Each acquire sleeps for 0.25 s after its put, so the lock changes hands too rarely.
         return Mistake(req.PACE, causes.slowest_turn())
     if cites(error, req.FINISHES):
+        # c1's acquire polls without a pause, and no client takes the free lock.
         return causes.blame(req.FINISHES, "", evidence_of(error)[0], sure=False)
     mistake = causes.find(error)
     if mistake is None or mistake.requirement is not req.ACQUIRES:
@@ -359,6 +361,7 @@ def _find_mistake(wire: Wire, error: Exception) -> Mistake | None:
     overdue = {each.args for each in acquires if each.returned is None and each.invoked <= since}
     if not busy or overdue - busy:
         return mistake
+    # c3 waits past the deadline while c1 and c2 keep passing the lock to each other.
     turn = causes.slowest_turn() or mistake.proof
     return Mistake(req.FINISHES, f"The lock was still changing hands. {turn}".strip())
 
