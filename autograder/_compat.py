@@ -925,7 +925,7 @@ NAMES: dict[str, str] = {
     "notebook.board": """
         Board=ResultsTable CELL=_CELL_STYLE COLOURS=_COLORS HEIGHT=_FRAME_HEIGHT row=_format_row""",
     "notebook.build": """
-        _INCLUDED NOT_MARKDOWN=_MYST_SYNTAX ONLY_IN_THE_BOOK=_BOOK_ONLY_TAG
+        _INCLUDED NOT_MARKDOWN=_MYST_SYNTAX ONLY_IN_THE_BOOK=BOOK_ONLY_TAG
         SCHEMA=_NBGRADER_SCHEMA cells_of=_build_cells checked=_checked_module _code_cell
         _file_cell graded=_add_nbgrader_metadata markdown=_require_plain_markdown _new_cell
         notebook=build_notebook notebooks=build_notebooks _text_cells""",
