@@ -49,7 +49,7 @@ def test_a_failure_does_not_depend_on_descriptions(
     def judgment() -> object:
         outcome = run_on(root, test, host="inline")
         assert outcome.failure is not None
-        return outcome.events, msgspec.structs.replace(outcome.failure, faults=())
+        return outcome.events, msgspec.structs.replace(outcome.failure, faults=(), parts=None)
 
     before = judgment()
     reword_events(monkeypatch)
