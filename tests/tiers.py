@@ -45,7 +45,6 @@ SLOW_PATHS = (
     "services/store",
     "suites/storage/test_sigkill.py",
     "suites/test_alternative_solutions.py",
-    "suites/test_half_a_raft.py",
     "suites/test_own_layers.py",
     "suites/test_partial_credit.py",
     "suites/test_allowed_variations.py",

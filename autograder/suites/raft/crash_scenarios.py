@@ -8,9 +8,9 @@ from copy import deepcopy
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.harness import Harness
-from autograder.suites.raft.scripted_peers import accepted, agreed
+from autograder.suites.raft.scripted_peers import accepted, agreed, attempt
 from autograder.suites.raft.term_scenarios import RequestBuilder
-from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, Vote
+from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, Request, RequestVote, Vote
 from autograder.testing import DIE, GO, Cluster, CrashDecision, FileAccess
 from labs.node import RPCError
 
@@ -70,6 +70,21 @@ async def crash_during(harness: Harness, build: RequestBuilder) -> None:
             break
     await harness.extend("z", commit=1)
     await harness.must_match()
+
+
+async def crash_as_a_candidate(harness: Harness) -> None:
+    """Check that a candidate keeps its term and vote if it crashes while it votes in a later term."""
+    injector = CrashInjector(harness.cluster)
+    for crash_point in injector.crash_points():
+        term, later = (await harness.next(RequestVote)).term, harness.next_term()
+        injector.arm(crash_point)
+        await attempt(harness.vote("n3", later, harness.log.last))
+        injector.arm(0)
+        if harness.server.running:
+            break
+        await harness.cluster.restart(harness.server)
+        event = f"n1 crashed while handling RequestVote of term {later}, and was restarted"
+        await _must_remember(harness, term, {term: "itself"}, event)
 
 
 async def _must_remember(harness: Harness, term: int, votes: dict[int, str], event: str) -> None:

@@ -304,6 +304,15 @@ async def _hear_of_a_later_term(harness: Harness) -> None:
         for peer in harness.followers.values():
             peer.term = term
         await asyncio.sleep(1.5 * MAX_HEARTBEAT_GAP)
+    end = harness.cluster.now + MAX_ELECTION_TIMEOUT
+    while (status := await harness.status()).leads and status.term < term:
+        if harness.cluster.now >= end:
+            raise req.RESUMES.broken(
+                f"n1's followers replied with term {term} while its disk was full, and after "
+                f"{MAX_ELECTION_TIMEOUT:g} s with space it still reports {status}; expected it to keep "
+                "sending heartbeats, and to step down at the next reply"
+            )
+        await asyncio.sleep(MAX_HEARTBEAT_GAP)
     await harness.extend()
     await must_converge(harness, harness.follow(), harness.command())
 

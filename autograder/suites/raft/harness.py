@@ -384,7 +384,9 @@ class Harness(ScriptedPeers):
         unmet, proof, moment = self._wrong_log(last, allowed[0][0], lost), "", None
         asked, own = self.cluster.engine.now, allowed[0]
         is_behind = last[::-1] < own[::-1]
-        if await self.has_entry(own) and (last[0] < own[0] or await self.has_entry(last) is False):
+        # Swapped fields need no second heartbeat, which a server without a consistency check accepts.
+        is_evident = last[0] < own[0] or last == own[::-1]
+        if await self.has_entry(own) and (is_evident or await self.has_entry(last) is False):
             unmet, moment = req.CLAIMS_WHOLE_LOG if is_behind else req.CLAIMS_OWN_LOG, asked
             proof = f"\nn1 then accepted a heartbeat with {wire.describe_previous(own)}."
             if is_behind and (await self.vote("n3", self.next_term(), last)).vote_granted:

@@ -206,6 +206,63 @@ async def majority(harness: Harness, interlude: Step) -> None:
     await must_converge(harness, follow, "z")
 
 
+async def unconfirmed_followers(harness: Harness, interlude: Step) -> None:
+    """Check that neither a suggestion nor an acknowledgment from an earlier term counts as a copy.
+
+    The group must have five servers, and only n3 accepts entries. n2 is silent. n4 and n5 have a shorter
+    log that has diverged, and reply only to suggest its end.
+    """
+    base = harness.log.last[0]
+    term = await harness.extend("a", "b", "c")
+    await interlude(harness)
+    stale = [Entry(term - 1, "stale")] * 2
+    follow = harness.follow(
+        **{name: harness.log.prefix(base, stale) for name in ("n2", "n4", "n5")}
+    )
+
+    def answer(request: ReceivedRequest) -> Reply | RPCError | None:
+        body = request.body
+        is_beyond = isinstance(body, AppendEntries) and body.prev_log_index > base + len(stale)
+        replies = request.peer == "n3" or (request.peer != "n2" and is_beyond)
+        return follow(request) if replies else None
+
+    await harness.elect(answer)
+    await asyncio.sleep(3 * REACTION_TIME)
+    await harness.submit("x")
+    await asyncio.sleep(1.5 * MAX_HEARTBEAT_GAP)
+    _must_wait_for_a_majority(harness, "a")
+    await must_converge(harness, follow, "y")
+
+
+async def sends_entries(harness: Harness, interlude: Step) -> None:
+    """Check that every follower receives the leader's log, and no large entry that it has acknowledged.
+
+    The leader need not commit anything.
+    """
+    place = await _submit(harness, harness.follow(), set(harness.peers), "x".ljust(5_000, "."))
+
+    def lagging() -> list[str]:
+        return [name for name, peer in harness.followers.items() if not peer.has(*place)]
+
+    await harness.until(
+        lambda: not lagging(),
+        APPLY_LIMIT,
+        lambda: f"{lagging()[0]} replied to every request, but did not get {describe_entry(place)}",
+        unmet=req.REPAIRS,
+    )
+    await asyncio.sleep(MAX_HEARTBEAT_GAP)
+    since = len(harness.received)
+    await asyncio.sleep(2 * MAX_HEARTBEAT_GAP)
+    for _, peer, body, _ in harness.received[since:]:
+        if isinstance(body, AppendEntries) and body.prev_log_index < place[0] <= body.last[0]:
+            raise req.SENDS_ONCE.broken(
+                f"{peer} acknowledged {describe_entry(place)}, a large command, and n1 sent it again "
+                f"more than {MAX_HEARTBEAT_GAP:g} s later; expected only heartbeats",
+                involved=[peer],
+                details={"index": place[0]},
+            )
+
+
 async def alone(harness: Harness, interlude: Step) -> None:
     """Check that the only server of a group elects itself and commits, before and after `interlude`.
 

@@ -78,12 +78,13 @@ async def become_leader(harness: Harness) -> int:
 
 Roles = Mapping[str, Callable[[Harness], Awaitable[int]]]
 ACTIVE_ROLES: Roles = {"as a candidate": become_candidate, "as the leader": become_leader}
-ROLES: Roles = {"as a follower": become_follower, **ACTIVE_ROLES}
+FOLLOWER: Roles = {"as a follower": become_follower}
+ROLES: Roles = {**FOLLOWER, **ACTIVE_ROLES}
 
 
-async def earlier_terms(harness: Harness, requests: Requests) -> None:
+async def earlier_terms(harness: Harness, requests: Requests, roles: Roles = ROLES) -> None:
     """Check that a request of an earlier term is rejected and changes nothing."""
-    for become in cases(harness.cluster, ROLES):
+    for become in cases(harness.cluster, roles):
         term = await become(harness)
         for build in cases(harness.cluster, requests):
             request = build(harness.log, term - 1)
@@ -107,7 +108,7 @@ async def earlier_terms(harness: Harness, requests: Requests) -> None:
                 )
         if harness.log.commands:  # the requests must have left the log and the state machine alone
             if become is not become_leader:
-                await _must_reject_commands(harness, f"n1 has not won term {term}")
+                await must_reject_commands(harness, f"n1 has not won term {term}")
             await harness.extend(f"after {term}", commit=1)
             await harness.must_match()
 
@@ -131,12 +132,13 @@ async def later_terms(harness: Harness, requests: Requests) -> None:
                 await _grant_old_requests(harness, old)
             await _must_step_down(harness, request.term, event)
             if harness.log.commands:
-                await _must_reject_commands(harness, event)
+                await must_reject_commands(harness, event)
             if become is not become_follower:
                 await harness.must_start_election_after(request.term, event)
 
 
-async def _must_reject_commands(harness: Harness, event: str) -> None:
+async def must_reject_commands(harness: Harness, event: str) -> None:
+    """Check that `submit` returns None on a server that is not the leader."""
     place = await harness.submit("refused")
     if place is not None:
         raise req.ONLY_LEADER_APPENDS.broken(

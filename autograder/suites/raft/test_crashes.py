@@ -15,6 +15,7 @@ from autograder.suites.raft import (
 )
 from autograder.suites.raft import requirements as req
 from autograder.suites.raft.all_scenarios import CHECKS
+from autograder.suites.raft.fakes import Peer
 from autograder.suites.raft.group import INVARIANTS
 from autograder.suites.raft.harness import Harness, start
 from autograder.suites.raft.scripted_peers import agree, attempt, silence
@@ -68,10 +69,12 @@ async def test_vote_survives(cluster: Cluster) -> None:
             f"n1 received replies of term 300, and then replied with term {old.term}"
         )
     await harness.restart()
-    await term_scenarios.later_term_in_a_reply(harness, AppendEntries, restart=True)
     await harness.extend("a")
     for restart in cases(cluster, {"with a restart between the votes": Harness.restart}):
         await vote_scenarios.vote_in_a_known_term(harness, restart)
+    # The next leader lacks that entry, so a server that does not save its log yet can follow it too.
+    harness.log = Peer()
+    await term_scenarios.later_term_in_a_reply(harness, AppendEntries, restart=True)
 
 
 @points(3)
@@ -139,12 +142,13 @@ async def test_disk_before_answer(cluster: Cluster) -> None:
 @points(2)
 @enforces(6)
 async def test_candidate_votes_for_itself(cluster: Cluster) -> None:
-    """§5.2: a candidate's vote for itself survives a crash."""
+    """§5.2: a candidate's vote for itself survives a crash, even one while it saves a later term."""
     harness = await start(cluster, 5)
     term = (await harness.next(RequestVote)).term
     await _restart_after(harness, cluster.lose_power)
     event = f"n1 voted for itself as a candidate in term {term}, and lost power"
     await harness.must_keep_vote("n2", term, event, req.ONE_VOTE_DESPITE_FAULTS, (0, 0))
+    await crash_scenarios.crash_as_a_candidate(harness)
 
 
 @points(2)

@@ -21,6 +21,7 @@ from autograder.suites.raft.timing import (
     MAX_ELECTION_TIMEOUT,
     MAX_IDLE_RATE,
     REACTION_TIME,
+    REPLY_LIMIT,
 )
 from autograder.suites.raft.wire import AppendEntries, Reply, Request, RequestVote, Vote
 from autograder.testing import Cluster, cases, enforces, points, rules, variants
@@ -62,22 +63,26 @@ async def test_silence_starts_an_election(cluster: Cluster) -> None:
 async def test_heartbeats_keep_followers_quiet(cluster: Cluster) -> None:
     """§5.2: a server that receives a heartbeat or grants a vote every 0.05 s starts no election."""
     harness = await start(cluster)
+    await _votes_keep_it_quiet(harness, 100)
+    await term_scenarios.starts_no_election(
+        harness, AppendEntries(1000, "n3"), 2 * MAX_ELECTION_TIMEOUT
+    )
+    for previous in cases(cluster, {"heartbeats whose prevLogIndex is not in n1's log": (9, 1000)}):
+        await term_scenarios.starts_no_election(harness, AppendEntries(1000, "n3", *previous))
+
+
+async def _votes_keep_it_quiet(harness: Harness, first_term: int) -> None:
     granted = 0
-    for asked, term in enumerate(range(100, 600, 10), 1):
+    for asked, term in enumerate(range(first_term, first_term + 500, 10), 1):
         granted += (await harness.vote("n3", term)).vote_granted
         await asyncio.sleep(HEARTBEAT_INTERVAL)
-        if election := harness.election(after_term=100):
+        if election := harness.election(after_term=first_term):
             raise term_scenarios.needless_election(
                 req.VOTER_WAITS if granted == asked else req.GRANTS_VOTE,
                 election,
                 "an up-to-date candidate requested its vote in a new term every 0.05 s; "
                 f"n1 granted {granted} of {asked}",
             )
-    await term_scenarios.starts_no_election(
-        harness, AppendEntries(1000, "n3"), 2 * MAX_ELECTION_TIMEOUT
-    )
-    for previous in cases(cluster, {"heartbeats whose prevLogIndex is not in n1's log": (9, 1000)}):
-        await term_scenarios.starts_no_election(harness, AppendEntries(1000, "n3", *previous))
 
 
 @points(1)
@@ -212,13 +217,16 @@ async def test_far_away(cluster: Cluster) -> None:
 @points(2)
 @enforces(2)
 async def test_leader_is_heard(cluster: Cluster) -> None:
-    """§5.2: an idle leader sends each follower a heartbeat at least every 0.2 s, at most 20 per second."""
+    """§5.2: an idle leader sends each follower a heartbeat at least every 0.2 s, at most 20 per second.
+
+    It starts no election itself, and a follower that does not reply delays no heartbeat.
+    """
     harness = await start(cluster, 5)  # so that more votes arrive after the deciding one
     for reelection in cases(cluster, _REELECTIONS):
         for _ in range(2 * reelection):
             await become_leader(harness)
         await harness.extend()
-        await harness.elect(harness.follow())
+        term = await harness.elect(harness.follow())
         await asyncio.sleep(0.5)  # for its no-op entry
         began, seconds = len(harness.received), 1 if reelection else 3
         since = cluster.now
@@ -232,6 +240,22 @@ async def test_leader_is_heard(cluster: Cluster) -> None:
                     f"expected at most {MAX_IDLE_RATE} per second",
                     involved=[peer],
                 )
+        if election := harness.election(term, began):
+            why = f"it was the leader of term {term} and every follower replied"
+            raise term_scenarios.needless_election(req.STABLE_LEADER, election, why)
+    for silent in cases(cluster, {"n2 and n3 stop replying": ("n2", "n3")}):
+        await _keep_contact_despite(harness, silent)
+
+
+async def _keep_contact_despite(harness: Harness, silent: tuple[str, ...]) -> None:
+    await harness.extend()
+    follow = harness.follow()
+    await harness.elect(follow)
+    await asyncio.sleep(0.5)  # for its no-op entry
+    harness.responder = lambda request: None if request.peer in silent else follow(request)
+    since = harness.cluster.now
+    await asyncio.sleep(2 * REPLY_LIMIT)
+    harness.must_keep_contact(since)
 
 
 @points(3)
@@ -271,7 +295,10 @@ async def test_one_vote_a_term(cluster: Cluster) -> None:
 @enforces(1)
 @enforces(section=INVARIANTS)
 async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
-    """§5.1: a server that receives a request with a later term adopts that term before it replies."""
+    """§5.1: a server that receives a request with a later term adopts that term before it replies.
+
+    Only a later term gives it a new vote, and granting that vote restarts its election timer.
+    """
     harness = await start(cluster, 5)
     first = await harness.vote("n2", 100)
     later = await harness.vote("n3", 101)
@@ -281,6 +308,20 @@ async def test_later_term_frees_the_vote(cluster: Cluster) -> None:
             f"n1 replied {first} to n2, and then {later} to n3, the first candidate of term 101; "
             f"expected {Vote(101, True)}, because all logs are empty"
         )
+    await harness.must_keep_vote("n4", 101, "n1 voted for n3 in term 101")
+    await vote_scenarios.must_grant_again(harness, "n3", 101, (0, 0))
+    await _must_reject_earlier_term(harness, "n3", 101)
+    await _votes_keep_it_quiet(harness, 200)
+    await term_scenarios.must_keep_own_vote(harness, (await harness.next(RequestVote)).term)
+
+
+async def _must_reject_earlier_term(harness: Harness, peer: str, term: int) -> None:
+    vote = await harness.vote(peer, term - 1)
+    if vote != Vote(term, False):
+        raise req.REJECTS_OLD_TERM.broken(
+            f"n1 received RequestVote of term {term}, and then replied {vote} to a candidate of term "
+            f"{term - 1}; expected {Vote(term, False)}"
+        )
 
 
 @points(2)
@@ -289,12 +330,7 @@ async def test_earlier_terms_are_refused(cluster: Cluster) -> None:
     """§5.1: a request of an earlier term is rejected, and the reply carries the current term."""
     harness = await start(cluster)
     await harness.vote("n2", 100)
-    vote = await harness.vote("n2", 99)
-    if vote != Vote(100, False):
-        raise req.REJECTS_OLD_TERM.broken(
-            f"n1 received RequestVote of term 100, and then replied {vote} to a candidate of term 99; "
-            f"expected {Vote(100, False)}"
-        )
+    await _must_reject_earlier_term(harness, "n2", 100)
     await term_scenarios.earlier_terms(harness, ELECTION_REQUESTS)
 
 
@@ -354,8 +390,10 @@ async def test_old_votes_do_not_count(cluster: Cluster) -> None:
 
 @points(1)
 @enforces(1)
+@enforces(section=INVARIANTS)
 async def test_old_leader_is_no_leader(cluster: Cluster) -> None:
-    """§5.2: requests of an earlier term do not keep a server from starting an election."""
+    """§5.2: a follower rejects requests of an earlier term, and they do not delay its election."""
     harness = await start(cluster)
     for build in cases(cluster, ELECTION_REQUESTS):
         await term_scenarios.old_request_does_not_delay(harness, build)
+    await term_scenarios.earlier_terms(harness, ELECTION_REQUESTS, term_scenarios.FOLLOWER)

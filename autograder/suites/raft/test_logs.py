@@ -28,6 +28,7 @@ from autograder.suites.raft.starting_states import (
     TRUNCATED,
     Scenario,
     State,
+    Step,
     nothing,
     scenarios,
 )
@@ -83,8 +84,17 @@ async def test_gaps_are_refused(cluster: Cluster, state: State) -> None:
 @enforces(section=INVARIANTS)
 @variants(state=IN_MEMORY)
 async def test_conflicts_are_overwritten(cluster: Cluster, state: State) -> None:
-    """§5.3: a follower deletes an entry that conflicts with the leader's, and all entries after it."""
-    await state.run(cluster, follower_scenarios.conflicts)
+    """§5.3: a follower deletes an entry that conflicts with the leader's, and all entries after it.
+
+    It takes new entries only from the leader, so its `submit` returns None.
+    """
+    await state.run(cluster, _conflicts_and_a_command)
+
+
+async def _conflicts_and_a_command(harness: Harness, interlude: Step) -> None:
+    await follower_scenarios.conflicts(harness, interlude)
+    term = await harness.extend()
+    await term_scenarios.must_reject_commands(harness, f"n1 is a follower in term {term}")
 
 
 @points(2)
@@ -113,11 +123,7 @@ async def test_longest_log_of_the_last_term_wins(cluster: Cluster, state: State)
     await state.run(cluster, vote_scenarios.up_to_date)
 
 
-@points(1)
-@enforces(1, 2)
-@enforces(section=INVARIANTS)
-async def test_terms_with_entries(cluster: Cluster) -> None:
-    """§5.1: the rules for terms and timers hold while entries are replicated, even if two logs differ."""
+async def _terms_with_entries(cluster: Cluster) -> None:
     harness = await start(cluster)
     await harness.extend("a", "b", commit=2)
     await term_scenarios.all_term_rules(harness, term_scenarios.LOG_REQUESTS)
@@ -131,17 +137,50 @@ async def test_terms_with_entries(cluster: Cluster) -> None:
 
 
 @points(1)
+@enforces(1, 2, 3, 4)
+@enforces(section=INVARIANTS)
+@variants(
+    scenario={"in a group of 3": _terms_with_entries}
+    | scenarios(leader_scenarios.sends_entries, DEPOSED)
+)
+async def test_terms_with_entries(cluster: Cluster, scenario: Scenario) -> None:
+    """§5.1: the rules for terms and timers hold while entries are replicated, even if two logs differ.
+
+    In each term that it leads, a server sends every follower the entries that it lacks.
+    """
+    await scenario(cluster)
+
+
+async def _must_adopt_a_rejected_term(harness: Harness) -> None:
+    """Check this on a candidate, because a server that knows a leader may disregard the term (§6)."""
+    await term_scenarios.become_candidate(harness)
+    term = harness.next_term()
+    vote = await harness.vote("n3", term)
+    if vote.term < term:
+        raise req.ADOPTS_TERM.broken(
+            f"n1 was a candidate, and replied {vote} to a candidate of term {term} with an empty log; "
+            "expected the new term in the reply"
+        )
+
+
+@points(1)
 @enforces(1)
 @enforces(section=INVARIANTS)
 async def test_refused_candidate(cluster: Cluster) -> None:
-    """§5.2: a rejected candidate neither delays a server's election nor makes it a leader."""
-    harness = await start(cluster)
-    await harness.must_accept("n2", 1, A, _B, after=(0, 0))
-    began, term, end = len(harness.received), 100, cluster.now + MAX_ELECTION_TIMEOUT + MARGIN
+    """§5.4.1: a server rejects a candidate whose log is less up-to-date than its own.
+
+    A rejected candidate neither delays the server's election nor makes it a leader.
+    """
+    harness = await start(cluster, 5)
+    await harness.must_have_last_entry()
+    await harness.extend("a", "b")
+    await vote_scenarios.compare_logs(harness)
+    await _must_adopt_a_rejected_term(harness)
+    await harness.extend()
+    began, end = len(harness.received), cluster.now + MAX_ELECTION_TIMEOUT + MARGIN
     while cluster.now < end:
-        await harness.vote("n3", term)
+        await harness.vote("n3", harness.next_term())
         await asyncio.sleep(0.2)
-        term += 10
     if not harness.requests(RequestVote, began):
         raise req.STARTS_ELECTION.broken(
             "n1 has two entries and received only RequestVote from n3, a candidate with an empty log, "
@@ -361,15 +400,24 @@ async def _one_late_reply(cluster: Cluster) -> None:
     await harness.must_apply("x", "y")
 
 
+async def _without_acknowledgments(cluster: Cluster) -> None:
+    [state] = DEPOSED.values()
+    await state.run(cluster, leader_scenarios.unconfirmed_followers)
+
+
 @points(1)
 @enforces(5)
 @enforces(section=INVARIANTS)
 @variants(
     scenario={"in a group of 3": _one_late_reply}
     | scenarios(leader_scenarios.replies_in_flight, FRESH | DEPOSED)
+    | {"followers that acknowledge nothing": _without_acknowledgments}
 )
 async def test_answers_are_about_their_request(cluster: Cluster, scenario: Scenario) -> None:
-    """§5.3: a reply acknowledges only the entries of its request, not those appended since."""
+    """§5.3: a reply acknowledges only the entries of its request, not those appended since.
+
+    A rejection acknowledges none, whatever it suggests.
+    """
     await scenario(cluster)
 
 

@@ -119,7 +119,10 @@ async def _compact_as_the_leader(harness: Harness, number: int) -> None:
 @points(2)
 @enforces(5, 6, 7)
 async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
-    """§7: a restarted server restores its snapshot first, and then applies the entries after it."""
+    """§7: a restarted server restores its snapshot first, and then applies the entries after it.
+
+    The entries before it are gone from its disk, and a leader can still replace the later ones.
+    """
     harness = await start(cluster, every=_EVERY)
     await harness.must_accept("n2", 1, *entries(1, 25), after=(0, 0), commit=25)
     await harness.must_apply(*range(1, 26))
@@ -140,12 +143,36 @@ async def test_restart_from_a_snapshot(cluster: Cluster) -> None:
     await must_have_restored(
         harness, 26, "n1 compacted up to entry 26 with an empty string and lost power"
     )
+    harness.compacted = 26
+    await _overwrite_after_a_snapshot(harness)
+    await _must_free_the_disk(harness)
 
 
-@points(1)
-@enforces(6, 7)
-async def test_snapshot_changes_no_vote(cluster: Cluster) -> None:
-    """§7: a server keeps its vote and the term of its last entry after `compact`, even across a crash."""
+async def _overwrite_after_a_snapshot(harness: Harness) -> None:
+    end = harness.log.last
+    await harness.extend("lost", "lost")
+    term = harness.next_term()
+    await harness.must_accept("n3", term, Entry(term, "x"), after=end)
+    await harness.restart()
+    await harness.must_have_last_entry()
+
+
+async def _must_free_the_disk(harness: Harness) -> None:
+    large = harness.cluster.random.randbytes(20_000).hex()  # compression can only halve it
+    await harness.extend(large, "y", commit=2)
+    await harness.must_apply("x", large, "y")
+    index, before = harness.log.last[0] - 1, harness.server.disk.size
+    for end in (index, index + 1):  # twice, because a design may keep its previous file
+        await harness.cluster.ask(harness.server, "compact", end, "")
+    await harness.settle()
+    if (size := harness.server.disk.size) > before - 15_000:
+        raise req.COMPACTS.broken(
+            f"n1's disk held {before} bytes, and after an empty snapshot replaced a command of "
+            f"{len(large)} characters, it holds {size}; expected that command to be gone"
+        )
+
+
+async def _vote_after_compacting(cluster: Cluster) -> None:
     harness = await start(cluster, every=_EVERY)
     await harness.vote("n2", 5)
     await harness.must_accept("n2", 5, *entries(1, _EVERY), after=(0, 0), commit=_EVERY)
@@ -175,6 +202,42 @@ async def test_snapshot_changes_no_vote(cluster: Cluster) -> None:
     await harness.settle()  # the snapshot ends in term 98, and the log in term 99
     await harness.must_accept("n2", 99, after=(newest - 1, 98), commit=newest)
     await must_have_taken_a_snapshot(harness)
+
+
+async def _crash_while_compacting(cluster: Cluster) -> None:
+    interval = 4
+    harness = await start(cluster, every=interval)
+    injector, length = crash_scenarios.CrashInjector(cluster), 0
+    voted = (await harness.vote("n2", 1)).vote_granted
+    for crash_point in injector.crash_points():
+        # the last one is committed in the next round
+        new = entries(length + 1, length + interval + 1)
+        await harness.must_accept("n2", 1, *new, after=(length, min(length, 1)))
+        length += interval
+        injector.arm(crash_point)
+        await attempt(harness.append("n2", 1, after=(length, 1), commit=length))
+        injector.arm(0)
+        survived = harness.server.running
+        await cluster.restart(harness.server)
+        if voted:
+            event = "n1 voted for n2 in term 1, began to take a snapshot, and was restarted"
+            await harness.must_keep_vote("n3", 1, event, req.SAVES_VOTE)
+        await harness.must_accept("n2", 1, after=(length + 1, 1), commit=length)
+        await harness.must_hold([*range(1, length + 1)])
+        if survived:
+            break
+    if length:  # a minimized run may skip every round
+        await must_have_taken_a_snapshot(harness)
+
+
+@points(1)
+@enforces(6, 7)
+@variants(
+    scenario={"after compact": _vote_after_compacting, "during compact": _crash_while_compacting}
+)
+async def test_snapshot_changes_no_vote(cluster: Cluster, scenario: Scenario) -> None:
+    """§7: a server keeps its vote and the term of its last entry after `compact`, even across a crash."""
+    await scenario(cluster)
 
 
 _IN_EVERY_STATE: dict[str, Check] = CHECKS | {
@@ -216,28 +279,6 @@ async def test_terms_with_snapshots(cluster: Cluster) -> None:
     for kind in cases(cluster, {"reply to InstallSnapshot": InstallSnapshot}):
         await term_scenarios.later_term_in_a_reply(harness, kind, restart=True)
     await race_scenarios.later_term_at_any_turn(harness, race_scenarios.SNAPSHOT_RACES)
-
-
-async def _crash_while_compacting(cluster: Cluster) -> None:
-    interval = 4
-    harness = await start(cluster, every=interval)
-    injector, length = crash_scenarios.CrashInjector(cluster), 0
-    for crash_point in injector.crash_points():
-        # the last one is committed in the next round
-        new = entries(length + 1, length + interval + 1)
-        await harness.must_accept("n2", 1, *new, after=(length, min(length, 1)))
-        length += interval
-        injector.arm(crash_point)
-        await attempt(harness.append("n2", 1, after=(length, 1), commit=length))
-        injector.arm(0)
-        survived = harness.server.running
-        await cluster.restart(harness.server)
-        await harness.must_accept("n2", 1, after=(length + 1, 1), commit=length)
-        await harness.must_hold([*range(1, length + 1)])
-        if survived:
-            break
-    if length:  # a minimized run may skip every round
-        await must_have_taken_a_snapshot(harness)
 
 
 def _crash_while_installing(build: term_scenarios.RequestBuilder) -> Scenario:
@@ -290,15 +331,16 @@ async def test_follower_installs(cluster: Cluster) -> None:
 
 
 @points(1)
-@enforces(5, 7)
+@enforces(2, 5, 7)
 async def test_no_way_back(cluster: Cluster) -> None:
-    """§7: a snapshot that covers fewer entries than a server has applied changes nothing but its term."""
+    """§7: a snapshot that covers only applied entries changes nothing but a server's term and timer."""
     harness = await start(cluster)
     await harness.must_accept("n2", 1, *entries(1, 5), after=(0, 0), commit=5)
     await harness.must_apply(1, 2, 3, 4, 5)
     # n2 has six entries, and confirms only one
     await harness.must_accept("n2", 1, after=(1, 1), commit=6)
-    await _install(harness, 3, 1)
+    for index in (3, 5):
+        await _install(harness, index, 1)
     if restored := restored_indexes(harness):
         raise req.NO_NEEDLESS_RESTORE.broken(
             f"n1 had applied five entries, and restored a snapshot up to entry {restored[0]}; "
@@ -325,6 +367,8 @@ async def test_no_way_back(cluster: Cluster) -> None:
             f"{term + 10}; now it reports {status}; expected a follower",
             details={"led": term},
         )
+    old = harness.log.snapshot("n3", harness.next_term(), (3, 1))
+    await term_scenarios.starts_no_election(harness, old)
 
 
 @points(1)
@@ -415,13 +459,13 @@ async def test_snapshot_taken_on_the_way(cluster: Cluster) -> None:
     await harness.must_apply(*range(1, 26))
     follow, held = harness.follow(n3=Peer()), list[ReceivedRequest]()
 
-    def hold_first_snapshot(request: ReceivedRequest) -> Reply | RPCError | None:
-        if request.peer == "n3" and isinstance(request.body, InstallSnapshot) and not held:
+    def hold_snapshots(request: ReceivedRequest) -> Reply | RPCError | None:
+        if request.peer == "n3" and isinstance(request.body, InstallSnapshot):
             held.append(request)
             return None
         return follow(request)
 
-    await harness.elect(hold_first_snapshot)
+    await harness.elect(hold_snapshots)
     await harness.until(
         lambda: bool(held), APPLY_LIMIT, _NO_SNAPSHOT, unmet=req.SENDS_SNAPSHOT, involved=["n3"]
     )
@@ -429,6 +473,7 @@ async def test_snapshot_taken_on_the_way(cluster: Cluster) -> None:
         await harness.submit(n)
     await harness.must_apply(*range(1, 26 + _EVERY))  # by now, n1 has taken another snapshot
     cluster.injected("n3's reply to a snapshot is delayed until n1 has taken a newer one")
+    harness.responder = follow
     harness.reply(held[0], harness.followers["n3"].receive(held[0].body))
     await load_scenarios.must_reach_n3(harness, 25 + _EVERY)
 

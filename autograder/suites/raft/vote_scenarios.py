@@ -37,6 +37,18 @@ async def must_grant(harness: Harness, peer: str, last: tuple[int, int]) -> int:
     return term
 
 
+async def must_grant_again(harness: Harness, peer: str, term: int, last: tuple[int, int]) -> None:
+    """Check that the server grants a repeated request of the candidate for which it has voted."""
+    again = await harness.vote(peer, term, last)
+    if not again.vote_granted:
+        raise req.GRANTS_VOTE.broken(
+            f"n1 voted for {peer} in term {term}, but replied {again} to the same request when it was "
+            "repeated; expected it to grant the vote again",
+            involved=[peer],
+            details={"voted_in": term},
+        )
+
+
 async def _check_log_and_comparison(harness: Harness) -> None:
     """Look for an unsafe cause of a refused vote: a wrong log, or a comparison that errs both ways."""
     own = reported = harness.log.last
@@ -89,14 +101,7 @@ async def one_vote(harness: Harness, interlude: Step) -> None:
     await interlude(harness)
     after_interlude = req.SAVES_VOTE if harness.restarted else req.ONE_VOTE
     await must_reject(" and rejected n3 once", after_interlude)
-    again = await harness.vote("n2", term, last)
-    if not again.vote_granted:
-        raise req.GRANTS_VOTE.broken(
-            f"n1 voted for n2 in term {term}, but replied {again} to the same request when it was "
-            "repeated; expected it to grant the vote again",
-            involved=["n2"],
-            details={"voted_in": term},
-        )
+    await must_grant_again(harness, "n2", term, last)
     await harness.vote("n4", term - 1, last)
     await must_reject(" and received a RequestVote of an earlier term")
     await harness.must_accept("n2", term, after=last, commit=last[0])
@@ -155,11 +160,11 @@ async def up_to_date(harness: Harness, interlude: Step) -> None:
     It is checked first with a committed log, and then with uncommitted entries.
     """
     if harness.log.entries:
-        await _compare_logs(harness)
+        await compare_logs(harness)
     await harness.extend("a", "b", "c", "d", commit=1)
     await harness.must_accept("n3", harness.next_term(), after=harness.log.at(harness.log.commit))
     await interlude(harness)
-    await _compare_logs(harness)
+    await compare_logs(harness)
     await _vote_and_entry_together(harness)
     await _own_entries_count(harness)
 
@@ -201,7 +206,8 @@ async def _vote_and_entry_together(harness: Harness) -> None:
         )
 
 
-async def _compare_logs(harness: Harness) -> None:
+async def compare_logs(harness: Harness) -> None:
+    """Check the server's votes for better, equal and worse logs, and then its own `RequestVote`."""
     own = index, term = harness.log.last
     for last in (own, (index + 1, term), (harness.log.commit + 1, term + 1)):
         await must_grant(harness, "n3", last)
