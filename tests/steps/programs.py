@@ -20,7 +20,7 @@ the mistakes that the step's text or hints warn of. The programs and labels are 
 The program of a step is the stubs plus the changes of all steps up to it, in the order of their names.
 `code` is merged into a file: a function or method replaces the one of the same name, an import goes
 to the top, and anything else is added. `edits` apply after that. A mistake changes its step's program
-in the same two ways, and its `breaks`, `safe` and `crashes` are those of a mutant (see
+in the same two ways, and its `breaks`, `safe`, `crashes` and `processes` are those of a mutant (see
 `tests/mutants/mutants.py`).
 
 To inspect a program or run other tests on it, write it to a directory:
@@ -72,6 +72,7 @@ class Mistake(Change, frozen=True, kw_only=True):
     breaks: list[str] = []
     safe: bool = False
     crashes: list[str] = []
+    processes: bool = False
 
 
 class StepFile(Change, frozen=True, kw_only=True):
@@ -124,17 +125,18 @@ def failures(runner: HybridRunner, lab: str, tests: Iterable[str], root: Path) -
 def survival(runner: HybridRunner, lab: str, step: str, name: str, root: Path) -> str:
     """Write a mistake into `root`, and return how it escaped its test, or "" if it was caught."""
     mistake = step_files(lab)[step].mistakes[name]
-    outcome = run_test(runner, lab, mistake.caught_by, write_program(lab, step, root, name))
+    write_program(lab, step, root, name)
+    outcome = run_test(runner, lab, mistake.caught_by, root, inline=not mistake.processes)
     if outcome.verdict is not Verdict.FAIL:
         return f"{mistake.caught_by} is {outcome.verdict.name} {outcome.seen}".strip()
     flaw = misdiagnosis(_as_mutant(lab, step, name), outcome)
     return flaw and f"{mistake.caught_by} {flaw}: {outcome.seen}"
 
 
-def run_test(runner: HybridRunner, lab: str, test: str, root: Path) -> Outcome:
-    """Run a test inline, with the first of the seeds that a student gets by default."""
+def run_test(runner: HybridRunner, lab: str, test: str, root: Path, inline: bool = True) -> Outcome:
+    """Run a test with the first of the seeds that a student gets by default."""
     [seed] = seeds_for(test, None, 1)
-    return runner.run(suite_of(lab, optional=True)[test], seed, root, inline=True)
+    return runner.run(suite_of(lab, optional=True)[test], seed, root, inline=inline)
 
 
 def _as_mutant(lab: str, step: str, name: str) -> Mutant:
