@@ -28,7 +28,7 @@ from autograder.grading.progress.walk import Walk
 from autograder.grading.tests import is_undecided
 from autograder.main_path import MAIN_LABS, WARM_UP, WARM_UP_LAB, in_path_order
 from autograder.own_labs import LAB_FILE, register
-from autograder.shell import quote_path
+from autograder.shell import quote_path, relative_path
 from autograder.steps import Step
 
 _FINISHED, _UNFINISHED, _UNDECIDED = 0, 1, 3
@@ -89,6 +89,9 @@ def _choose(name: str | None) -> tuple[Path, list[str]]:
     if os.path.isfile(here / LAB_FILE):
         check_imports(register(here))
     root = nearest_solution_dir(here) or (here if has_labs(here) else None)
+    if root is None and (own := next(here.glob(f"*/{LAB_FILE}"), None)):
+        path = quote_path(f"./{relative_path(own.parent)}")
+        raise InputError(f"An instructor's lab needs its directory: autograder next {path}")
     if root is None:
         raise InputError(
             f"{here} has no labs. Change to the directory with your labs, or create one with "

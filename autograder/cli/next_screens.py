@@ -13,14 +13,14 @@ from rich.text import Text
 from autograder.catalog import Lab
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
-from autograder.grading.course_points import for_practice, with_cap
+from autograder.grading.course_points import for_practice, milestone_tests, with_cap
 from autograder.grading.handout_rules import HINTS_FILE, rules_in
 from autograder.grading.notebook.file_sync import read_text, sync_warnings
 from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.walk import Walk
 from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdated
 from autograder.grading.tests import all_tests, lab_verdict
-from autograder.main_path import WARM_UP, chapters_before, lab_label
+from autograder.main_path import MAIN_LABS, WARM_UP, chapters_before, lab_label
 from autograder.report.plain_markdown import markdown_rows
 from autograder.report.progress import IF_WRITTEN, Progress, Stage, list_stubs, name_steps
 from autograder.report.short_report import ROWS, advice_lines, count_rows, short_report
@@ -118,16 +118,18 @@ class Screens:
             yield "try", f"Run it on your own Raft: `pytest {path} --own-layers`"
         if checklist.name != WARM_UP:
             # A zip inside the lab's directory would contain itself.
-            place = self.root if Path.cwd().is_relative_to(self.root / lab.name) else Path()
-            archive = quote_path(relative_path(place / f"{lab.assignment}.zip"))
-            yield "submit", f"{_SUBMIT}\n`python -m zipfile -c {archive} {path}`"
+            is_inside = Path.cwd().is_relative_to(self.root / lab.name)
+            root = Path(relative_path(self.root))
+            archive = quote_path((root if is_inside else Path()) / f"{lab.assignment}.zip")
+            folder = quote_path(root / lab.name)
+            yield "submit", f"{_SUBMIT}\n`python -m zipfile -c {archive} {folder}`"
         if following:
             yield (
                 "next",
                 f"{lab_label(following)}: {following.title}\n`autograder next {following.name}`",
             )
-        elif not lab.milestone:
-            yield "next", "This was the last of your labs. `autograder labs` lists all of them."
+        elif checklist.name == [*MAIN_LABS][-1]:
+            yield "next", "That was the last main lab. `autograder labs` lists the extra ones."
 
     def _heading(self, walk: Walk, progress: Progress) -> Iterator[str]:
         steps, index = progress.steps, progress.index
@@ -135,8 +137,14 @@ class Screens:
         yield f"{walk.checklist.title} ({index} of {counted(len(steps), 'step')} finished)"
         if earlier := steps[: walk.skipped]:
             yield f"Finished earlier: {self._list(earlier)}"
-        if passed := steps[walk.skipped : index]:
-            yield f"Finished: {self._list(passed)}"
+        if now := steps[walk.skipped : index]:
+            yield f"Finished: {self._list(now)}"
+        lab = walk.checklist.lab
+        passed = {name for step in steps[:index] for name in step.tests}
+        before = {name for step in steps[: max(index - 1, 0)] for name in step.tests}
+        for name, tests in milestone_tests(lab, self.root).items():
+            if tests <= passed and not tests <= before and not lab.milestone:
+                yield f"That completes a milestone. To submit it: `autograder next {lab.name}-{name}`"
 
     def _also_finished(self) -> list[str]:
         return [f"Finished earlier: {', '.join(self.passed)}"] if self.passed else []

@@ -72,7 +72,7 @@ def for_practice(lab: Lab, root: Path | None, run_its_tests: bool = True) -> Pra
     Raises:
         PointsError: If the file is damaged, or the milestone does not exist.
     """
-    files = [each / POINTS_FILE for each in (root and root / lab.name, lab.given_dir) if each]
+    files = _points_files(lab, root)
     file = next(filter(Path.is_file, files), None)
     assignments = _read(file) if file else []
     matches = [each for each in assignments if lab.milestone in ("", each.milestone)]
@@ -105,6 +105,14 @@ def for_practice(lab: Lab, root: Path | None, run_its_tests: bool = True) -> Pra
     return Practice(lab, notes)
 
 
+def milestone_tests(lab: Lab, root: Path) -> dict[str, set[str]]:
+    """Return the tests that count in each milestone that students received, or raise `PointsError`."""
+    file = next(filter(Path.is_file, _points_files(lab, root)), None)
+    return {
+        each.milestone: {*each.points} for each in (_read(file) if file else []) if each.milestone
+    }
+
+
 def cap_points(points: float, max_points: float, cap: float) -> float:
     """Limit points to `cap` percent of their maximum."""
     return points if cap == NO_CAP else min(points, round(max_points * cap / 100, 2))
@@ -114,6 +122,10 @@ def with_cap(lab: LabVerdict, cap: float) -> LabVerdict:
     """Return the verdicts of a whole assignment with the effect of a course's safety cap."""
     capped = cap_points(lab.points, lab.max_points, cap if lab.broken_guarantees else NO_CAP)
     return msgspec.structs.replace(lab, capped_points=capped if capped < lab.points else None)
+
+
+def _points_files(lab: Lab, root: Path | None) -> list[Path]:
+    return [each / POINTS_FILE for each in (root and root / lab.name, lab.given_dir) if each]
 
 
 def _read(file: Path) -> list[AssignmentPoints]:

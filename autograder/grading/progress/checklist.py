@@ -31,11 +31,14 @@ class Checklist:
 
 
 def checklist_of(lab: Lab) -> Checklist:
-    """Return the checklist of a lab or a milestone. It omits the steps that have only optional tests."""
+    """Return the checklist of a lab or a milestone. It omits steps that add no required test."""
     title = lab.title if lab.directory else f"{lab_label(lab)}: {lab.title}"
     title += f", milestone {lab.milestone}" if lab.milestone else ""
     required = frozenset(test.name for test in list_tests(lab))
-    steps = [step for step in assigned_steps(lab) if required.intersection(step.tests)]
+    steps, untested = [], set(required)
+    for step in assigned_steps(lab):
+        steps += [step] if untested.intersection(step.tests) else []
+        untested -= {*step.tests}
     return Checklist(lab.assignment, title, lab, steps, required)
 
 

@@ -1,0 +1,147 @@
+"""A student works from the stubs with `autograder next`, and with `pytest --step`."""
+
+import os
+import shutil
+
+import pytest
+
+from autograder.catalog import LABS, REPOSITORY
+from autograder.report.short_report import count_rows
+from autograder.steps import steps_of
+from tests.course.fork_server import run_python
+from tests.helpers import write_root
+from tests.steps.programs import write_program
+from tests.tiers import sampled
+from tests.warm import run_pytest
+
+NEVER_A_CANDIDATE = "uniform(*ELECTION_TIMEOUT)", "uniform(100, 200)"
+
+
+def milestone(*tests):
+    return f"[labs.raft.milestones.first]\ntests = {list(tests)}\n"
+
+
+def autograder(cwd, *arguments, code=0):
+    env = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST")}
+    done = run_python(
+        "tests.preload", ["-m", "autograder", *arguments], cwd, env | {"COLUMNS": "100"}
+    )
+    assert done.returncode == code, done.stdout + done.stderr
+    return done.stdout + done.stderr
+
+
+def screen(cwd, *arguments, code=1):
+    """Run `autograder next`, and return its output, which must fit one screen, as one line."""
+    output = autograder(cwd, "next", *arguments, code=code)
+    assert count_rows(output, 100) <= 38, output
+    return " ".join(output.split())
+
+
+def start(tmp_path, *options):
+    autograder(tmp_path, "start", "work", *options)
+    return tmp_path / "work"
+
+
+def replace(file, old, new):
+    text = file.read_text()
+    assert old in text
+    file.write_text(text.replace(old, new))
+
+
+def test_warm_up_comes_first(tmp_path):
+    work = start(tmp_path, "--lab", "gossip", "--lab", "kv")
+    first = screen(work)
+    assert first.startswith("Warm-up (0 of 2 steps finished) Next: challenge 1 (echo)")
+    assert "labs/gossip/echo.py" in first
+    assert "labs/gossip/HINTS.md:" in first
+
+    echo = work / "labs/gossip/echo.py"
+    replace(
+        echo, 'raise NotImplementedError("EchoNode.echo is not implemented")', "return EchoOk(1)"
+    )
+    assert "Failing: challenge 1 (echo) Problem 1" in screen(work)
+    assert "warm-up, step 1: 0 of 2" in run_pytest("labs/gossip", "--step", "1", cwd=work).stdout
+    replace(echo, "EchoOk(1)", "EchoOk(request.echo)")
+    assert "Finished: challenge 1 (echo) Next: challenge 2" in screen(work / "labs/gossip")
+
+
+@pytest.mark.nightly
+def test_finished_warm_up_leads_to_the_first_lab(tmp_path):
+    work = start(tmp_path, "--lab", "gossip", "--lab", "kv")
+    screen(work)
+    for name in ("echo.py", "unique_ids.py"):
+        shutil.copy(REPOSITORY / "solutions/gossip" / name, work / "labs/gossip")
+    ending = screen(work, code=0)
+    assert "Finished: warm-up" in ending
+    assert ending.endswith("`autograder next kv`")
+    assert screen(work).startswith("Lab 2: Versioned key/value store (0 of 3 steps finished)")
+
+
+def test_run_resumes_but_finishes_only_after_the_earlier_steps(tmp_path):
+    write_root(
+        tmp_path, {"course.toml": milestone("test_tries_again", "test_later_term_frees_the_vote")}
+    )
+    work = start(tmp_path, "--lab", "raft")
+    raft = write_program("raft", "3A.1", work / "labs") / "raft/raft.py"
+    assert "Finished: step 3A.1 (start elections) Next:" in screen(work, "raft-first")
+    replace(raft, *NEVER_A_CANDIDATE)
+    assert "Finished earlier: step 3A.1 (start elections) Next:" in screen(work, "raft-first")
+    write_program("raft", "3A.2", work / "labs")
+    replace(raft, *NEVER_A_CANDIDATE)
+    assert "Failing: step 3A.1" in screen(work, "raft-first")
+    write_program("raft", "3A.2", work / "labs")
+    assert "python -m zipfile -c raft-first.zip labs/raft" in screen(work, "raft-first", code=0)
+
+
+def test_half_written_raft_with_a_milestone(tmp_path):
+    write_root(tmp_path, {"course.toml": milestone("test_tries_again")})
+    work = start(tmp_path, "--lab", "raft")
+    write_program("raft", "3A.1", work / "labs")
+    assert "Next: step 3A.2 (vote)" in (text := screen(work))
+    assert "`autograder next raft-first`" in text
+    assert "Rule 1: Elections" in autograder(work, "next", "--task")
+
+    part = run_pytest("labs/raft", "--step", "3a", "--seeds", "1", cwd=work)
+    report = part.stdout.partition("= points =")[2]
+    assert part.returncode == 1
+    assert "Finished: step 3A.1.\nNext: step 3A.2 (vote)" in report
+    assert "Not written yet: Raft.request_vote (raft/raft.py:" in report
+    assert "breaks" not in report
+    assert "Problem" not in report
+    assert "1 failed in" in run_pytest("--step", "3A.2", cwd=work / "labs/raft").stdout
+    assert "only 3A.1, 3A.2," in run_pytest("labs/raft", "--step", "1a", cwd=work).stderr
+    assert (
+        "needs one whole lab"
+        in run_pytest("labs/raft::test_tries_again", "--step=1", cwd=work).stderr
+    )
+    assert "not one of your labs: raft" in screen(work, "kv", code=2)
+    assert "has no labs" in screen(tmp_path, code=2)
+
+
+@pytest.mark.nightly
+def test_finished_part_of_raft_breaks_nothing_except_for_an_instructor(tmp_path):
+    work = start(tmp_path, "--lab", "raft")
+    write_program("raft", "3A.6", work / "labs")
+    report = run_pytest("labs/raft", "--seeds", "1", cwd=work).stdout.partition("= points =")[2]
+    graded = autograder(work, "grade", "labs", "--seeds", "1", code=1)
+    for text in (report, graded):
+        assert "raft: 25 of 100 points\nFinished: steps 3A.1 to 3A.6.\nNext: step 3B.1" in text
+        assert "Problem" not in text
+    official = autograder(tmp_path, "grade", "work/labs", "--seeds", "1", code=1)
+    assert "raft: 25 of 100 points; breaks" in official
+
+
+@pytest.mark.parametrize(
+    "lab", sampled(["mapreduce", "kv", "lock", "raft", "replicated", "shards"])
+)
+def test_each_step_shows_the_task_of_the_following_one(tmp_path, lab):
+    work = start(tmp_path, "--lab", lab)
+    steps = [step for step in steps_of(LABS[lab]) if step.name != "own_layers"]
+    text = screen(work, lab)
+    for step in steps:
+        if f"Next: {step.label}" in text:  # or else its tests passed without new code
+            write_program(lab, step.name, work / "labs")
+            assert "Failing" not in text
+            done = run_python("tests.preload", ["-m", "autograder", "next"], work, dict(os.environ))
+            text = " ".join(done.stdout.split())
+    assert f"Finished: {lab}, with 100 of 100 points." in text

@@ -1,0 +1,134 @@
+"""A failing step counts as written, unwritten or unknown only on the evidence of stubs and earlier runs."""
+
+import msgspec
+import pytest
+
+from autograder.catalog import GIVEN, LABS
+from autograder.failure import Failure, Kind
+from autograder.grading.progress.checklist import checklist_of
+from autograder.grading.progress.position import Position, code_digest, write_position
+from autograder.grading.progress.stages import progress_of_run
+from autograder.grading.progress.unwritten import find_stubs
+from autograder.grading.tests import all_tests, list_tests, sum_up
+from autograder.report.progress import Stage, describe_own_layers, progress_report, progress_total
+from autograder.steps import steps_named, steps_of
+from autograder.verdict import TestVerdict, Verdict
+from tests.steps.programs import write_program
+
+RAFT = LABS["raft"]
+UNSAFE = Failure(Kind.SAFETY, guarantee="Log Matching")
+
+
+def verdicts(lab, failing_from, failure=UNSAFE):
+    """Return a run in which the tests of the steps before `failing_from` pass, and the others fail."""
+    steps = steps_of(lab)
+    done = {t for step in steps[: [s.name for s in steps].index(failing_from)] for t in step.tests}
+    passed = [
+        TestVerdict(test.name, test.points, test.points, Verdict.PASS, "", "", 0, "", 0, 0)
+        for test in list_tests(lab)
+    ]
+    wrong = {"points": 0, "verdict": Verdict.FAIL, "evidence": "wrong", "failure": failure}
+    return [
+        test if test.name in done else msgspec.structs.replace(test, **wrong) for test in passed
+    ]
+
+
+def stop_at(root, step, passed=0, lab=RAFT):
+    checklist, stubs = checklist_of(lab), frozenset(find_stubs(root, lab.files))
+    position = Position(step, Stage.UNWRITTEN, passed, code_digest(root, checklist), stubs)
+    write_position(root, checklist, position)
+
+
+@pytest.mark.parametrize(
+    ("written", "failing", "stage"),
+    [
+        ("3A.6", "3B.1", Stage.UNWRITTEN),  # all of its stubs remain
+        ("3A.3", "3A.3", Stage.WRITTEN),
+        ("3A.3", "3A.4", Stage.UNKNOWN),  # it has no stubs
+        ("3B.1", "3A.4", Stage.WRITTEN),  # a later step is written
+        ("3A.5", "3A.6", Stage.WRITTEN),  # it needs no new code
+    ],
+)
+def test_stage_without_an_earlier_run(tmp_path, written, failing, stage):
+    tests = verdicts(RAFT, failing)
+    progress = progress_of_run(RAFT, write_program("raft", written, tmp_path), tests)
+    assert (progress.step.name, progress.stage) == (failing, stage)
+    total = progress_total(sum_up("raft", tests, []), progress)
+    assert ("breaks Log Matching" in total) == (stage is Stage.WRITTEN)
+    report = progress_report("raft", total, progress, [], 100)
+    assert ("Problem 1" in report) == (stage is not Stage.UNWRITTEN)
+
+
+def test_step_is_unwritten_on_arrival_and_written_after_an_edit(tmp_path):
+    stop_at(write_program("raft", "3A.2", tmp_path), "3A.3")
+    tests = verdicts(RAFT, "3A.4")
+    write_program("raft", "3A.3", tmp_path)
+    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
+    stop_at(tmp_path, "3A.4")
+    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
+    write_program("raft", "3A.4", tmp_path)
+    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.WRITTEN
+
+
+def test_step_that_passed_before_is_broken_unless_the_student_starts_over(tmp_path):
+    stop_at(write_program("raft", "3A.6", tmp_path), "3B.1", passed=6)
+    tests = verdicts(RAFT, "3A.4")
+    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.WRITTEN
+    write_program("raft", "3A.2", tmp_path)
+    assert progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3A.3")).stage is Stage.UNWRITTEN
+
+
+@pytest.mark.parametrize("damage", [b"", b"[", b"\xff", b'{"step": 1}'])
+def test_damaged_position_is_ignored(tmp_path, damage):
+    stop_at(write_program("raft", "3A.3", tmp_path), "3A.4")
+    [file] = tmp_path.glob("raft/__pycache__/*")
+    file.write_bytes(damage)
+    assert progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3A.4")).stage is Stage.UNKNOWN
+
+
+def test_undecided_test_is_never_hidden_behind_a_task(tmp_path):
+    tests = verdicts(RAFT, "3B.1", failure=None)
+    assert progress_of_run(RAFT, write_program("raft", "3A.6", tmp_path), tests).shown
+
+
+def test_finished_program_and_partial_run_get_the_ordinary_report(tmp_path):
+    tests = verdicts(RAFT, "3B.1")
+    assert progress_of_run(RAFT, write_program("raft", "3D.5", tmp_path), tests) is None
+    failed = [test for test in tests if test.failure]
+    assert progress_of_run(RAFT, write_program("raft", "3A.6", tmp_path), failed) is None
+
+
+@pytest.mark.parametrize("lab", LABS.values(), ids=list(LABS))
+def test_steps_have_every_test_and_stub(lab):
+    steps = steps_of(lab)
+    assert {name for step in steps for name in step.tests} == {t.name for t in all_tests(lab)}
+    assert sorted(s for step in steps for s in step.stubs) == sorted(find_stubs(GIVEN, lab.files))
+    assert all(
+        step.text and step.files and steps_named(steps, step.name) == [step] for step in steps
+    )
+
+
+@pytest.mark.parametrize(
+    ("lab", "name", "expected"),
+    [
+        ("raft", "3c", "3C.1 3C.2 3C.3 3C.4"),
+        ("raft", "3", ""),
+        ("replicated", "2", "2a 2b 2c"),
+        ("shards", "1", "1"),
+    ],
+)
+def test_name_selects_a_step_or_a_part(lab, name, expected):
+    assert [step.name for step in steps_named(steps_of(LABS[lab]), name)] == expected.split()
+
+
+def test_own_layers_are_reported_only_if_their_tests_ran():
+    def result(name, verdict=Verdict.PASS):
+        return TestVerdict(name, 0, 0, verdict, "", "", 0, "", 0, 0)
+
+    own = [result("test_a_on_own_layers"), result("test_b_on_own_layers")]
+    assert describe_own_layers("replicated", [result("test_a")]) == ""
+    assert describe_own_layers("replicated", own).startswith("All 2 tests passed on your own Raft")
+    unknown = result("test_c_on_own_layers", Verdict.UNKNOWN)
+    assert describe_own_layers("shards", [*own, unknown]).startswith(
+        "2 of 3 tests passed on your own Rsm"
+    )
