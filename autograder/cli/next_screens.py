@@ -26,14 +26,15 @@ from autograder.report.progress import IF_WRITTEN, Progress, Stage, list_stubs, 
 from autograder.report.short_report import ROWS, advice_lines, count_rows, short_report
 from autograder.report.summary import describe_total, describe_unavailable, is_stub, problem_lines
 from autograder.report.terminal import highlight_report
-from autograder.report.wrapping import format_fields, wrap, wrap_fields
+from autograder.report.traceback_text import format_traceback
+from autograder.report.wrapping import LABEL_WIDTH, format_fields, wrap, wrap_fields
 from autograder.sanitize import MAX_SENTENCE, line
 from autograder.shell import quote_path, relative_path
 from autograder.steps import Step
 
 _MAX_WIDTH = 100  # of a task's text
 _BESIDE_FAILURE = 7  # rows of a task that shares the screen with a failure
-_MAX_NOTICES = 2
+_MAX_NOTICES, _MAX_FRAMES = 2, 4
 _HANDOUT = "README.md"
 _SUBMIT = "Nothing has been submitted. Unless your course asks for something else, upload a zip:"
 
@@ -174,7 +175,8 @@ class Screens:
         fields = format_fields(
             ("read", f"in the book: {'; '.join(chapters)}" if chapters else ""),
             ("files", self._files(step)),
-            ("stubs", stubs and f"Replace `raise NotImplementedError` in {stubs}."),
+            ("stubs", stubs and f"`raise NotImplementedError` remains in {stubs}."),
+            ("reached", _path_to_stub(progress, self._width - LABEL_WIDTH)),
             ("rules", f"{self._path(lab.name, _HANDOUT)}, or `{self.command} --task`"),
             ("hints", self._hints(lab, step)),
             ("then", then),
@@ -206,3 +208,18 @@ class Screens:
         text.highlight_regex(r"(?m)^.* \(\d+ of \d+ steps?( finished)?\)$", "bold")
         text.highlight_regex(r"`[^`\n]+`", "cyan")
         self.console.print(text, soft_wrap=True)
+
+
+def _path_to_stub(progress: Progress, width: int) -> str:
+    """Return the student's calls that led to a stub, or "" if the test itself called each stub.
+
+    A call of a later step's stub is a mistake in this step, and its place is the only clue.
+    """
+    for failure in (test.failure for test in progress.tests if test.failure and test.failure.stub):
+        stack = failure.traceback or next(iter(failure.failed_tasks), None)
+        if stack and len(stack.raised.frames) > 1:
+            later = progress.steps[progress.index + 1 :]
+            owners = (s for s in later if any(x.endswith(f":{failure.stub}") for x in s.stubs))
+            remark = "".join(f"\nThat stub can wait until {step.label}." for step in owners)
+            return format_traceback(stack, stack.raised.text, width, _MAX_FRAMES) + remark
+    return ""

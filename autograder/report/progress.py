@@ -97,9 +97,9 @@ def list_stubs(progress: Progress) -> str:
     for stub, number in progress.stubs.items():
         file, _, name = stub.partition(":")
         places[name] = f" ({file}:{number})"
-    reached = (test.failure.stub for test in progress.tests if test.failure and test.failure.stub)
-    names = dict.fromkeys([*places, *reached])
-    return ", ".join(line(name, MAX_SENTENCE) + places.get(name, "") for name in names)
+    for failure in (test.failure for test in progress.tests if test.failure and test.failure.stub):
+        places.setdefault(failure.stub, failure.stub_place and f" ({failure.stub_place})")
+    return ", ".join(line(name + place, MAX_SENTENCE) for name, place in places.items())
 
 
 def progress_report(

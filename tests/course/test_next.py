@@ -14,7 +14,7 @@ from tests.steps.programs import write_program
 from tests.tiers import sampled
 from tests.warm import run_pytest
 
-NEVER_A_CANDIDATE = "uniform(*ELECTION_TIMEOUT)", "uniform(100, 200)"
+FIXED_TIMEOUT = "uniform(*ELECTION_TIMEOUT)", "uniform(0.4, 0.4)"
 
 
 def milestone(*tests):
@@ -84,10 +84,10 @@ def test_run_resumes_but_finishes_only_after_the_earlier_steps(tmp_path):
     work = start(tmp_path, "--lab", "raft")
     raft = write_program("raft", "3A.1", work / "labs") / "raft/raft.py"
     assert "Finished: step 3A.1 (start elections) Next:" in screen(work, "raft-first")
-    replace(raft, *NEVER_A_CANDIDATE)
+    replace(raft, *FIXED_TIMEOUT)
     assert "Finished earlier: step 3A.1 (start elections) Next:" in screen(work, "raft-first")
     write_program("raft", "3A.2", work / "labs")
-    replace(raft, *NEVER_A_CANDIDATE)
+    replace(raft, *FIXED_TIMEOUT)
     assert "Failing: step 3A.1" in screen(work, "raft-first")
     write_program("raft", "3A.2", work / "labs")
     assert "python -m zipfile -c raft-first.zip labs/raft" in screen(work, "raft-first", code=0)
