@@ -286,3 +286,14 @@ def test_a_plain_function_that_writes_files_is_shown_to_its_end(tmp_path):
     [task] = (each for each in quote_calls(outcome) if " _map " in each.heading)
     assert task.lines[-1].ran
     assert not any(" here" in each.values for each in task.lines)
+
+
+def test_a_call_that_begins_as_the_failed_one_returns_is_not_quoted(tmp_path):
+    root = apply(read(HERE / "storage/renamed_before_written.toml"), SOLUTIONS, tmp_path / "root")
+    test = suite_of("storage")["test_killed_at_every_moment"]
+    outcome = run_test(test, root, seed=7, host="inline", states=True)
+    first, second = [each.args[1] for each in outcome.history if each.name == "put"][:2]
+    code = format_excerpt(quote_calls(outcome))
+    assert " in put 1," in outcome.seen
+    assert first[:10] in code
+    assert second[:10] not in code

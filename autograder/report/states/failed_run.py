@@ -115,7 +115,15 @@ def _until(states: States, calls: list[Call], last_step: int) -> list[Call]:
 
 def _last_step(outcome: Outcome, states: States) -> int:
     moment = outcome.failure.moment if outcome.failure else None
-    return len(states.steps) - 1 if moment is None else states.step_at(moment)
+    if moment is None:
+        return len(states.steps) - 1
+    step = states.step_at(moment)
+    # A client's next operation begins in the microsecond in which the previous one returns.
+    if step > 0 and any(each.returned == moment for each in outcome.history):
+        previous, current = states.steps[step - 1 : step + 1]
+        if previous.end == current.begin == moment < current.end and not current.received:
+            return step - 1
+    return step
 
 
 def _own_calls(outcome: Outcome, states: States, failure: Failure) -> Iterator[Call]:
