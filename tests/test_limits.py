@@ -27,6 +27,7 @@ from labs.node.hosts import (
     state_values,
     virtual_loop,
 )
+from labs.node.hosts.tracebacks import MAX_FRAMES
 
 PAGE = GIVEN / "LIMITS.md"
 TOOL_LIMITS = REPOSITORY / "book" / "debugging_reference.md"
@@ -60,6 +61,7 @@ ENFORCED = {
     "Characters of one message": rows.MAX_DETAIL,
     "Lines on a log's page": page.MAX_ROWS,
     "Characters on a log's page": page.MAX_CHARACTERS,
+    "Frames of an exception and its causes": MAX_FRAMES,
     "Different exceptions of background tasks": task_report.MAX_EXCEPTIONS,
     "Characters of each traceback": task_report.MAX_TRACEBACK_CHARS,
     "Different places": task_report.MAX_STACKS,

@@ -240,3 +240,14 @@ def test_the_clearest_failure_has_its_state_and_the_lines_that_ran(worker):
     clearest = min(failures, key=lambda each: each["problem"]["preference"])
     assert "entries = {" in clearest["state"]
     assert clearest["problem"]["functions"][0]["file"] == SERVER
+
+
+def test_an_exception_has_its_frames_and_a_hint(worker):
+    source, place = server_with(INIT, 'shards = {"1": 0}\nshards[1]  # here')
+    results = [
+        json.loads(text) for kind, text in worker.run_tests({SERVER: source}) if kind == "result"
+    ]
+    assert results[0]["problem"]["traceback"].splitlines() == [
+        f"{place} in __init__: shards[1]  # here",
+        "shards has 1 key: '1'.",
+    ]

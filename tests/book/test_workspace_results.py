@@ -115,6 +115,22 @@ def test_the_clearest_problem_is_shown_with_its_own_rule(tab):
     assert "Polling" in tab.text("#step .revealed")
 
 
+def test_a_failed_task_comes_first_and_its_frames_are_links(tab):
+    task = "poll() ended on c1 at 0.100 s: KeyError: 1\nlock/lock.py:3 in poll: <b>\nd is empty."
+    problem = {"title": "Stall", "preference": [0], "task": task}
+    problem |= {"traceback": "lock/lock.py:1 in acquire: await self.poll()"}
+    name = tab.page.locator("#test-list code").all_text_contents()[1]
+    failure = {"verdict": "FAIL", "observed": "nothing happened", "problem": problem}
+    tab.page.evaluate("(each) => (records = each)", {name: failure})
+    tab.run()
+    assert tab.text("#details").startswith("Failed task")
+    assert "in poll: <b>" in tab.text("#details")
+    links = tab.page.locator("#details .frames button")
+    assert links.all_inner_texts() == ["lock/lock.py:3", "lock/lock.py:1"]
+    links.last.click()
+    assert tab.selection() == "from . import util"
+
+
 def test_an_edit_during_a_run_earns_nothing_until_it_is_undone(tab):
     tab.page.evaluate("() => { window.pause = new Promise((go) => (window.resume = go)); }")
     tab.click("Run all steps")

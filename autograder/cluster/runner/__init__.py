@@ -7,4 +7,7 @@ ones if the failure is a timeout. Tasks affect neither the trace nor the compari
 minimization. `recording` replays the run to record the nodes' state, and gives a notice instead if the
 trace differs. That one record serves failure reports, `--state-at`, `--break-at`, diagrams, log pages
 and the book's figures.
+
+A failure's record has its text in `parts`, and the sanitized `tracebacks` of the nodes. Code that needs
+a part calls `message_parts`, which alone knows how to cut up the text of an older verdict.
 """

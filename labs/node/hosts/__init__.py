@@ -13,7 +13,8 @@ clock, and a program is moved forward after 1,000 reads, or after 1,000 turns of
 a wait. Threads, processes and sockets never hang, but raise an error that names the alternative.
 
 A node reports an unretrieved exception as soon as it is idle, so that a later crash does not lose it,
-and withdraws it if the program retrieves it (`failed_tasks`).
+and withdraws it if the program retrieves it (`failed_tasks`). With each exception, it sends the frames in
+the program as data (`tracebacks`), and a fact such as the keys that a dictionary has (`exception_hints`).
 
 `state_recorder` records attributes, but no local or global variables. It looks for changes after each
 line that stores an attribute or item, or names a method such as `append`. A change that a library makes

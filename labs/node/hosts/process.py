@@ -37,7 +37,7 @@ from labs.node.hosts.error_reports import (
 from labs.node.hosts.output import LineStream
 from labs.node.hosts.sessions import Sessions, create_sessions, current_invocation
 from labs.node.hosts.state_recorder import StateRecorder
-from labs.node.hosts.tracebacks import describe_chain, describe_task, origin_of
+from labs.node.hosts.tracebacks import describe_chain, describe_frames, describe_task, origin_of
 from labs.node.node import Node, create
 
 MAX_WARNINGS = 50  # per incarnation
@@ -101,8 +101,7 @@ class Process:
     def frames_of(self, error: RPCError) -> tuple[Frame, ...]:
         """Return the frames of an operation's error. Such errors are common, so this has a cache."""
         if (origin := origin_of(error)) not in self._frames and len(self._frames) < MAX_WARNINGS:
-            chain = describe_chain(error, self.roots)
-            self._frames[origin] = tuple(chain[-1].frames) if chain else ()
+            self._frames[origin] = describe_frames(error, self.roots)
         return self._frames.get(origin, ())
 
     def take_report(self, waits: control.Waits) -> Report:

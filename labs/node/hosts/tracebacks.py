@@ -42,6 +42,14 @@ def describe_chain(problem: BaseException, roots: Roots) -> list[Raised]:
         return []
 
 
+def describe_frames(problem: BaseException, roots: Roots) -> tuple[Frame, ...]:
+    """Return only the frames of an exception. This never fails, and runs none of the program's code."""
+    try:
+        return tuple(_folded(_frames(_own(problem, roots), roots)))
+    except Exception:
+        return ()
+
+
 def describe_task(problem: BaseException, roots: Roots, now: int) -> FailedTask:
     """Describe the exception that ended a task. This never fails, as the program may be correct."""
     try:
@@ -105,13 +113,7 @@ def _describe(
     problem: BaseException, outer: list[TracebackType], roots: Roots, link: Link
 ) -> Raised:
     own = _own(problem, roots)
-    known: dict[object, Frame] = {}  # a recursion has a thousand frames, but few different ones
-    frames = []
-    for entry in (*outer, *own):
-        if (key := (entry.tb_frame.f_code, entry.tb_lasti)) not in known:
-            known[key] = _frame(entry, roots)
-        frames.append(known[key])
-    hint = ""
+    frames, hint = _frames([*outer, *own], roots), ""
     if isinstance(problem, SyntaxError) and roots.own(file := problem.filename or ""):
         line = problem.lineno or 0
         frames.append(Frame(_bounded(roots.shorten(file)), line, "<module>", _source(file, line)))
@@ -132,6 +134,17 @@ def _entries(problem: BaseException) -> Iterator[TracebackType]:
 
 def _own(problem: BaseException, roots: Roots) -> list[TracebackType]:
     return [each for each in _entries(problem) if roots.own(each.tb_frame.f_code.co_filename)]
+
+
+def _frames(entries: list[TracebackType], roots: Roots) -> list[Frame]:
+    known: dict[object, Frame] = {}  # a recursion has a thousand frames, but few different ones
+    frames = []
+    for entry in entries:
+        code = entry.tb_frame.f_code
+        if (key := (code.co_filename, code, entry.tb_lasti)) not in known:
+            known[key] = _frame(entry, roots)
+        frames.append(known[key])
+    return frames
 
 
 def _frame(entry: TracebackType, roots: Roots) -> Frame:
