@@ -36,6 +36,6 @@ def _rerun(lab: str, step: str, rounds: int) -> list[Row]:
     real = ratio([cost.real for cost in ours], [cost.real for cost in theirs])
     label, note = f"next / pytest, {lab} {step}", f"pytest: {theirs[0].cpu:.1f} CPU s"
     return [
-        Row(f"{label}, CPU", cpu, "×", at_most(1.5), note),
-        Row(f"{label}, real", real, "×", at_most(1.5)),
+        Row(f"{label}, CPU", cpu, "times", at_most(1.5), note),
+        Row(f"{label}, real", real, "times", at_most(1.5)),
     ]
