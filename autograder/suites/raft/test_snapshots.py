@@ -30,7 +30,7 @@ from autograder.suites.raft.scripted_peers import ReceivedRequest, agree, attemp
 from autograder.suites.raft.stale_reply_scenarios import stale_replies
 from autograder.suites.raft.starting_states import COMPACTED, Check, Scenario
 from autograder.suites.raft.term_scenarios import SNAPSHOT_REQUESTS
-from autograder.suites.raft.timing import APPLY_LIMIT, REPLY_LIMIT
+from autograder.suites.raft.timing import APPLY_LIMIT, REACTION_TIME, REPLY_LIMIT
 from autograder.suites.raft.vote_scenarios import must_grant
 from autograder.suites.raft.wire import Entry, InstallSnapshot, Reply, describe_entry
 from autograder.testing import Cluster, cases, enforces, points, variants
@@ -472,6 +472,7 @@ async def test_snapshot_taken_on_the_way(cluster: Cluster) -> None:
     for n in range(26, 26 + _EVERY):
         await harness.submit(n)
     await harness.must_apply(*range(1, 26 + _EVERY))  # by now, n1 has taken another snapshot
+    await asyncio.sleep(REACTION_TIME)  # so that a newer snapshot in flight is lost too
     cluster.injected("n3's reply to a snapshot is delayed until n1 has taken a newer one")
     harness.responder = follow
     harness.reply(held[0], harness.followers["n3"].receive(held[0].body))
@@ -503,7 +504,9 @@ async def _snapshots_from_apply(cluster: Cluster) -> None:
     harness.server.disk.capacity = harness.server.disk.size
     harness.responder = agree  # for all twelve; the state machine takes a snapshot after ten
     # A leader may step down if these requests are lost, and cannot be reelected on a full disk.
-    for request in {each.peer: each for each in harness.received[since:]}.values():
+    # They may have overtaken each other, and only the longest commits all twelve at once.
+    requests = sorted(harness.received[since:], key=lambda each: getattr(each.body, "last", (0, 0)))
+    for request in {each.peer: each for each in requests}.values():
         harness.reply(request, agree(request))
     await harness.until(
         lambda: harness.machine == [*range(1, 53)],
