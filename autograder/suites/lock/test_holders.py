@@ -22,7 +22,9 @@ from autograder.testing import Cluster, enforces, optional, points, rules, withi
 
 LONG_HOLD = 30.0  # seconds
 LATENCY = 0.03  # seconds per reply during the long hold
-POLLS = 1_200  # enough for a slowly growing pause between polls to reach 5 s
+# Enough for a slowly growing pause between polls to reach 5 s, and for a waiter that adds up its
+# pauses of 20 ms to reach a timeout of a minute.
+POLLS = 3_200
 POLLING_TIME = 6.0  # seconds
 HOUR = 3_000.0  # seconds; close to an hour
 FAR_DELAY = 10.0  # seconds

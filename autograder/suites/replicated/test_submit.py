@@ -27,11 +27,15 @@ async def _in_every_state(group: KVGroup, *scripts: Scenario) -> None:
 @points(4)
 @enforces(1)
 async def test_put_waits_for_its_entry(cluster: Cluster) -> None:
-    """A server replies to a put when its log entry is committed, and not before."""
+    """A server replies to a put when its log entry is committed, and not before.
+
+    A follower applies the entry too, although no client waits there.
+    """
     # This is the first test that students pass, so it needs only one successful put on a fresh
     # server.
-    put = scenarios.Planned(("put", "x", "a", 0), OK)
-    await scenarios.wait_for_entries(await start_kv(cluster), [put], MAX_COMMIT_DELAY)
+    group, put = await start_kv(cluster), scenarios.Planned(("put", "x", "a", 0), OK)
+    await scenarios.wait_for_entries(group, [put], MAX_COMMIT_DELAY)
+    await group.catch_up(await group.follower())
 
 
 @points(5)

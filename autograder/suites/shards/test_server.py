@@ -116,11 +116,14 @@ async def test_log_says_when_a_shard_leaves(cluster: Cluster) -> None:
 @points(1)
 @enforces(2)
 async def test_only_the_log_knows(cluster: Cluster) -> None:
-    """A request that reaches a follower, or whose entry is lost, fails and changes nothing."""
+    """A request that reaches a follower, or whose entry is lost, fails and changes nothing.
+
+    So does a put with the wrong version, or for a shard that the log has not installed.
+    """
     [group] = await start_groups(cluster, "A")
     follower, key, absent = await group.follower(), key_in(5), key_in(6)
     await group.create(5)
-    await group.write("ann", key, "a", 0)
+    await _create_among_rejections(group, key, absent)
     config = next(group.clients.configs)
     operations: dict[str, Operation] = {
         "a get": Get(key),
@@ -143,6 +146,18 @@ async def test_only_the_log_knows(cluster: Cluster) -> None:
             await group.check(
                 Get(absent), WRONG_GROUP, because="no install of that shard was committed"
             )
+
+
+async def _create_among_rejections(group: ShardGroup, key: str, absent: str) -> None:
+    """Create `key` in an empty shard. This must pass before freezes and the table are written."""
+    put = group.clients.put
+    await group.check(Get(key), MISSING, because="the group has the shard, which is empty")
+    await group.check(
+        put("bob", absent, "b", 0), WRONG_GROUP, because="the group never had that shard"
+    )
+    await group.reject(put("bob", key, "b", 1), because="the key does not exist")
+    await group.write("ann", key, "a", 0)
+    await group.reject(put("bob", key, "b", 0), because="the key has version 1")
 
 
 @points(3)
@@ -194,7 +209,10 @@ async def test_last_answer_is_kept(cluster: Cluster) -> None:
 @points(1)
 @enforces(section=_INVARIANTS)
 async def test_any_text_travels(cluster: Cluster) -> None:
-    """Any string, even the empty one, works as a key or a value and is preserved by moves and snapshots."""
+    """Any string, even the empty one, works as a key or a value and is preserved by moves and snapshots.
+
+    A frozen shard is not served, but it keeps its data until it is deleted.
+    """
     old, new = await start_groups(cluster, "A", "B")
     values = dict(zip(_UNUSUAL_STRINGS, reversed(_UNUSUAL_STRINGS), strict=True))
     values["large"] = "".join(_UNUSUAL_STRINGS) * 500
@@ -202,7 +220,8 @@ async def test_any_text_travels(cluster: Cluster) -> None:
         await old.install(shard, 9)
     for key, value in values.items():
         await old.write("ann", key, value, 0)
-    for shard in range(SHARDS):
+    await _move_after_a_snapshot(old, new, shard=0, config=10)
+    for shard in range(1, SHARDS):
         await new.install(shard, 10, await old.freeze(shard, 10))
     await scripted_group.restart_from_snapshot(new)
     for key, value in values.items():
@@ -216,6 +235,21 @@ async def test_any_text_travels(cluster: Cluster) -> None:
                 new.clients.put("ann", key, "b", 0), MISMATCH, because="the key has version 1"
             )
         await old.check(Get(key), WRONG_GROUP, because="its shard is frozen")
+
+
+async def _move_after_a_snapshot(old: ShardGroup, new: ShardGroup, shard: int, config: int) -> None:
+    """Repeat a freeze at a server that knows the first one only from a snapshot, and install the shard.
+
+    This must pass before deletes and configuration numbers are written.
+    """
+    key = key_in(shard)
+    await old.write("ann", key, "a", 0)
+    await old.catch_up(await old.follower())
+    await old.freeze(shard, config)
+    await scripted_group.install_snapshot(old)
+    await old.check(Get(key), WRONG_GROUP, because="its shard was frozen before the snapshot")
+    await new.install(shard, config, await old.freeze(shard, config))
+    await new.check(Get(key), ("a", 1), because="the key had that value at both freezes")
 
 
 @points(3)
