@@ -66,7 +66,6 @@ class Member:
     notes: list[Note] = field(default_factory=list)  # see `log`
     log_was_read: bool = False  # until then, no condition of the test depends on the output
     failed_tasks: dict[int, list[FailedTask]] = field(default_factory=dict)  # by incarnation
-    ended_tasks: list[FailedTask] = field(default_factory=list)  # the latest; see `Report.ended`
     state: State = State.DOWN
     up: bool = False
     paused: bool = False
@@ -88,6 +87,7 @@ class Member:
     step_delayed: bool = False  # whether a delayed step is already scheduled
     jump: int = 0  # the offset of the wall clock, in microseconds
     files: list[str] | None = None  # the student's files that it reports having imported
+    ended_tasks: list[FailedTask] = field(default_factory=list)  # the latest; see `Report.ended`
 
     @property
     def log(self) -> list[Note]:
