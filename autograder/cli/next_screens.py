@@ -13,6 +13,7 @@ from rich.text import Text
 from autograder.catalog import Lab
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
+from autograder.course.stubs.excerpts import rule_body
 from autograder.grading.course_points import for_practice, milestone_tests, with_cap
 from autograder.grading.handout_rules import HINTS_FILE, rules_in
 from autograder.grading.notebook.file_sync import read_text, sync_warnings
@@ -87,7 +88,7 @@ class Screens:
         """Print a step's task without cutting it, followed by its rules."""
         handout = read_text(checklist.lab.given_dir / _HANDOUT) or ""
         rules = (rule for rule in rules_in(handout) if rule.label in step.rules)
-        texts = [step.text, *(f"{rule.label}\n\n{rule.text}" for rule in rules)]
+        texts = [step.text, *(f"{rule.label}\n\n{rule_body(rule)}" for rule in rules)]
         rows = markdown_rows("\n\n".join(texts), self._width)
         fields = ("files", self._files(step)), ("hints", self._hints(checklist.lab, step))
         heading = f"{checklist.title}\n\nNext: {step.label}\n"
