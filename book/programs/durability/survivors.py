@@ -84,7 +84,7 @@ def moments_of(program: str, bodies: list[dict[str, Any]], root: Path, **options
         make_durable(server.disk)
         with record_steps(server.disk) as copies:
             await cluster.call(server, bodies[1])
-        found.extend((disk, in_words(when)) for disk, when in copies)
+        found.extend((disk, in_words(str(when))) for disk, when in copies)
         found.append((server.disk.copy(), "after the reply"))
 
     run(send_both, root=root).must_pass()
