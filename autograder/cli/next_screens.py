@@ -78,7 +78,7 @@ class Screens:
             head += [f"Next: {step.label}", *self._task(step, _BESIDE_FAILURE), "", IF_WRITTEN]
         else:
             head.append(f"Failing: {step.label}")
-        fields = ("hints", self._hints(checklist.lab, step)), ("task", f"{self.command} --task")
+        fields = ("hints", self._hints(checklist.lab, step)), ("reread", f"{self.command} --task")
         closing = "\n".join([format_fields(*fields), *notices])
         lab, width = checklist.lab.name, self.console.width
         heading = "\n".join(head)
