@@ -169,7 +169,9 @@ def test_an_unknown_test_module_is_rejected() -> None:
 
 def test_only_labs_with_a_chapter_get_a_notebook(tmp_path: Path) -> None:
     (tmp_path / "lock.md").write_text(TEXT, encoding="utf-8")
-    assert set(build_notebooks(tmp_path, STUBS)) == {"lock/lock.ipynb", "lock/HINTS.md"}
+    assert set(build_notebooks(tmp_path, STUBS)) == {
+        f"lock/{name}" for name in ("lock.ipynb", "HINTS.md", "steps.json")
+    }
 
 
 TOC = """
