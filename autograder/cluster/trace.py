@@ -101,7 +101,7 @@ class Event(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def program(self) -> str:
-        """The program of a `start` event, such as `kv/server.py:KVServer`, or else ""."""
+        """The file and class that a `start` event has started, or else ""."""
         return self.detail if self.kind == "start" else ""
 
     @property
