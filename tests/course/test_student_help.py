@@ -39,7 +39,7 @@ def files_with(text: str, directory: str | Path) -> set[str]:
 def test_readme_begins_with_the_books_first_lab_and_links_to_the_help(command: str) -> None:
     run(command, "work")
     readme = Path("work/README.md").read_text("utf-8")
-    first = re.findall(r"(?m)^(pytest .*?) +#", readme)[0]
+    first = re.findall(r"(?m)^((?:pytest|autograder) .*?) +#", readme)[0]
     assert f"`{first}`" in (REPOSITORY / "book" / "gossip_begin.md").read_text("utf-8")
     links = re.findall(r"\]\((labs/.*?)\)", readme)
     assert {"labs/DEBUGGING.md", "labs/raft/HINTS.md"} <= set(links)
