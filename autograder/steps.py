@@ -30,6 +30,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         tests: The names of the tests that must pass.
         rules: The labels of the handout's rules that those tests enforce.
         is_review: Whether the step adds no feature, and only tests earlier steps more thoroughly.
+        uses: For a step without stubs, names such as "Maybe", of which its code should use one.
     """
 
     name: str
@@ -41,6 +42,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     tests: tuple[str, ...] = ()
     rules: tuple[str, ...] = ()
     is_review: bool = False
+    uses: tuple[str, ...] = ()
 
     @property
     def part(self) -> str:

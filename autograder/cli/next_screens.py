@@ -23,8 +23,15 @@ from autograder.grading.source_warnings import OUTDATED, find_notices, is_outdat
 from autograder.grading.tests import all_tests, lab_verdict
 from autograder.main_path import MAIN_LABS, WARM_UP, chapters_before, lab_label
 from autograder.report.plain_markdown import markdown_rows
-from autograder.report.progress import IF_WRITTEN, Progress, Stage, list_stubs, name_steps
-from autograder.report.short_report import ROWS, advice_lines, count_rows, short_report
+from autograder.report.progress import (
+    IF_WRITTEN,
+    Progress,
+    Stage,
+    list_stubs,
+    name_steps,
+    step_report,
+)
+from autograder.report.short_report import ROWS, advice_lines, count_rows
 from autograder.report.summary import describe_total, describe_unavailable, is_stub, problem_lines
 from autograder.report.terminal import highlight_report
 from autograder.report.traceback_text import format_traceback
@@ -34,7 +41,7 @@ from autograder.shell import quote_path, relative_path
 from autograder.steps import Step
 
 _MAX_WIDTH = 100  # of a task's text
-_BESIDE_FAILURE = 7  # rows of a task that shares the screen with a failure
+_BESIDE_FAILURE = 9  # rows of a task that shares the screen with a failure
 _MAX_NOTICES, _MAX_FRAMES = 2, 4
 _HANDOUT = "README.md"
 _SUBMIT = "Nothing has been submitted. Unless your course asks for something else, upload a zip:"
@@ -47,7 +54,7 @@ class Screens:
     Attributes:
         root: The student's solution directory.
         command: The command as the student typed it.
-        passed: The titles of the labs that this run has found to be finished already.
+        passed: The names of the labs that this run has found to be finished already.
     """
 
     console: Console
@@ -82,7 +89,7 @@ class Screens:
         closing = "\n".join([format_fields(*fields), *notices])
         lab, width = checklist.lab.name, self.console.width
         heading = "\n".join(head)
-        self._print(short_report(lab, heading, progress.tests, walk.advice, width, closing=closing))
+        self._print(step_report(lab, heading, progress, walk.advice, width, closing))
 
     def show_whole_task(self, checklist: Checklist, step: Step) -> None:
         """Print a step's task without cutting it, followed by its rules."""
@@ -158,11 +165,14 @@ class Screens:
 
     def _task(self, step: Step, room: int) -> list[str]:
         rows = markdown_rows(step.text, self._width)
-        if len(rows) > room:
-            rows = [row for row in rows if row]
-        if len(rows) > room:
-            rows[max(room - 1, 1) :] = [f"… `{self.command} --task` prints the rest."]
-        return rows
+        if len(rows) <= room:
+            return rows
+        if len(filled := [row for row in rows if row]) <= room:
+            return filled
+        # End at a paragraph if one fits, so that no table or list is left half shown.
+        ends = [sum(map(bool, rows[:number])) for number, row in enumerate(rows) if not row]
+        end = max((each for each in ends if each < room), default=max(room - 1, 1))
+        return [*filled[:end], f"… `{self.command} --task` prints the rest."]
 
     def _task_fields(self, checklist: Checklist, progress: Progress) -> str:
         lab, step = checklist.lab, progress.step

@@ -9,7 +9,14 @@ from dataclasses import dataclass
 import msgspec
 
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
-from autograder.report.short_report import ROWS, advice_lines, short_report
+from autograder.report.short_report import (
+    ROWS,
+    advice_lines,
+    count_rows,
+    short_report,
+    shown_failure,
+    unblamed_failure,
+)
 from autograder.report.summary import (
     cause_suffix,
     describe_points,
@@ -21,6 +28,7 @@ from autograder.steps import Step
 from autograder.verdict import LabVerdict, TestVerdict, Verdict
 
 IF_WRITTEN = "If you have written this step, this is why it fails:"
+_MORE = "Add -v for every test and failure."
 
 
 class Stage(enum.Enum):
@@ -112,10 +120,28 @@ def progress_report(
     rows: int = ROWS,
 ) -> str:
     """Format a run of a whole lab that is still being written. The arguments are `short_report`'s."""
-    lines = [total, *progress_lines(progress)]
-    if progress.stage is Stage.UNWRITTEN:
-        return wrap("\n".join([*lines, *advice_lines(advice)]), width)
-    return short_report(lab, "\n".join(lines), progress.tests, advice, width, extra, rows)
+    heading = "\n".join([total, *progress_lines(progress)])
+    return step_report(lab, heading, progress, advice, width, _MORE, extra, rows)
+
+
+def step_report(
+    lab: str,
+    heading: str,
+    progress: Progress,
+    advice: Iterable[str],
+    width: int,
+    closing: str,
+    extra: Mapping[str, str] | None = None,
+    rows: int = ROWS,
+) -> str:
+    """Format as much of the unfinished step's failure as its stage justifies, between two texts."""
+    if progress.stage is Stage.WRITTEN:
+        return short_report(lab, heading, progress.tests, advice, width, extra, rows, closing)
+    head, tail = wrap(heading, width), wrap("\n".join([*advice_lines(advice), closing]), width)
+    if (test := shown_failure(progress.shown)) is None:
+        return f"{head}\n{tail}"
+    room = rows - count_rows(f"{head}\n\n{tail}", width)
+    return f"{head}\n{unblamed_failure(test, width, room)}\n\n{tail}"
 
 
 def describe_own_layers(lab: str, tests: Iterable[TestVerdict]) -> str:

@@ -27,6 +27,7 @@ _FEWEST_CODE_ROWS = 4  # with fewer, the code is omitted to make room for frames
 _FRAME_LIMITS = None, 12, 8, 6, 4  # for each exception, in the order in which they are tried
 _MAX_OTHERS, _MAX_ADVICE = 6, 3  # lines
 _MIN_LINES = {"faults": 1, "steps": 3, "observed": 2}  # of the fields that may be cut
+_BLAME = "handout", "at fault", "test"  # fields
 _CUT = "…"
 _SLACK = 2  # columns that a cut line leaves free, because some programs count "…" as more than one
 _MORE = "Add -v for every test and failure, with the nodes' state."
@@ -101,6 +102,12 @@ def short_failure(
     """Format one failure for a screen, and leave a few rows for its headings."""
     fields = split_fields(test)[0] | dict(extra or {})
     return _printed_output(test, []) + _fit_fields(test, fields, ROWS - 4, width)
+
+
+def unblamed_failure(test: TestVerdict, width: int, rows: int) -> str:
+    """Format a failure that missing code may explain, without the rule and the node at fault."""
+    fields = {label: text for label, text in split_fields(test)[0].items() if label not in _BLAME}
+    return _fit_fields(test, fields, rows, width)
 
 
 def advice_lines(advice: Iterable[str]) -> list[str]:

@@ -1,15 +1,18 @@
 """A failing step counts as written, unwritten or unknown only on the evidence of stubs and earlier runs."""
 
+from itertools import pairwise
+
 import msgspec
 import pytest
 
-from autograder.catalog import GIVEN, LABS
-from autograder.failure import Failure, Kind
+from autograder.catalog import GIVEN, LABS, REPOSITORY
+from autograder.failure import Failure, Kind, Traceback
 from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.progress.position import Position, code_digest, write_position
 from autograder.grading.progress.stages import progress_of_run
-from autograder.grading.progress.unwritten import find_stubs
+from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.grading.tests import all_tests, list_tests, sum_up
+from autograder.main_path import MAIN_LABS
 from autograder.report.progress import Stage, describe_own_layers, progress_report, progress_total
 from autograder.steps import steps_named, steps_of
 from autograder.verdict import TestVerdict, Verdict
@@ -44,7 +47,9 @@ def stop_at(root, step, passed=0, lab=RAFT):
     [
         ("3A.6", "3B.1", Stage.UNWRITTEN),  # all of its stubs remain
         ("3A.3", "3A.3", Stage.WRITTEN),
-        ("3A.3", "3A.4", Stage.UNKNOWN),  # it has no stubs
+        ("3A.3", "3A.4", Stage.UNWRITTEN),  # it has no stubs, but nothing counts a vote
+        ("3A.4", "3A.4", Stage.UNKNOWN),
+        ("3A.4", "3A.5", Stage.UNKNOWN),
         ("3B.1", "3A.4", Stage.WRITTEN),  # a later step is written
         ("3A.5", "3A.6", Stage.WRITTEN),  # it needs no new code
     ],
@@ -56,17 +61,34 @@ def test_stage_without_an_earlier_run(tmp_path, written, failing, stage):
     total = progress_total(sum_up("raft", tests, []), progress)
     assert ("breaks Log Matching" in total) == (stage is Stage.WRITTEN)
     report = progress_report("raft", total, progress, [], 100)
-    assert ("Problem 1" in report) == (stage is not Stage.UNWRITTEN)
+    assert ("Problem 1" in report) == (stage is Stage.WRITTEN)
+    assert ("observed  wrong" in report) == (stage is not Stage.UNWRITTEN)
+
+
+@pytest.mark.parametrize(("is_routine", "stage"), [(False, Stage.WRITTEN), (True, Stage.UNKNOWN)])
+def test_python_error_needs_written_code(tmp_path, is_routine, stage):
+    raised = Failure(Kind.ERROR, traceback=Traceback("n1", 0, (), is_routine=is_routine))
+    tests = verdicts(RAFT, "3A.5", raised)
+    assert progress_of_run(RAFT, write_program("raft", "3A.4", tmp_path), tests).stage is stage
+
+
+@pytest.mark.parametrize("lab", MAIN_LABS)
+def test_names_of_a_step_appear_with_it_and_in_the_reference(tmp_path, lab):
+    for before, step in pairwise(steps_of(LABS[lab])):
+        if step.uses:
+            assert not may_use(write_program(lab, before.name, tmp_path), step.files, step.uses)
+            for root in (write_program(lab, step.name, tmp_path), REPOSITORY / "solutions"):
+                assert may_use(root, step.files, step.uses), (step.name, root)
 
 
 def test_step_is_unwritten_on_arrival_and_written_after_an_edit(tmp_path):
-    stop_at(write_program("raft", "3A.2", tmp_path), "3A.3")
-    tests = verdicts(RAFT, "3A.4")
-    write_program("raft", "3A.3", tmp_path)
-    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
-    stop_at(tmp_path, "3A.4")
-    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
+    stop_at(write_program("raft", "3A.3", tmp_path), "3A.4")
+    tests = verdicts(RAFT, "3A.5")
     write_program("raft", "3A.4", tmp_path)
+    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
+    stop_at(tmp_path, "3A.5")
+    assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.UNWRITTEN
+    write_program("raft", "3A.5", tmp_path)
     assert progress_of_run(RAFT, tmp_path, tests).stage is Stage.WRITTEN
 
 
@@ -80,7 +102,7 @@ def test_step_that_passed_before_is_broken_unless_the_student_starts_over(tmp_pa
 
 @pytest.mark.parametrize("damage", [b"", b"[", b"\xff", b'{"step": 1}'])
 def test_damaged_position_is_ignored(tmp_path, damage):
-    stop_at(write_program("raft", "3A.3", tmp_path), "3A.4")
+    stop_at(write_program("raft", "3A.4", tmp_path), "3A.4")
     [file] = tmp_path.glob("raft/__pycache__/*")
     file.write_bytes(damage)
     assert progress_of_run(RAFT, tmp_path, verdicts(RAFT, "3A.4")).stage is Stage.UNKNOWN

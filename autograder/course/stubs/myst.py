@@ -30,6 +30,7 @@ class PageCell(NamedTuple):
 
     Attributes:
         fills: For a `check` cell, the stubs that its step fills in; see `steps.py`.
+        uses: For a `check` cell, the names that show whether its step is begun.
         page: The name of the cell's page, if that is known.
     """
 
@@ -37,6 +38,7 @@ class PageCell(NamedTuple):
     source: str
     tags: list[str]
     fills: Sequence[str] = ()
+    uses: Sequence[str] = ()
     page: str = ""
 
 
@@ -78,7 +80,8 @@ def cells_of(page: str) -> Iterator[PageCell]:
 def _code_cell(body: str) -> PageCell:
     if options := _FRONT_MATTER.match(body) or _OPTIONS.match(body):
         metadata, source = re.sub(r"(?m)^:", "", options[1]), body[options.end() :].strip()
-        return PageCell(True, source, _list_in(metadata, "tags"), _list_in(metadata, "fills"))
+        tags, fills, uses = (_list_in(metadata, option) for option in ("tags", "fills", "uses"))
+        return PageCell(True, source, tags, fills, uses)
     return PageCell(True, body.strip(), [])
 
 

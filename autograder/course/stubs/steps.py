@@ -5,7 +5,7 @@ the part that it checks. Its hints are its dropdowns titled "Hint: ...", and its
 of the handout that its tests cite.
 
 A stub belongs to the first step that edits its file, unless a later step's check has an option such as
-`:fills: [Log.append]`. A check with the tag `review` marks a step that adds no feature.
+`:fills: [Log.append]`. The option `:uses:` and the tag `review` set a `Step`'s `uses` and `is_review`.
 """
 
 from __future__ import annotations
@@ -67,6 +67,7 @@ class Section:
     shown: list[str] = field(default_factory=list)
     tests: list[ListedTest] = field(default_factory=list)
     fills: list[str] = field(default_factory=list)
+    uses: list[str] = field(default_factory=list)
     is_review: bool = False
     hints: list[str] = field(default_factory=list)
     rules: list[Rule] = field(default_factory=list)
@@ -88,6 +89,7 @@ def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) ->
             _add_check(sections[-1], lab, *check)
             sections[-1].position = position
             sections[-1].fills += cell.fills
+            sections[-1].uses += cell.uses
             sections[-1].is_review |= _REVIEW_TAG in cell.tags
         elif _INTERACTIVE_TAGS & {*cell.tags} and BOOK_ONLY_TAG not in cells[position - 1].tags:
             del sections[-1].task[-1:]  # the paragraph that introduces this cell
@@ -158,6 +160,7 @@ def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]
                 tuple(dict.fromkeys(test.name for test in section.tests)),
                 tuple(rule.label for rule in section.rules),
                 section.is_review,
+                tuple(section.uses),
             )
         )
     return steps

@@ -3,11 +3,12 @@
 Failing tests show which step is the first unfinished one, but not whether the student has written it.
 A leader that never commits may have a bug, or may not have reached that step, and a report that calls
 missing code broken is as useless as one that hides a failure behind a task. So the stage of a step is
-taken only from facts: the stubs that remain in the files, and the place where `autograder next` last
-stopped. If they don't decide, the stage is unknown, and a report shows both the task and the failure.
+taken only from facts: the stubs that remain, the names that the code uses, and the place where
+`autograder next` last stopped. If they don't decide, the stage is unknown. A report then shows both the
+task and the failure, but names no rule as broken.
 
 checklist.py   the steps that a student's course asks for
-unwritten.py   finds the remaining stubs
+unwritten.py   finds the remaining stubs and the unused names
 position.py    the disposable record of where `autograder next` stopped
 stages.py      finds the first unfinished step, and its stage
 pytest_run.py  applies that to a run of pytest

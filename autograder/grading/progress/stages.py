@@ -9,7 +9,7 @@ from pathlib import Path
 from autograder.catalog import Lab
 from autograder.grading.progress.checklist import Checklist, checklist_of
 from autograder.grading.progress.position import Position, code_digest, read_position
-from autograder.grading.progress.unwritten import find_stubs
+from autograder.grading.progress.unwritten import find_stubs, may_use
 from autograder.report.progress import Progress, Stage
 from autograder.report.summary import has_failure, is_stub
 from autograder.steps import Step, steps_named
@@ -71,8 +71,20 @@ def progress_at(
         stage = Stage.WRITTEN if is_edited else position.stage
     else:
         stage = _stage_on_arrival(checklist.steps, index, stubs, position)
+        if stage is Stage.UNKNOWN and step.uses and not may_use(root, step.files, step.uses):
+            stage = Stage.UNWRITTEN
+        elif stage is Stage.UNKNOWN and any(map(_is_python_error, failed)):
+            stage = Stage.WRITTEN
     own = {stub: line for stub, line in stubs.items() if stub in step.stubs}
     return Progress(checklist.name, checklist.steps, index, stage, tests, own)
+
+
+def _is_python_error(test: TestVerdict) -> bool:
+    """Return whether code that exists raised an exception or hung. A missing retry gives an `RPCError`."""
+    failure = test.failure
+    return bool(
+        failure and not failure.stub and failure.traceback and not failure.traceback.is_routine
+    )
 
 
 def _stage_on_arrival(

@@ -1,9 +1,12 @@
-"""The stubs that remain in a student's files, which are found without running or parsing them."""
+"""The signs of unwritten code in a student's files: remaining stubs, and names that are not used yet."""
 
 from __future__ import annotations
 
+import ast
 import re
-from collections.abc import Iterable
+import warnings
+from collections.abc import Collection, Iterable, Iterator
+from contextlib import suppress
 from pathlib import Path
 
 from autograder.grading.validation import file_problem
@@ -18,8 +21,39 @@ def stubs_in(source: str) -> dict[str, int]:
 
 def find_stubs(root: Path, files: Iterable[str]) -> dict[str, int]:
     """Return the line of each stub in these files, by a name such as "raft/log.py:Log.vote"."""
-    readable = (file for file in files if not file_problem(root, file))
-    texts = {file: (root / file).read_text("utf-8", errors="replace") for file in readable}
+    texts = _read(root, files)
     return {
         f"{file}:{name}": line for file in texts for name, line in stubs_in(texts[file]).items()
     }
+
+
+def may_use(root: Path, files: Iterable[str], names: Collection[str]) -> bool:
+    """Return whether the code in these files reads one of the names, or cannot be parsed.
+
+    Imports and annotations don't count, because a stub comes with those.
+    """
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            trees = [ast.parse(text) for text in _read(root, files).values()]
+    except (SyntaxError, ValueError, RecursionError, MemoryError):
+        return True
+    return any(name in names for tree in trees for name in _names_read(tree))
+
+
+def _names_read(tree: ast.AST) -> Iterator[str]:
+    pending = [tree]
+    while pending:
+        node = pending.pop()
+        annotations = [getattr(node, field, None) for field in ("annotation", "returns")]
+        pending += [child for child in ast.iter_child_nodes(node) if child not in annotations]
+        match node:
+            case ast.Name(name, ast.Load()) | ast.Attribute(_, name, ast.Load()):
+                yield name
+
+
+def _read(root: Path, files: Iterable[str]) -> dict[str, str]:
+    texts = {}
+    for file in (file for file in files if not file_problem(root, file)):
+        with suppress(OSError):  # the tests report an unreadable file
+            texts[file] = (root / file).read_text("utf-8-sig", errors="replace")
+    return texts
