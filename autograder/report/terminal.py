@@ -105,7 +105,7 @@ def highlight_report(text: Text) -> Text:
     )
     text.highlight_regex(r"(?m)^(Finished( earlier)?:|All \d+ tests passed).*", "green")
     text.highlight_regex(r"(?m)^Next:.*", "bold")
-    text.highlight_regex(r"(?m)^([a-z ]{8}  |Add -v .*)", "dim")
+    text.highlight_regex(r"(?m)^([a-z ]{8}  |traceback |Add -v .*)", "dim")
     return text
 
 

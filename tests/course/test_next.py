@@ -2,6 +2,8 @@
 
 import os
 import shutil
+import subprocess
+import sys
 
 import pytest
 
@@ -127,6 +129,12 @@ def test_finished_part_of_raft_breaks_nothing_except_for_an_instructor(tmp_path)
     for text in (report, graded):
         assert "raft: 25 of 100 points\nFinished: steps 3A.1 to 3A.6.\nNext: step 3B.1" in text
         assert "Problem" not in text
+    program = "from autograder.notebook import check; check('raft', seeds=1)"
+    checked = subprocess.run(
+        [sys.executable, "-c", program], cwd=work, capture_output=True, text=True, check=False
+    )
+    assert "25 of 100 points\nFinished: steps 3A.1 to 3A.6.\nNext: step 3B.1" in checked.stdout
+    assert "Problem" not in checked.stdout + checked.stderr
     official = autograder(tmp_path, "grade", "work/labs", "--seeds", "1", code=1)
     assert "raft: 25 of 100 points; breaks" in official
 
