@@ -192,6 +192,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         traceback: The exception that ended the run or a client's operation, or an infinite loop's stack.
         failed_tasks: The exceptions that had ended tasks or timers' callbacks, likeliest cause first.
         parts: The parts of the failure's text.
+        clause: The title of the special case of `rule` that the program broke.
     """
 
     kind: Kind
@@ -216,6 +217,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     traceback: Traceback | None = None
     failed_tasks: tuple[Traceback, ...] = ()
     parts: Parts | None = None
+    clause: str = ""
 
 
 def case_prefix(cases: Sequence[str]) -> str:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import random
 import re
+from importlib import import_module
 
 import pytest
 
@@ -11,6 +12,8 @@ from autograder.catalog import GIVEN, LABS
 from autograder.cluster.runner.decorators import RULES, citations_of
 from autograder.grading import tests
 from autograder.grading.handout_rules import rules_in, with_budgets
+from autograder.main_path import MAIN_LABS
+from autograder.testing import Requirement
 
 ROW = re.compile(r"^\| `(test_\w+)\.py`: .+ \| (\d+) \|$", re.MULTILINE)
 LABS_WITH_TABLE = [lab for lab in LABS if lab != "mapreduce"]  # its handout has no table of points
@@ -70,7 +73,49 @@ def test_a_quoted_rule_has_exactly_its_own_budgets(lab: str) -> None:
         words, _, rows = rule.text.partition("| budget | limit |")
         assert ("budget" in words) == bool(rows), rule.label
         quoted += [f"| {rule.number} {row.strip()}" for row in rows.splitlines()[2:]]
-    assert quoted == [row for row in table.splitlines() if row.startswith("|")][2:] != []
+    rows = [
+        re.sub(r"^(\| \d+) \(.*?\)", r"\1", row) for row in table.splitlines() if row[:1] == "|"
+    ]
+    assert quoted == rows[2:] != []
+
+
+CLAUSES = """
+## Rules
+
+1. **Pace.** Meet the budget.
+   - **Slow store.** Wait longer,
+     but not forever.
+   - **Order.** You may serve clients in order.
+2. **Plain.** One sentence.
+
+## Budgets
+
+| rule | budget | limit |
+|---|---|---|
+| 1 | Time | 5 s |
+| 1 (Slow store) | Extra time | 30 replies |
+"""
+HEADER = "\n\n| budget | limit |\n|---|---|\n"
+
+
+def test_a_rule_splits_into_its_opening_with_some_clauses_and_the_rest() -> None:
+    pace, plain = (rule for rule in rules_in(CLAUSES) if rule.number)
+    opening, (slow, order) = "**Pace.** Meet the budget.", pace.clauses.values()
+    assert slow == "- **Slow store.** Wait longer,\n  but not forever."
+    time, extra = "| Time | 5 s |", "| Extra time | 30 replies |"
+    assert pace.split() == (f"{opening}{HEADER}{time}", f"{slow}\n{order}{HEADER}{extra}")
+    assert pace.split(["Slow store"]) == (f"{opening}\n\n{slow}{HEADER}{time}\n{extra}", order)
+    assert plain.split() == ("**Plain.** One sentence.", "")
+
+
+@pytest.mark.parametrize("lab", MAIN_LABS)
+def test_requirements_and_budgets_name_clauses_of_their_rules(lab: str) -> None:
+    rules = {rule.number: rule for rule in rules_in(handout(lab)) if rule.section == RULES}
+    for rule in rules.values():
+        assert {title for title, _ in rule.budgets} <= {"", *rule.clauses}, rule.label
+    for name, each in vars(import_module(f"autograder.suites.{lab}.requirements")).items():
+        if isinstance(each, Requirement) and each.clause and each.rule and each.rule.lab == lab:
+            assert each.clause in rules[each.rule.number].clauses, name
 
 
 def test_budgets_only_add_lines_to_a_random_handout() -> None:

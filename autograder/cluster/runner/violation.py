@@ -74,6 +74,7 @@ class Requirement:
         kind: The kind of a failure to meet the requirement.
         expected: The requirement in one sentence, which a report shows as "expected".
         guarantee: For a safety requirement, a phrase that follows "breaks" next to the score.
+        clause: The bold title of the rule's special case that states the requirement, if one does.
         identity: A number that tells requirements apart. A copy from `dataclasses.replace` keeps it.
     """
 
@@ -81,6 +82,7 @@ class Requirement:
     kind: Kind
     expected: str
     guarantee: str = ""
+    clause: str = field(default="", kw_only=True)
     identity: int = field(default_factory=count().__next__, repr=False, kw_only=True)
 
     def __post_init__(self) -> None:
@@ -132,6 +134,7 @@ class Requirement:
             moment=facts.get("moment"),
             subjects=tuple(facts.get("subjects", ())),
             missed_reset=facts.get("missed_reset"),
+            clause=self.clause if self.rule else "",
             requirement=self,
         )
 
