@@ -2,6 +2,7 @@
 
 This is its only declaration. The book's front page, sidebar and Next buttons, the workspaces,
 `autograder labs` and the students' README all derive from it. Every other chapter or lab is an extra.
+A chapter comes directly before the first lab that needs it, so that a reader soon has a test to pass.
 """
 
 from __future__ import annotations
@@ -73,13 +74,7 @@ class Stage:
 MAIN_PATH = (
     Stage(
         "Foundations",
-        (
-            Chapter(WARM_UP_PAGE, "Warm-up"),
-            Chapter("why_distribute", "Why distribute?"),
-            Chapter("networks", "Unreliable networks"),
-            Chapter("asyncio", "An asyncio primer"),
-            Chapter("failure_models", "Failure models"),
-        ),
+        (Chapter(WARM_UP_PAGE, "Warm-up"), Chapter("asyncio", "An asyncio primer")),
     ),
     Stage(
         "MapReduce",
@@ -91,8 +86,11 @@ MAIN_PATH = (
     Stage(
         "Key/value server and lock",
         (
+            Chapter("why_distribute", "Why distribute?"),
+            Chapter("networks", "Unreliable networks"),
             Chapter("linearizability", "Linearizability"),
             Chapter("kv", "Key/value store", "lab"),
+            Chapter("failure_models", "Failure models"),
             Chapter("lock", "Distributed lock", "lab"),
             Chapter("lease", "Leases and fencing"),
         ),

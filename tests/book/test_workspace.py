@@ -71,7 +71,7 @@ def test_from_the_front_page_through_the_first_lab(session, browser, address, tm
     page.locator("article h1").wait_for()
 
     tab.open("intro.html")
-    assert page.locator(".main-action a").get_attribute("href") == "why_distribute.html"
+    assert page.locator(".main-action a").get_attribute("href") == "asyncio.html"
     rows = page.locator("#lab-progress li")
     assert "5 of 5 tests passed" in rows.filter(has_text="Warm-up").inner_text()
     assert rows.filter(has_not_text="not started").count() == 1
