@@ -26,8 +26,9 @@ _GUARANTEES = {
 }
 
 
-def _safety(rule: Rule, expected: str) -> Requirement:
-    return Requirement(rule, Kind.SAFETY, expected, _GUARANTEES.get(rule, rule.title))
+def _safety(rule: Rule, expected: str, *, clause: str = "") -> Requirement:
+    guarantee = _GUARANTEES.get(rule, rule.title)
+    return Requirement(rule, Kind.SAFETY, expected, guarantee, clause=clause)
 
 
 ACTS_IN_TIME = Requirement(None, Kind.PROGRESS, "A server takes its next step in time.")
@@ -50,7 +51,10 @@ REQUESTS_VOTES = Requirement(
     "server.",
 )
 RANDOM_TIMEOUT = Requirement(
-    ELECTIONS, Kind.PROGRESS, "A server draws a new random election timeout each time."
+    ELECTIONS,
+    Kind.PROGRESS,
+    "A server draws a new random election timeout each time.",
+    clause="Random timeout",
 )
 GRANTS_VOTE = Requirement(
     ELECTIONS,
@@ -97,6 +101,7 @@ ELECTION_COST = Requirement(
     ELECTIONS,
     Kind.COST,
     "A group of three sends at most 30 requests before it has its first leader.",
+    clause="Cost of an election",
 )
 
 # ---- rule 2 --------------------------------------------------------------------------------------
@@ -115,6 +120,7 @@ FOLLOWS = Requirement(
     Kind.PROGRESS,
     "A server follows the leader of the current term, and restarts its election timer at each of that "
     "leader's requests.",
+    clause="Quiet followers",
 )
 STABLE_LEADER = Requirement(
     HEARTBEATS,
@@ -146,14 +152,19 @@ LATENCY = Requirement(
     Kind.COST,
     "On a fast network, a leader that reaches a majority sends, commits and applies a command within "
     "30 ms.",
+    clause="Fast network",
 )
 BATCH_COST = Requirement(
-    COMMANDS, Kind.COST, "Eleven commands cost a group of three at most 42 requests."
+    COMMANDS,
+    Kind.COST,
+    "Eleven commands cost a group of three at most 42 requests.",
+    clause="Many commands",
 )
 SENDS_ONCE = Requirement(
     COMMANDS,
     Kind.COST,
     "On a reliable network, a leader sends a large command to each follower only once.",
+    clause="Large commands",
 )
 
 # ---- rule 4 --------------------------------------------------------------------------------------
@@ -169,6 +180,7 @@ REPAIR_COST = Requirement(
     Kind.COST,
     "A leader and a lagging follower find where to resume in a few messages, for example with "
     "`Appended.next_index`.",
+    clause="Short log",
 )
 VALID_NEXT_INDEX = Requirement(
     CATCHING_UP, Kind.DEVIATION, "A leader never moves a follower's nextIndex below 1."
@@ -189,7 +201,9 @@ APPLIES_IN_ORDER = _safety(
     STATE_MACHINE,
     "The state machine receives each committed command once, unchanged and in log order.",
 )
-SKIPS_NO_OPS = _safety(STATE_MACHINE, "The state machine never receives a no-op entry.")
+SKIPS_NO_OPS = _safety(
+    STATE_MACHINE, "The state machine never receives a no-op entry.", clause="No-op entries"
+)
 TRUE_PLACE = _safety(
     STATE_MACHINE,
     "Each submitted command gets its own entry, and `submit` and `apply` both report that entry's "
@@ -211,17 +225,21 @@ SAVES_ENTRIES = _safety(
     "a crash.",
 )
 FAILED_WRITE = _safety(
-    PERSISTENCE, "A write that fails on a full disk leaves the log as it was, in memory too."
+    PERSISTENCE,
+    "A write that fails on a full disk leaves the log as it was, in memory too.",
+    clause="Failed write",
 )
 REPORTS_FULL_DISK = Requirement(
     PERSISTENCE,
     Kind.DEVIATION,
     "A handler that cannot write to a full disk replies with the error Unavailable.",
+    clause="Full disk",
 )
 RESUMES = Requirement(
     PERSISTENCE,
     Kind.PROGRESS,
     "A failed write has no effect, and the server resumes normal operation once its disk has space.",
+    clause="Failed write",
 )
 RESTARTS_AS_FOLLOWER = Requirement(
     PERSISTENCE,
@@ -246,12 +264,15 @@ TRUE_SNAPSHOT = _safety(
     "that it covers.",
 )
 NO_ROLLBACK = _safety(
-    SNAPSHOTS, "A server never restores a snapshot that is older than its state machine."
+    SNAPSHOTS,
+    "A server never restores a snapshot that is older than its state machine.",
+    clause="Old snapshot",
 )
 NO_NEEDLESS_RESTORE = Requirement(
     SNAPSHOTS,
     Kind.DEVIATION,
     "A server calls `restore` only with a snapshot that covers entries that it has not committed yet.",
+    clause="Old snapshot",
 )
 RESTORES_AT_START = Requirement(
     SNAPSHOTS,
@@ -284,6 +305,7 @@ APPLIES_ON_FULL_DISK = Requirement(
     Kind.PROGRESS,
     "A leader keeps committing and applying commands, even if `apply` raises Unavailable from "
     "`compact`.",
+    clause="Compacting from apply",
 )
 
 # ---- Election Safety -----------------------------------------------------------------------------
