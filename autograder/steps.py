@@ -24,13 +24,15 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         name: The name that `--step` takes, such as "2", "1b" or "3A.2".
         title: The section's heading, such as "Step 3A.2: vote".
         page: The name of its page in `book/`, without the suffix.
-        text: The task in Markdown, with a line per paragraph, and without demos, hints and rules.
+        text: The goal in Markdown, with a line per paragraph, and without demos, hints and rules.
         files: The files to edit, such as "raft/log.py", with the most important one first.
         stubs: The stubs that no earlier step fills in, such as "raft/log.py:Log.vote".
         tests: The names of the tests that must pass.
         rules: The labels of the handout's rules that those tests enforce.
         is_review: Whether the step adds no feature, and only tests earlier steps more thoroughly.
         uses: For a step without stubs, names such as "Maybe", of which its code should use one.
+        approach: A recipe for the goal, in the same form. See `course/stubs/guidance.py`.
+        clauses: The titles of the special cases in those rules that the step's page shows.
     """
 
     name: str
@@ -43,6 +45,8 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     rules: tuple[str, ...] = ()
     is_review: bool = False
     uses: tuple[str, ...] = ()
+    approach: str = ""
+    clauses: tuple[str, ...] = ()
 
     @property
     def part(self) -> str:

@@ -25,8 +25,8 @@ from sphinx.config import Config
 from sphinx.errors import ConfigError
 
 from autograder.catalog import LABS
+from autograder.course.stubs.guidance import remove_outlines_in
 from autograder.course.stubs.notebook import pages_in
-from autograder.course.stubs.outlines import remove_outlines_in
 from autograder.main_path import WARM_UP_PAGE
 from book.tooling.contents import main_path_first, read_contents, without_pages
 from book.tooling.prerequisites import with_prerequisites

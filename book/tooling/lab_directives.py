@@ -17,8 +17,8 @@ from sphinx.util.typing import OptionSpec
 
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.excerpts import design_notes, rule_body, select_rules
+from autograder.course.stubs.guidance import DESIGN_TITLE
 from autograder.course.stubs.myst import without_references
-from autograder.course.stubs.outlines import DESIGN_TITLE
 
 
 def setup(app: Sphinx) -> dict[str, bool]:

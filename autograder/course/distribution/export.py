@@ -23,7 +23,7 @@ from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
 from autograder.course.stubs.generate import missing_for_notebooks
-from autograder.course.stubs.outlines import without_outlines
+from autograder.course.stubs.guidance import without_outlines
 from autograder.course.submissions.students import lab_dependencies
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.main_path import WARM_UP_LAB, in_path_order, lab_label

@@ -28,7 +28,7 @@ from autograder.course.distribution.ruff_settings import RUFF_FILE
 from autograder.course.distribution.student_points import is_student_file, student_files
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
-from autograder.course.stubs.outlines import without_outlines
+from autograder.course.stubs.guidance import without_outlines
 from autograder.grading.fingerprints import is_handout_version
 from autograder.own_labs import released_files
 from autograder.text_files import replace_file

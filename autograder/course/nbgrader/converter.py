@@ -28,7 +28,7 @@ from autograder.course.nbgrader.paths import step_directory
 from autograder.course.nbgrader.sharing import group_access, take_ownership
 from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.stubs import StubsError
-from autograder.course.stubs.outlines import edition_has_outlines, remove_outlines_in
+from autograder.course.stubs.guidance import read_edition, remove_outlines_in
 from autograder.own_labs import ADDED_DIR, LAB_FILE
 
 # nbgrader logs these for every student or file, which would bury the warnings.
@@ -148,7 +148,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         if is_lab(self.coursedir, name):
             self.settings = course_settings(self.coursedir)
             self.lab = self.find_lab()
-            self._has_outlines = self.settings.outlines and edition_has_outlines(REPOSITORY)
+            self._has_outlines = self.settings.outlines and read_edition(REPOSITORY).outlines
             with group_access(self.coursedir), self.hiding_messages(*_ROUTINE_MESSAGES):
                 self.start_lab()
             return

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from autograder.course.stubs.markers import StubsError
@@ -22,9 +23,32 @@ def select_rules(handout: str, names: str) -> list[Rule]:
         raise StubsError(f"the handout has no rule or section {error}.") from None
 
 
+def select_clauses(rules: Sequence[Rule], titles: str) -> list[str]:
+    """Split a list such as "Full disk; Timers". Raise `StubsError` unless `rules` have these clauses."""
+    selected = [" ".join(title.split()) for title in titles.split(";") if title.strip()]
+    known = [title for rule in rules for title in rule.clauses]
+    for title in selected:
+        if title not in known:
+            labels = ", ".join(repr(rule.label) for rule in rules)
+            raise StubsError(
+                f"{title!r} is not a clause of {labels}. The clauses are: {'; '.join(known) or 'none'}."
+            )
+    return selected
+
+
 def rule_body(rule: Rule) -> str:
     """Return a rule's text, without the bold title if its label repeats it."""
-    return re.sub(r"\A\*\*[^*]+\.\*\*\s*", "", rule.text) if rule.number else rule.text
+    return _without_title(rule, rule.text)
+
+
+def split_rule(rule: Rule, clauses: Collection[str] = ()) -> tuple[str, str]:
+    """Return the two texts of `Rule.split`, without the bold title if the rule's label repeats it."""
+    shown, rest = rule.split(clauses)
+    return _without_title(rule, shown), rest
+
+
+def _without_title(rule: Rule, text: str) -> str:
+    return re.sub(r"\A\*\*[^*]+\.\*\*\s*", "", text) if rule.number else text
 
 
 def design_notes(file: Path) -> str:

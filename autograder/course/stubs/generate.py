@@ -9,8 +9,8 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from autograder.catalog import BUILT_IN
+from autograder.course.stubs.guidance import read_edition
 from autograder.course.stubs.markers import MarkerError, StubsError
-from autograder.course.stubs.outlines import edition_has_outlines, without_outlines
 from autograder.course.stubs.source import stub_source
 from autograder.grading.fingerprints import FINGERPRINTS_FILE, add_fingerprints
 from autograder.grading.handout_rules import HINTS_FILE
@@ -139,7 +139,7 @@ def _notebooks(book: Path, labs: Path, derived: Mapping[Path, bytes]) -> dict[Pa
 
     stubs = {file.relative_to(labs).as_posix(): content for file, content in derived.items()}
     files = {labs / name: content for name, content in build_notebooks(book, stubs).items()}
-    return files if edition_has_outlines(book.parent) else without_outlines(files)
+    return read_edition(book.parent).apply(files)
 
 
 def _stub(file: Path) -> bytes:

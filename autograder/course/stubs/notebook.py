@@ -21,7 +21,13 @@ from pathlib import Path, PurePosixPath
 from typing import Any
 
 from autograder.catalog import BUILT_IN, REPOSITORY, Lab, given_file
-from autograder.course.stubs.excerpts import bold_headings, design_notes, select_rules
+from autograder.course.stubs.excerpts import (
+    bold_headings,
+    design_notes,
+    select_clauses,
+    select_rules,
+)
+from autograder.course.stubs.guidance import NOTES_TITLE, encode_notebook
 from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.myst import (
     BOOK_ONLY_TAG,
@@ -30,7 +36,6 @@ from autograder.course.stubs.myst import (
     load_yaml,
     without_references,
 )
-from autograder.course.stubs.outlines import DESIGN_TITLE, encode_notebook
 from autograder.course.stubs.pictures import FIGURE_TAG, render_picture
 from autograder.course.stubs.steps import (
     RULES_DIRECTIVE,
@@ -40,6 +45,7 @@ from autograder.course.stubs.steps import (
     fold,
     list_steps,
     parse_check,
+    render_approaches,
     render_help,
     render_hints_file,
     render_rules,
@@ -91,6 +97,10 @@ def _lab_files(
     handout = without_references(handout, book)
     steps = find_steps(lab, sources, handout, book)
     sources = [cell._replace(source=_expand(lab, cell.source, handout, book)) for cell in sources]
+    with_approach = (step for step in steps if step.approach)
+    sources = [
+        cell._replace(source=render_approaches(cell.source, with_approach)) for cell in sources
+    ]
     cells = list(_build_cells(lab, sources, steps, stubs, book))
     ids = [cell["id"] for cell in cells if cell["metadata"]]
     if files_first(ids) != expected_ids(lab):
@@ -191,13 +201,14 @@ def _background(chapter: Sequence[PageCell]) -> Iterator[PageCell]:
 def _expand(lab: Lab, text: str, handout: str, book: Path) -> str:
     """Replace the directives `rules` and `after-you-pass` with the text that they include."""
     notes = book.parent / "solutions" / lab.name / "DESIGN.md"
-    text = _AFTER_YOU_PASS.sub(lambda _: fold(DESIGN_TITLE, design_notes(notes)), text)
+    text = _AFTER_YOU_PASS.sub(lambda _: fold(NOTES_TITLE, design_notes(notes), is_open=True), text)
 
     def rules(match: re.Match[str]) -> str:
-        gap = "\n<p></p>" * bool(
-            match["folded"]
-        )  # or the next paragraph would look like its contents
-        return render_rules(select_rules(handout, match["names"]), not match["folded"]) + gap
+        selected = select_rules(handout, match["names"])
+        clauses = select_clauses(selected, match["clauses"] or "")
+        # Without a gap, the next paragraph would look like the contents of a closed fold.
+        gap = "\n<p></p>" if match["folded"] else ""
+        return render_rules(selected, not match["folded"], clauses) + gap
 
     return RULES_DIRECTIVE.sub(rules, text)
 

@@ -1,8 +1,8 @@
 """The steps in a lab's pages, from which its list of steps, its hints file and its notebook derive.
 
 A step is a section that directly contains `check` cells. Its name is the number in its heading, or else
-the part that it checks. Its hints are its dropdowns titled "Hint: ...", and its rules are the parts
-of the handout that its tests cite.
+the part that it checks. Its text is its goal, except for one `{approach}` directive. Its hints are its
+dropdowns titled "Hint: ...", and its rules are the parts of the handout that its tests cite.
 
 A stub belongs to the first step that edits its file, unless a later step's check has an option such as
 `:fills: [Log.append]`. The option `:uses:` and the tag `review` set a `Step`'s `uses` and `is_review`.
@@ -13,13 +13,14 @@ from __future__ import annotations
 import ast
 import html
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
 from autograder.catalog import Lab
 from autograder.cluster.runner.decorators import citations_of
-from autograder.course.stubs.excerpts import rule_body, select_rules
+from autograder.course.stubs.excerpts import select_clauses, select_rules, split_rule
+from autograder.course.stubs.guidance import APPROACH_TITLES, place_for_approach
 from autograder.course.stubs.markers import StubsError
 from autograder.course.stubs.myst import BOOK_ONLY_TAG, PageCell, without_references
 from autograder.course.stubs.tasks import files_named, paragraphs_in
@@ -34,7 +35,11 @@ _REVIEW_TAG = "review"  # of a check in a step that adds no feature
 _INTERACTIVE_TAGS = frozenset({"demo", "play"})
 _SHOWN_FILE = re.compile(r"(?m)^```\{literalinclude\} \.\./labs/(\S+)\n```$")
 _HINT = re.compile(r" *\{dropdown\} +(Hint: .*?) *")
-RULES_DIRECTIVE = re.compile(r"```\{rules\} \w+ (?P<names>.+)\n(?P<folded>:folded:\n)?```")
+_APPROACH = "{approach}"
+RULES_DIRECTIVE = re.compile(
+    r"```\{rules\} \w+ (?P<names>.+)\n"
+    r"(?:(?P<folded>:folded:\n)|:clauses:(?P<clauses>.*(?:\n +.+)*)\n)*```"
+)
 _INTRODUCTION = """\
 `autograder next {lab}` shows the task of the step that you have reached, and [the handout](README.md) has
 the rules. Each hint gives away more than the one before, so try the step first, and then read one hint
@@ -52,10 +57,12 @@ class Section:
         parent: The enclosing section, unless that is the whole page.
         name: The step's name, if the section is a step.
         position: The index of the cell with the section's last check or hint.
-        task: The paragraphs that describe the work, and need no notebook.
+        task: The paragraphs that describe the goal, and need no notebook.
+        approach: The body of its `{approach}` directive.
         shown: The files that the section includes.
         hints: The folded hints.
         included: The rules that the section's text includes.
+        clauses: The titles of the clauses that it shows with them.
     """
 
     title: str
@@ -64,6 +71,7 @@ class Section:
     name: str = ""
     position: int = 0
     task: list[str] = field(default_factory=list)
+    approach: str = ""
     shown: list[str] = field(default_factory=list)
     tests: list[ListedTest] = field(default_factory=list)
     fills: list[str] = field(default_factory=list)
@@ -72,6 +80,7 @@ class Section:
     hints: list[str] = field(default_factory=list)
     rules: list[Rule] = field(default_factory=list)
     included: list[Rule] = field(default_factory=list)
+    clauses: list[str] = field(default_factory=list)
 
 
 def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) -> list[Section]:
@@ -83,6 +92,7 @@ def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) ->
                 sections += [_new_section(heading, cell.page, sections[-1])] if heading else []
                 if _add_directives(sections[-1], text, handout, book):
                     sections[-1].position = position
+                _add_approach(sections[-1], text, cell.tags, book)
                 if BOOK_ONLY_TAG not in cell.tags:
                     sections[-1].task += paragraphs_in(text)
         elif (check := parse_check(cell.source)) and any(check[1:]):  # the total is not a step
@@ -91,9 +101,16 @@ def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) ->
             sections[-1].fills += cell.fills
             sections[-1].uses += cell.uses
             sections[-1].is_review |= _REVIEW_TAG in cell.tags
-        elif _INTERACTIVE_TAGS & {*cell.tags} and BOOK_ONLY_TAG not in cells[position - 1].tags:
+        elif _INTERACTIVE_TAGS & {*cell.tags} and _ends_with_paragraph(cells[position - 1]):
             del sections[-1].task[-1:]  # the paragraph that introduces this cell
-    rules = list(rules_in(handout))
+    return _steps_among(sections, lab, list(rules_in(handout)))
+
+
+def _steps_among(sections: Sequence[Section], lab: Lab, rules: Sequence[Rule]) -> list[Section]:
+    """Return the sections that have tests, each with the rules that they cite."""
+    for section in sections:
+        if section.approach and not section.tests:
+            raise StubsError(f"{section.title!r} in {lab.name} has an approach, but no check.")
     steps = [section for section in sections if section.tests]
     for step in steps:
         citations = {each for test in step.tests for each in citations_of(test.function)}
@@ -101,6 +118,10 @@ def find_steps(lab: Lab, cells: Sequence[PageCell], handout: str, book: Path) ->
         if [each.name for each in steps].count(step.name) > 1:
             raise StubsError(f"several steps of {lab.name} have the name {step.name!r}.")
     return steps
+
+
+def _ends_with_paragraph(cell: PageCell) -> bool:
+    return BOOK_ONLY_TAG not in cell.tags and not cell.source.endswith((":::", "```"))
 
 
 def _split_at_headings(text: str) -> Iterator[tuple[str, str]]:
@@ -124,11 +145,43 @@ def _add_directives(section: Section, text: str, handout: str, book: Path) -> bo
     section.shown += _SHOWN_FILE.findall(text)
     for block in FENCE_OR_HEADING.finditer(text):
         if directive := RULES_DIRECTIVE.fullmatch(block[0]):
-            section.included += select_rules(handout, directive["names"])
+            rules = select_rules(handout, directive["names"])
+            section.included += rules
+            section.clauses += select_clauses(rules, directive["clauses"] or "")
         elif hint := _HINT.fullmatch(block["info"]):
             body = re.sub(r"\A(:[\w-]+:.*\n)*", "", block["body"])  # the dropdown's options
             section.hints.append(fold(hint[1], without_references(body.strip(), book)))
     return len(section.hints) > count
+
+
+def _add_approach(section: Section, text: str, tags: Collection[str], book: Path) -> None:
+    for block in filter(_is_approach, FENCE_OR_HEADING.finditer(text)):
+        if section.approach or BOOK_ONLY_TAG in tags or not block["body"].strip():
+            raise StubsError(
+                f"{section.title!r} may have one approach, which must have text and must not be in "
+                f"a cell tagged `{BOOK_ONLY_TAG}`."
+            )
+        section.approach = without_references(block["body"].strip(), book)
+
+
+def _is_approach(block: re.Match[str]) -> bool:
+    return (block["info"] or "").strip() == _APPROACH
+
+
+def render_approaches(text: str, steps: Iterator[Section]) -> str:
+    """Replace each `{approach}` directive with the approach of the next of `steps`, as if guided."""
+
+    def render(block: re.Match[str]) -> str:
+        if not _is_approach(block):
+            return block[0]
+        step = next(steps)
+        return f"{place_for_approach(step.name, 'guided')}\n{_open_approach(step)}"
+
+    return FENCE_OR_HEADING.sub(render, text)
+
+
+def _open_approach(step: Section) -> str:
+    return fold(APPROACH_TITLES["guided"], step.approach, is_open=True)
 
 
 def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]) -> list[Step]:
@@ -145,7 +198,9 @@ def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]
         parts = [section.parent, section] if section.parent and is_first else [section]
         text = "\n\n".join(paragraph for part in parts for paragraph in part.task)
         shown = [file for part in parts for file in part.shown if file in lab.files]
-        named = [file for file in files_named(text, lab.files) if file in shown or not shown]
+        approach = "\n\n".join(paragraphs_in(section.approach))
+        mentioned = files_named(f"{text}\n{approach}", lab.files)
+        named = [file for file in mentioned if file in shown or not shown]
         files = (*dict.fromkeys([*named, *shown]),) or (steps[-1].files if steps else lab.files)
         others = [stub for stub in unfilled if stub.partition(":")[0] in files]
         unfilled = [stub for stub in unfilled if stub not in others]
@@ -161,6 +216,8 @@ def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]
                 tuple(rule.label for rule in section.rules),
                 section.is_review,
                 tuple(section.uses),
+                approach,
+                tuple(dict.fromkeys(title for part in parts for title in part.clauses)),
             )
         )
     return steps
@@ -217,7 +274,8 @@ def render_help(step: Section) -> Iterator[tuple[str, str]]:
         title = "Other rules" if step.included else "Rules"
         yield "rules", f"**{title} that these tests check**\n\n{render_rules(rules)}"
     if step.hints:
-        yield "hints", "\n\n".join(["**Hints**", *step.hints])
+        place = [place_for_approach(step.name, "design")] if step.approach else []
+        yield "hints", "\n\n".join(["**Hints**", *place, *step.hints])
 
 
 def render_hints_file(lab: Lab, steps: Sequence[Section]) -> str:
@@ -232,14 +290,24 @@ def render_hints_file(lab: Lab, steps: Sequence[Section]) -> str:
             if step.rules:
                 yield "These tests check:"
                 yield "\n".join(f"- {rule.label}" for rule in step.rules)
+            if step.approach:
+                yield _open_approach(step)
             yield from step.hints
 
     return "\n\n".join(paragraphs()) + "\n"
 
 
-def render_rules(rules: Sequence[Rule], is_open: bool = False) -> str:
-    """Return each rule under its label."""
-    return "\n\n".join(fold(rule.label, rule_body(rule), is_open) for rule in rules)
+def render_rules(
+    rules: Sequence[Rule], is_open: bool = False, clauses: Collection[str] = ()
+) -> str:
+    """Return each rule's opening and `clauses` under its label, with its other clauses folded."""
+
+    def body(rule: Rule) -> str:
+        shown, rest = split_rule(rule, clauses)
+        title = "Other special cases" if rule.clauses.keys() & clauses else "Special cases"
+        return f"{shown}\n\n{fold(title, rest)}" if rest else shown
+
+    return "\n\n".join(fold(rule.label, body(rule), is_open) for rule in rules)
 
 
 def fold(title: str, markdown: str, is_open: bool = False) -> str:

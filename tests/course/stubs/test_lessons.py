@@ -11,8 +11,8 @@ import pytest
 from autograder.catalog import GIVEN, LABS, REPOSITORY
 from autograder.course.stubs import StubsError
 from autograder.course.stubs.excerpts import select_rules
+from autograder.course.stubs.guidance import without_outlines
 from autograder.course.stubs.notebook import pages_of
-from autograder.course.stubs.outlines import without_outlines
 from autograder.course.stubs.steps import RULES_DIRECTIVE
 from autograder.course.submission_files.notebooks import _cell_warnings
 from autograder.grading.notebook import cells
