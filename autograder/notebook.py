@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from autograder.explorer.report import Exploration
     from autograder.explorer.scenario import Scenario
 
-__all__ = ["check", "demo", "explore", "load_ipython_extension", "open_lab", "play"]
+__all__ = ["check", "demo", "explore", "load_ipython_extension", "open_lab", "play", "proxy"]
 
 
 def open_lab(lab: str) -> None:
@@ -114,6 +114,38 @@ def demo(scenario: Test, *, messages: bool = False, seed: int = 1) -> None:
     from autograder.grading.notebook.demos import show_demo
 
     show_demo(scenario, messages, seed)
+
+
+def proxy(client: Any, *args: Any) -> Any:
+    """Return an object through which a demo calls your client's methods, as an application would.
+
+    Your object runs in a client process. A method of the proxy takes the same arguments, by position,
+    and returns the same result or raises the same `RPCError`. If the demo does not catch that
+    exception, it stops. The proxy also has the client's `id`, and its process as `member`.
+
+    Import a lab's own errors from its provided file, as in `from labs.kv.messages import Maybe`. With
+    the prefix `labs.`, that works in any notebook and in the browser.
+
+    Args:
+        client: A `Session`, or a harness's handle of a client, such as `store.clerks[0]`.
+        *args: Arguments to put first in every call. A client of the lab `lock` has a `Lock` for
+            each name, so `proxy(client, "lane")` is its `Lock` with the name "lane".
+
+    Raises:
+        TypeError: If `client` is not a client.
+
+    Example:
+        >>> async def create(cluster):  # doctest: +SKIP
+        ...     store = await kv.start(cluster)
+        ...     clerk = proxy(store.clerks[0])
+        ...     try:
+        ...         await clerk.put("x", "a", 0)
+        ...     except Maybe:
+        ...         value, version = await clerk.get("x")
+    """
+    from autograder.grading.notebook.proxies import Proxy
+
+    return Proxy(client, args)
 
 
 def play(lab: str, *, seed: int = 1) -> None:

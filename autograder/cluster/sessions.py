@@ -26,6 +26,10 @@ _MAX_TYPE_NAME = 200  # characters; the node supplies the name
 _decoder_for = lru_cache(msgspec.json.Decoder)  # analyzing a type costs more than decoding a result
 
 
+class AsReturned:
+    """The result type that accepts any result, and keeps a tuple from arriving as a list."""
+
+
 class _SessionContext(Context, Protocol):
     @property
     def invocations(self) -> Invocations: ...
@@ -75,6 +79,9 @@ class Session:
         except RPCError as error:
             vars(error)[RAISED_BY] = f"{self.id}: {method}"
             raise
+        if type is AsReturned:  # a named tuple's name looks like `Entry(value: str, version: int)`
+            is_tuple = returned.type_name.startswith("tuple") or returned.type_name.endswith(")")
+            type = tuple if is_tuple else Any
         result = decode_result(self.id, method, value, type, returned.type_name)
         self._cluster.history.end(returned.number, returned.now, result)
         return result

@@ -13,9 +13,11 @@ from autograder.cluster.runner.cpu_affinity import CAN_FORK
 from autograder.cluster.runner.message_parts import parts_of
 from autograder.cluster.runner.runs import Outcome, Runner, Settings, Test
 from autograder.grading.notebook.lab_directory import lab_directory
+from autograder.grading.notebook.proxies import calling_frame
 from autograder.report.logs.rows import printed_rows
 from autograder.sanitize import block, line
 from autograder.verdict import Verdict
+from labs.node import RPCError
 
 TIME_LIMIT = 90.0  # virtual seconds
 EVENT_LIMIT = 30_000
@@ -31,13 +33,21 @@ class _Recorder(io.StringIO):
         self._scenario = scenario
         self.times: list[int] = []
         self.traceback = ""
+        self.uncaught = ""  # describes a client's exception that a proxy passed to the scenario
 
     async def run(self, cluster: Cluster) -> None:
         self._engine = cluster.engine
         try:
             await self._scenario(cluster)
         except Exception as error:
-            self.traceback = "".join(traceback.format_exception(error, limit=-1))
+            frame = calling_frame(error)
+            if frame is None:
+                self.traceback = "".join(traceback.format_exception(error, limit=-1))
+            elif isinstance(error, RPCError):
+                name = cluster.trace.errors.name(error.code)
+                self.uncaught = f"The cell does not catch {name}. It was raised at {_place(frame)}"
+            else:
+                self.traceback = f"At {_place(frame)}\n{type(error).__name__}: {error}"
             raise
 
     def write(self, text: str) -> int:
@@ -58,7 +68,7 @@ def show_demo(scenario: Test, messages: bool, seed: int) -> None:
     for now, text in lines:
         print(f"{now / 1e6:6.3f} s  {line(text, 200)}")
     if outcome.verdict is not Verdict.PASS:
-        print(block(_explain(outcome, recorder.traceback), 2_000))
+        print(block(_explain(outcome, recorder), 2_000))
 
 
 def _settings() -> Settings:
@@ -94,9 +104,15 @@ def _events(outcome: Outcome, messages: bool) -> Iterator[TimedLine]:
     yield from ((event.now, f"{name(event.node)} crashes") for event in crashes)
 
 
-def _explain(outcome: Outcome, cell_traceback: str) -> str:
+def _place(frame: traceback.FrameSummary) -> str:
+    """Describe a line of the cell. A browser does not keep the cell's text."""
+    return f"line {frame.lineno} of the cell" + (f":\n    {frame.line}" if frame.line else ".")
+
+
+def _explain(outcome: Outcome, recorder: _Recorder) -> str:
     if outcome.failure and outcome.failure.stub:
         return f"{outcome.failure.stub} is not written yet. Write and save it, then run this again."
-    if outcome.verdict is Verdict.UNKNOWN and cell_traceback:
-        return f"The scenario raised an exception.\n{cell_traceback.rstrip()}"
-    return f"The demo stopped: {parts_of(outcome.seen, outcome.failure).without_output().text}"
+    if outcome.verdict is Verdict.UNKNOWN and recorder.traceback:
+        return f"The scenario raised an exception.\n{recorder.traceback.rstrip()}"
+    cause = parts_of(outcome.seen, outcome.failure).without_output().text
+    return f"The demo stopped: {cause}\n{recorder.uncaught}".rstrip()

@@ -59,21 +59,21 @@ class Client:
     ) -> None:
         self.id = session.id
         self.member: Member = session.member
-        self._session = session
+        self.session = session
         self._kind = kind
         self._handles_errors = handles_errors or req.HANDLES_ERRORS
 
     async def invoke(self, operation: str, name: str, type: Any = None) -> Any:
         """Run an operation on the named lock, and raise `Violation` if it raises an `RPCError`."""
         try:
-            return await self._session.invoke(operation, name, type=type)
+            return await self.session.invoke(operation, name, type=type)
         except RPCError as error:
             method = "acquire or release" if operation.endswith("_in_vain") else operation
             raised = error_name(error.code)
             raise self._handles_errors.broken(
                 f"{self.id}'s {method} of the {self._kind} {short(name)} raised {raised} ({error}); "
                 f"expected the {self._kind} to handle the clerk's exceptions",
-                [self._session.last],
+                [self.session.last],
                 at_fault=self.id,
             ) from None
 

@@ -44,6 +44,15 @@ class Caller:
                 f"{leader.member.id} did not reply to the {type} request within {REPLY_TIMEOUT:g} s"
             ) from None
 
+    async def invoke(self, name: str, *args: Any, type: Any = Any) -> Any:
+        """Call one of the methods below as `Session.invoke` would, raising an error code's exception."""
+        outcome = await getattr(self, name)(*args)
+        if not isinstance(outcome, int):
+            return outcome
+        if outcome != OK:
+            raise RPCError.from_code(outcome, f"{self.id}'s {name} was rejected")
+        return None
+
     # ---- as a client -----------------------------------------------------------------------------
 
     async def get(self, key: str) -> Outcome:
