@@ -77,11 +77,12 @@ RIGHT_REJECTION = Requirement(
     Kind.DEVIATION,
     "A rejected request gets the store's error: KeyDoesNotExist for a missing key, and "
     "PreconditionFailed for a wrong version.",
+    clause="Missing key or wrong version",
 )
 STORE_RESULT = Requirement(
     LINEARIZABILITY,
     Kind.SAFETY,
-    "Each request gets the result or the error that the store of lab `kv` would give after executing "
+    "Each request gets the result or the error that a single versioned store would give after executing "
     "each earlier request in the log once.",
     "linearizability",
 )
@@ -107,25 +108,29 @@ FEW_SNAPSHOTS = Requirement(
     SNAPSHOTS,
     Kind.COST,
     "A server takes a snapshot only when its log exceeds `max_log` bytes, and never if that is 0.",
+    clause="Too many snapshots",
 )
 SMALL_SNAPSHOT = Requirement(
-    SNAPSHOTS, Kind.COST, "A snapshot holds the state, and not its history."
+    SNAPSHOTS, Kind.COST, "A snapshot holds the state, and not its history.", clause="Snapshot size"
 )
 RETRIES_SNAPSHOT = Requirement(
     SNAPSHOTS,
     Kind.COST,
     "If a full disk rejects a snapshot, the server takes one within 5 s after the disk has space again.",
+    clause="No space for a snapshot",
 )
 SURVIVES_FULL_DISK = Requirement(
     SNAPSHOTS,
     Kind.PROGRESS,
     "If `compact` raises Unavailable, the waiting client still gets its result.",
+    clause="No space for a snapshot",
 )
 FULL_DISK_IS_FINAL = Requirement(
     SNAPSHOTS,
     Kind.SAFETY,
     "A put that got an error because the disk was full is never executed.",
     "linearizability",
+    clause="No space for a command",
 )
 
 # Clerks
@@ -139,6 +144,7 @@ WAITS_FOR_SLOW_REPLY = Requirement(
     CLERK,
     Kind.PROGRESS,
     "A clerk waits long enough for a reply when a message takes 0.5 s in each direction.",
+    clause="Slow network",
 )
 KEEPS_TRYING = Requirement(
     CLERK,
@@ -149,9 +155,13 @@ REMEMBERS_LEADER = Requirement(
     CLERK,
     Kind.COST,
     "After any reply from the leader, a clerk sends its next operation to that server alone.",
+    clause="Known leader",
 )
 REQUEST_RATE = Requirement(
-    CLERK, Kind.COST, "A clerk sends at most 100 requests per second for one operation."
+    CLERK,
+    Kind.COST,
+    "A clerk sends at most 100 requests per second for one operation.",
+    clause="No leader",
 )
 RAISES_MAYBE = Requirement(
     MAYBE,
@@ -164,6 +174,7 @@ NO_NEEDLESS_MAYBE = Requirement(
     Kind.DEVIATION,
     "A clerk raises Maybe only if a put is rejected after an attempt at the same put got Deposed or "
     "no reply.",
+    clause="Known outcome",
 )
 RETURNS_REPLY = Requirement(
     LINEARIZABILITY,
@@ -199,7 +210,7 @@ SAME_REPLY = Requirement(
 EXECUTED_ONCE = Requirement(
     EXACTLY_ONCE,
     Kind.SAFETY,
-    "A server executes each new request as in lab `exactly_once`, and a duplicate changes nothing.",
+    "A server executes each new put, append or get as rule 1 describes, and a duplicate changes nothing.",
     "exactly-once execution",
 )
 RESTORES_TABLE = Requirement(
