@@ -7,9 +7,9 @@ from typing import TypeVar
 from labs.node import KeyDoesNotExist, Node, PreconditionFailed, Request, RPCError, Unavailable
 from kv.messages import Get, Maybe, Put
 
-FIRST_TIMEOUT = 0.2  # seconds to wait for a reply in the first round of attempts
-LONGEST_TIMEOUT = 3.2  # seconds; the timeout doubles after each round, up to this limit
-PAUSE = 0.05  # seconds to sleep after a round that found no leader
+FIRST_TIMEOUT = 0.2  # seconds; a suggested timeout for an operation's first attempts
+LONGEST_TIMEOUT = 3.2  # seconds; a suggested limit for any timeout
+PAUSE = 0.05  # seconds; a suggested pause while no server is the leader
 
 _ReplyT = TypeVar("_ReplyT")
 
@@ -21,7 +21,7 @@ class Group:
         raise NotImplementedError("Group.__init__ is not implemented")
 
     async def ask(self, request: Request[_ReplyT], doubts: list[RPCError]) -> _ReplyT:
-        """Send `request` to each server in turn until the leader replies, and return the reply.
+        """Send `request` to the group's leader, however long it takes, and return the reply.
 
         If the leader rejects the request, raise its error. For each attempt whose outcome is
         unknown (it may have been executed, or may be executed later), append the error to `doubts`.

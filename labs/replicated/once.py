@@ -13,10 +13,9 @@ from replicated.rsm import Rsm
 
 
 class OnceStore:
-    """A `StateMachine` that holds the values and the deduplication table."""
+    """The `StateMachine` of the store that has `append` instead of versions."""
 
     def __init__(self) -> None:
-        # What must the snapshot contain besides the values?
         raise NotImplementedError("OnceStore.__init__ is not implemented")
 
     def do(self, command: Any) -> Any:
@@ -35,7 +34,7 @@ class OnceStore:
 
 
 class OnceServer(Node):
-    """One server of the replica group. It handles the messages of lab `exactly_once`."""
+    """One server of the replica group. Its requests are in `exactly_once/messages.py`."""
 
     def __init__(self, raft: Any, max_log: int = 0) -> None:
         self._rsm = Rsm(self, OnceStore(), raft, max_log)

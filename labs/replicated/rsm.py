@@ -22,7 +22,7 @@ class Rsm:
             raft: A class that implements `Raft` in `state.py`.
             max_log: The log size in bytes above which to take a snapshot; 0 means never.
         """
-        # Raft may call `restore` before its constructor returns.
+        # From step 2a on, Raft's constructor may call `restore`.
         raise NotImplementedError("Rsm.__init__ is not implemented")
 
     async def submit(self, command: Any) -> Any:
@@ -33,14 +33,14 @@ class Rsm:
             Deposed: This server lost leadership before it learned the command's outcome.
             RPCError: The state machine raised this error when it executed the command.
         """
-        # Is the command that is applied at your index always yours?
+        # Step 1a needs only the result. Raise the errors from step 1b on.
         raise NotImplementedError("Rsm.submit is not implemented")
 
     # ---- called by Raft: see `raft.machine.Machine` ----------------------------------------------
 
     def apply(self, place: Place, command: Any) -> None:
         """Execute a committed command, and pass its result to the waiting `submit`, if any."""
-        # Followers apply commands too. An `RPCError` is also a result.
+        # Followers apply commands too. From step 1b on, rule 5 applies as well.
         raise NotImplementedError("Rsm.apply is not implemented")
 
     def restore(self, index: int, snapshot: str) -> None:

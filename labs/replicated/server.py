@@ -15,8 +15,8 @@ class Store:
         raise NotImplementedError("Store.__init__ is not implemented")
 
     def do(self, command: Any) -> Any:
-        """Execute a get or a put, with the same results and errors as in lab `kv`."""
-        # You choose the command format. JSON must be able to represent it.
+        """Execute a get or a put, with the results of rule 1 and the errors of rule 5."""
+        # A command is any JSON value you choose. Step 1a needs only a put.
         raise NotImplementedError("Store.do is not implemented")
 
     def snapshot(self) -> str:
@@ -42,5 +42,5 @@ class KVServer(Node):
 
     @handler
     async def put(self, request: Put) -> PutOk:
-        """Set a key if it has the request's version. Raise the same errors as in lab `kv`."""
+        """Set a key if it has the request's version. From step 1b on, rule 5 has the errors."""
         raise NotImplementedError("KVServer.put is not implemented")

@@ -21,10 +21,10 @@ class _LastRequest(NamedTuple):
 
 # END SOLUTION
 class OnceStore:
-    """A `StateMachine` that holds the values and the deduplication table."""
+    """The `StateMachine` of the store that has `append` instead of versions."""
 
     def __init__(self) -> None:
-        # BEGIN SOLUTION: What must the snapshot contain besides the values?
+        # BEGIN SOLUTION
         self._values: dict[str, str] = {}
         self._last_requests: dict[str, _LastRequest] = {}  # the deduplication table, by client
         # END SOLUTION
@@ -81,7 +81,7 @@ class OnceStore:
 
 
 class OnceServer(Node):
-    """One server of the replica group. It handles the messages of lab `exactly_once`."""
+    """One server of the replica group. Its requests are in `exactly_once/messages.py`."""
 
     def __init__(self, raft: Any, max_log: int = 0) -> None:
         self._rsm = Rsm(self, OnceStore(), raft, max_log)

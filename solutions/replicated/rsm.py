@@ -37,7 +37,7 @@ class Rsm:
             raft: A class that implements `Raft` in `state.py`.
             max_log: The log size in bytes above which to take a snapshot; 0 means never.
         """
-        # BEGIN SOLUTION: Raft may call `restore` before its constructor returns.
+        # BEGIN SOLUTION: From step 2a on, Raft's constructor may call `restore`.
         self._machine = machine
         self._max_log = max_log
         self._applied_size = 0  # characters of the commands applied since the last snapshot
@@ -54,7 +54,7 @@ class Rsm:
             Deposed: This server lost leadership before it learned the command's outcome.
             RPCError: The state machine raised this error when it executed the command.
         """
-        # BEGIN SOLUTION: Is the command that is applied at your index always yours?
+        # BEGIN SOLUTION: Step 1a needs only the result. Raise the errors from step 1b on.
         place = self._raft.submit(command)
         if place is None:
             raise Unavailable("this server is not the leader")
@@ -78,7 +78,7 @@ class Rsm:
 
     def apply(self, place: Place, command: Any) -> None:
         """Execute a committed command, and pass its result to the waiting `submit`, if any."""
-        # BEGIN SOLUTION: Followers apply commands too. An `RPCError` is also a result.
+        # BEGIN SOLUTION: Followers apply commands too. From step 1b on, rule 5 applies as well.
         # The term must match too: another leader's command may have taken a waiting one's index.
         future = self._waiting.get(place) or asyncio.Future()
         try:

@@ -20,8 +20,8 @@ class Store:
         # END SOLUTION
 
     def do(self, command: Any) -> Any:
-        """Execute a get or a put, with the same results and errors as in lab `kv`."""
-        # BEGIN SOLUTION: You choose the command format. JSON must be able to represent it.
+        """Execute a get or a put, with the results of rule 1 and the errors of rule 5."""
+        # BEGIN SOLUTION: A command is any JSON value you choose. Step 1a needs only a put.
         match command:
             case ["get", key]:
                 if key not in self._entries:
@@ -70,7 +70,7 @@ class KVServer(Node):
 
     @handler
     async def put(self, request: Put) -> PutOk:
-        """Set a key if it has the request's version. Raise the same errors as in lab `kv`."""
+        """Set a key if it has the request's version. From step 1b on, rule 5 has the errors."""
         # BEGIN SOLUTION
         await self._rsm.submit(["put", request.key, request.value, request.version])
         return PutOk()
