@@ -1,11 +1,13 @@
-"""Warnings about code that is not the code that runs: edited provided files and imports through `labs.`.
+"""Warnings about code that has no effect: edited provided files, imports through `labs.`, `==` for `=`.
 
-A warning never changes a verdict. The files are untrusted, so they are only searched as text.
+A warning never changes a verdict. The files are untrusted, so they are only searched and parsed.
 """
 
 from __future__ import annotations
 
+import ast
 import re
+import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from pathlib import Path
@@ -26,6 +28,8 @@ _IMPORT_LINE = re.compile(r"[ \t]*(?:from|import)[ \t][^#]{0,300}")
 _THROUGH_LABS = re.compile(
     rf"(?<![\w.])labs(?:\.| +import +\(?)({_LAB})\b(?:\.(\w+)| +import +(\w+))?"
 )
+_STARTS_WITH_COMPARISON = re.compile(r"^[ \t]*\w[\w.]{0,200}(?:\[.{0,200})? ?==", re.MULTILINE)
+_MAX_PARSED, _MAX_QUOTED = 200_000, 80  # characters of a file, and of a line
 _IMPORTED_LAB = re.compile(rf"^[ \t]*(?:from|import) +(?:labs\.)?({_LAB})\b", re.MULTILINE)
 
 
@@ -39,6 +43,7 @@ def find_notices(root: Path, labs: Iterable[str], tests: Sequence[Path] = ()) ->
     """
     sources = _read_sources(root, labs)
     used = {name.partition("/")[0] for name in sources}
+    programs = dict(sources)  # a test may compare values only to see whether that raises
     for test in tests:
         name = test.relative_to(root).as_posix() if test.is_relative_to(root) else test.name
         sources[name] = _read(test.parent, test.name)
@@ -46,6 +51,8 @@ def find_notices(root: Path, labs: Iterable[str], tests: Sequence[Path] = ()) ->
     notices = [*_edited_files(root, used, is_given)]
     for name, text in sources.items():
         notices += islice(_imports_through_labs(name, text, is_given), _MAX_NOTICES)
+    for name, text in programs.items():
+        notices += islice(_unused_comparisons(name, text), _MAX_NOTICES)
     shown = [line(notice, MAX_SENTENCE) for notice in notices[:_MAX_NOTICES]]
     return shown + (["further warnings are not shown"] if notices[_MAX_NOTICES:] else [])
 
@@ -138,3 +145,22 @@ def _imports_through_labs(file: str, text: str, is_given: bool) -> Iterator[str]
             effect = f"the course's stub{' during grading' if is_given else ''}, not your {yours}"
         fixed = re.sub(rf"\blabs\.(?={_LAB})|from +labs +(?=import)", "", statement[0]).strip()
         yield f"{file}:{number} imports through `labs.`, which loads {effect}. Write `{fixed}`."
+
+
+def _unused_comparisons(file: str, text: str) -> Iterator[str]:
+    """Yield a warning for each statement such as `self.tasks[n] == "done"`."""
+    if len(text) > _MAX_PARSED or not _STARTS_WITH_COMPARISON.search(text):
+        return
+    try:
+        with warnings.catch_warnings(action="ignore"):
+            tree = ast.parse(text)
+    except (SyntaxError, ValueError, RecursionError, MemoryError):  # the tests report those
+        return
+    for node in ast.walk(tree):
+        match node:
+            case ast.Expr(
+                ast.Compare(ast.Name() | ast.Attribute() | ast.Subscript(), [ast.Eq()]),
+                lineno=number,
+            ):
+                source = line(text.split("\n")[number - 1].strip(), _MAX_QUOTED)
+                yield f"{file}:{number} compares and discards the result: `{source}`. To assign, write `=`."

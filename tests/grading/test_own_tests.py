@@ -295,6 +295,12 @@ def test_import_through_labs_is_named(work: Path, statement: str, effect: str, f
     assert notice.endswith(f"Write `{fixed}`.")
 
 
+def test_comparison_in_place_of_an_assignment_is_named(work: Path) -> None:
+    prepend(work / "labs/raft/raft.py", 'both = (\n    role == "leader"\n)\nrole == "leader"')
+    (notice,) = find_notices(work / "labs", ["raft"])
+    assert notice.startswith('raft/raft.py:4 compares and discards the result: `role == "leader"`')
+
+
 @pytest.mark.slow
 def test_failure_in_a_stub_imported_through_labs_explains_itself(work: Path) -> None:
     (work / "labs/kv/server.py").write_text("from labs.kv.server import KVServer\n")
