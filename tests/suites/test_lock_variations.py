@@ -10,8 +10,10 @@ import pytest
 from autograder.suites.lease import test_doubts, test_leases, test_lost_leases
 from autograder.suites.lock import test_holders, test_locks, test_maybe, test_pace
 from autograder.testing import lock as harness
+from autograder.testing import run_test
 from tests.helpers import run_on, write_root
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.steps.programs import write_program
 from tests.suites.test_allowed_variations import assert_passes, replaced, solution
 
 QUEUED_CLERK = """
@@ -164,3 +166,11 @@ def test_equal_tokens_are_not_labeled_as_a_short_lease(tmp_path: Path) -> None:
     assert "expected a higher token" in outcome.seen
     assert outcome.failure.guarantee == "the order of fencing tokens"
     assert outcome.failure.rule.key == "4"
+
+
+def test_an_escaping_rejection_is_not_blamed_on_maybe(tmp_path: Path) -> None:
+    file = write_program("lock", "1", tmp_path) / "lock/lock.py"
+    file.write_text(file.read_text().replace("version + 1", "version"))
+    outcome = run_test(test_locks.test_acquire_and_release, tmp_path, host="inline")
+    assert "raised PreconditionFailed" in outcome.seen
+    assert outcome.failure.rule is None

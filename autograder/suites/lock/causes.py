@@ -12,6 +12,7 @@ from typing import NamedTuple, Protocol
 from autograder.checkers import MAYBE, Operation
 from autograder.checkers.history import short
 from autograder.cluster.runner.violation import record_of, timed_out
+from autograder.suites.lock.requirements import NO_DEFINITE_ERROR
 from autograder.suites.support.last_requests import brief, describe_requests
 from autograder.suites.support.wire import Body, Call, Mistake, Wire, cites, evidence_of
 from autograder.testing import Requirement
@@ -101,6 +102,14 @@ class Causes:
         if cites(error, req.ONE_HOLDER) and [each.name for each in evidence] == ["acquire"] * 2:
             # c1's acquire returns, and c2's returns before c1 has called release.
             return self.two_holders(*evidence)
+        if cites(error, NO_DEFINITE_ERROR) and evidence:
+            # c1's release puts on an old version, and raises PreconditionFailed. That concerns the
+            # rule about Maybe only if one of c1's puts has raised Maybe, as before a retry.
+            client = evidence[0].client
+            is_retry = any(each.maybe and each.operation.client == client for each in self._writes)
+            return self.blame(
+                req.HANDLES_ERRORS if is_retry else NO_DEFINITE_ERROR, "", evidence[0]
+            )
         # c1's put raises Maybe, and so does its acquire. The check has found the rule already, so
         # only the call's requests are added.
         of_release = cites(error, req.RELEASE_RETURNS, req.RELEASE_FREES)

@@ -31,7 +31,7 @@ from autograder.testing import (
     verify_at_end,
     within,
 )
-from labs.node import RPCError
+from labs.node import KeyDoesNotExist, PreconditionFailed, RPCError
 
 APPS = Path(__file__).parent / "apps"
 LOCKS = f"{APPS / 'locks.py'}:Locks"
@@ -39,6 +39,7 @@ CLERK = f"{SUITES}/support/apps/store_clerk.py:StoreClerk"
 _RESENDING_CLERK = f"{SUITES}/support/apps/store_clerk.py:ResendingClerk"
 FINISH_LIMIT = 30.0  # seconds for the last visits, after which the lock must keep changing hands
 HOLD_TIME = 0.01  # seconds that a visit lasts, and the longest pause before the next one
+_DEFINITE_ERRORS = KeyDoesNotExist.code, PreconditionFailed.code
 _TICK = 1e-6  # seconds; the resolution of the clock
 _GLANCE = 0.05  # seconds for which a final check tries a lock, and between checks for a livelock
 # Names that a program may confuse if it normalizes, escapes, truncates or hashes them.
@@ -62,6 +63,7 @@ class Client:
         self.session = session
         self._kind = kind
         self._handles_errors = handles_errors or req.HANDLES_ERRORS
+        self._no_definite_error = handles_errors or req.NO_DEFINITE_ERROR
 
     async def invoke(self, operation: str, name: str, type: Any = None) -> Any:
         """Run an operation on the named lock, and raise `Violation` if it raises an `RPCError`."""
@@ -70,9 +72,12 @@ class Client:
         except RPCError as error:
             method = "acquire or release" if operation.endswith("_in_vain") else operation
             raised = error_name(error.code)
-            raise self._handles_errors.broken(
+            broken, expected = self._handles_errors, "to handle the clerk's exceptions"
+            if error.code in _DEFINITE_ERRORS:
+                broken, expected = self._no_definite_error, "to raise no exception"
+            raise broken.broken(
                 f"{self.id}'s {method} of the {self._kind} {short(name)} raised {raised} ({error}); "
-                f"expected the {self._kind} to handle the clerk's exceptions",
+                f"expected the {self._kind} {expected}",
                 [self.session.last],
                 at_fault=self.id,
             ) from None

@@ -53,6 +53,8 @@ HANDLES_ERRORS = Requirement(
     Kind.ERROR,
     "Neither acquire nor release lets an exception of the clerk reach its caller.",
 )
+# Without a Maybe, the mistake may be a wrong version as well as a missing `except`.
+NO_DEFINITE_ERROR = Requirement(None, Kind.ERROR, HANDLES_ERRORS.expected)
 MAYBE_NOT_APPLIED = Requirement(
     MAYBE,
     Kind.SAFETY,
