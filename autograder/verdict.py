@@ -10,7 +10,7 @@ import enum
 
 import msgspec
 
-from autograder.failure import Failure, Kind
+from autograder.failure import Failure, Frame, Kind
 
 FORMAT = 1  # the version of the JSON format; a file without `format` has this version
 # The starts of the evidence for a `RunStatus`. Older verdicts have only these, so they must not change.
@@ -66,6 +66,14 @@ class Line(msgspec.Struct, frozen=True, omit_defaults=True):
     is_notable: bool = False
 
 
+class Assignment(msgspec.Struct, frozen=True):
+    """The statement that last assigned a field, such as `self.version`, at `time` microseconds."""
+
+    field: str
+    time: int
+    frame: Frame
+
+
 class Function(msgspec.Struct, frozen=True, omit_defaults=True):
     """One quoted call of a function.
 
@@ -73,6 +81,8 @@ class Function(msgspec.Struct, frozen=True, omit_defaults=True):
         heading: The call in words, as in "at 0.100 s, c1 ran put in kv/clerk.py".
         focus: The line around which the function is cut, or 0 in an older verdict.
         is_earlier: Whether the call had ended before the excerpt's first one ran.
+        is_helper: Whether it is quoted only because the excerpt's first call made it.
+        assignment: The origin of a field that the line in focus read when it raised an exception.
     """
 
     file: str
@@ -80,6 +90,8 @@ class Function(msgspec.Struct, frozen=True, omit_defaults=True):
     lines: tuple[Line, ...]
     focus: int = 0
     is_earlier: bool = False
+    is_helper: bool = False
+    assignment: Assignment | None = None
 
 
 class AuditFinding(msgspec.Struct, frozen=True):

@@ -23,6 +23,7 @@ _MIN_LINES = 4  # of a further function that is cut
 # A line or a row of values counts as this many lines farther from the focus:
 _SECOND, _EARLIER, _NOT_RUN, _MAJOR_VALUES, _MINOR_VALUES = 2, 3, 4, 3, 8
 _MAX_VALUE_ROWS = 2
+_HELPER_SHARE = 4  # helpers may displace one row in this many
 _MIN_WIDTH, _MIN_VALUE_WIDTH = 30, 24
 _DOCSTRING = re.compile(r'''(?<=:\n) +"""(?s:.*?)"""''')
 # The patterns for the text in older verdicts:
@@ -111,14 +112,25 @@ def fit_excerpt(functions: Sequence[Function], rows: int, width: int) -> str:
 
     Comments and blank lines give way first, and then the lines that are farthest from a function's
     focus. A row of dots stands for any lines that are cut. The last functions are omitted if too little
-    of them would remain.
+    of them would remain. A helper is shown whole or not at all, in the rows that the other functions'
+    code leaves free, or else in up to a quarter of the rows.
     """
     width = max(width, _MIN_WIDTH)
+    main = [each for each in functions if not each.is_helper]
+    free = rows - len(_whole([*map(_only_code, main)], width))
+    helpers: list[str] = []
+    for each in (each for each in functions if each.is_helper):
+        added = [*_layout([each], dict.fromkeys(each.lines, 1), width, has_legend=False)]
+        helpers += added * (len(helpers) + len(added) <= max(free, rows // _HELPER_SHARE))
+    return "\n".join([*_fit(main, rows - len(helpers), width), *helpers])
+
+
+def _fit(functions: Sequence[Function], rows: int, width: int) -> list[str]:
     shown = _whole(functions, width)
     if len(shown) > rows and functions and functions[0].focus:
         cuts = (_cut(functions[:count], rows, width) for count in range(len(functions), 0, -1))
         shown = next(filter(None, cuts), shown)
-    return "\n".join(shown if len(shown) <= rows else [*shown[: rows - 1], _CUT] * (rows > 0))
+    return shown if len(shown) <= rows else [*shown[: rows - 1], _CUT] * (rows > 0)
 
 
 def _whole(functions: Sequence[Function], width: int) -> list[str]:
@@ -166,9 +178,11 @@ def _distances(function: Function) -> Iterator[tuple[float, int, Line]]:
         yield distance + 2 * _MINOR_VALUES, _MAX_VALUE_ROWS, each
 
 
-def _layout(functions: Sequence[Function], kept: Mapping[Line, int], width: int) -> Iterator[str]:
+def _layout(
+    functions: Sequence[Function], kept: Mapping[Line, int], width: int, has_legend: bool = True
+) -> Iterator[str]:
     for index, function in enumerate(functions):
-        yield from textwrap.wrap(_title(function, not index), width)
+        yield from textwrap.wrap(_title(function, has_legend and not index), width)
         for is_kept, lines in groupby(function.lines, kept.__contains__):
             rows = [row for each in lines for row in _rows(each, kept.get(each, 0), width)]
             yield from rows if is_kept or len(rows) == 1 else [_CUT]

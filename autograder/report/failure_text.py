@@ -15,7 +15,8 @@ from autograder.verdict import TestVerdict
 
 _STATE_HINT = "To see every node at every step, add --pictures DIR to the repeat command."
 _OBSERVED_ROWS, _OBSERVED_WIDTH = 10, 64  # the room for "observed" on a screen of 80 by 40
-_EVENTS = "task", "observed", "traceback", "warning", "faults", "steps"
+_MAX_ASSIGNMENT = 160  # characters
+_EVENTS = "task", "observed", "traceback", "assigned", "warning", "faults", "steps"
 _SHOWN = *_EVENTS, "expected", "handout", "at fault", "code", "test", "repeat"
 
 
@@ -34,6 +35,7 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
         "expected": line(verdict.expected, MAX_SENTENCE),
         "observed": observed,
         "traceback": stacks["traceback"],
+        "assigned": _describe_assignment(verdict),
         **cause_fields(verdict.failure),
         "handout": line(verdict.citation, MAX_SENTENCE),
         "test": line(verdict.name + context, MAX_SENTENCE),
@@ -46,6 +48,14 @@ def failure_fields(verdict: TestVerdict, has_diagram: bool = False) -> dict[str,
     if not verdict.command:  # the test is hidden, and its faults would reveal its script
         fields["faults"] = fields["steps"] = fields["warning"] = ""
     return {label: text for label, text in fields.items() if text}
+
+
+def _describe_assignment(verdict: TestVerdict) -> str:
+    if not verdict.excerpt or not (last := verdict.excerpt[0].assignment):
+        return ""
+    place = f"in {last.frame.function}, {last.frame.place}"
+    text = f"{last.field} was last assigned at {last.time / 1e6:.3f} s {place}: {last.frame.source}"
+    return line(text, _MAX_ASSIGNMENT)
 
 
 def split_fields(verdict: TestVerdict, lab: str = "") -> tuple[dict[str, str], dict[str, str]]:

@@ -103,6 +103,7 @@ def describe_findings(tests: Sequence[TestVerdict]) -> dict[str, str]:
         for finding in test.findings:
             if (rule := finding.failure.rule) and rule not in cited:
                 guarantee, observed = finding.failure.guarantee, finding.evidence.partition("\n")[0]
+                guarantee = "" if guarantee.lower() == rule.title.lower() else guarantee
                 label = rule_label(rule) + (guarantee and f", which breaks {guarantee},")
                 text = f"{label} in {test.name}: {observed}"
                 lines.setdefault(rule.key, line(text, MAX_SENTENCE))

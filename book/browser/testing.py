@@ -258,7 +258,7 @@ class _Reporter:
             "stub": line(failure.stub, MAX_SENTENCE),
             "stubPlace": line(failure.stub_place, MAX_SENTENCE),
             "task": fields.get("task", ""),
-            "traceback": fields.get("traceback", ""),
+            "traceback": "\n".join(filter(None, map(fields.get, ("traceback", "assigned")))),
             "preference": preference(verdict),
             "expected": fields.get("expected", ""),
             "atFault": fields.get("at fault", ""),

@@ -8,11 +8,12 @@ import gc
 import pytest
 
 from autograder.failure import Kind
-from autograder.report.code_text import format_excerpt
+from autograder.report.code_text import fit_excerpt, format_excerpt
 from autograder.report.states.failed_run import quote_calls, summarize_state
 from autograder.testing import Requirement, run_test, suite_of
 from labs.node.hosts.statements import definitions
 from tests.mutants.mutants import HERE, SOLUTIONS, apply, read
+from tests.steps.programs import write_program
 
 WRONG = Requirement(None, Kind.SAFETY, "The balance is right.", "the balance")
 SLOW = Requirement(None, Kind.PROGRESS, "The call returns.")
@@ -280,6 +281,16 @@ def test_a_node_that_the_failure_does_not_involve_is_not_quoted(excerpt):
 
 
 @pytest.mark.slow
+def test_a_short_helper_of_the_quoted_call_is_shown_if_it_fits(tmp_path):
+    root = write_program("raft", "3A.2", tmp_path, "later_term_keeps_the_vote")
+    test = suite_of("raft")["test_later_term_frees_the_vote"]
+    code = quote_calls(run_test(test, root, host="inline", states=True))
+    [helper] = (each for each in code if each.is_helper)
+    assert "of request_vote, n1 ran observe_term" in helper.heading
+    assert "self.log.vote(term, self.log.voted_for)" in fit_excerpt(code, 24, 100)
+    assert "ran observe_term" not in fit_excerpt(code, 10, 100)
+
+
 def test_a_plain_function_that_writes_files_is_shown_to_its_end(tmp_path):
     root = apply(read(HERE / "mapreduce/salted_hash.toml"), SOLUTIONS, tmp_path / "root")
     outcome = run_test(suite_of("mapreduce")["test_word_count"], root, host="process", states=True)

@@ -105,6 +105,27 @@ def quoted(verdict):
     return [each.heading.split()[-3] for each in verdict.excerpt]
 
 
+RESTORE = """
+def restore(text):
+    self.shards = json.loads(text)
+restore('{"1": 0}')
+await asyncio.sleep(0.5)
+"""
+
+
+@on_both_hosts
+def test_an_exception_names_the_line_that_assigned_its_field(failed, host):
+    verdict = failed(RESTORE + "self.shards[1]", host, states=True)
+    [row] = rows(verdict, "assigned")
+    assert row.startswith("self.shards was last assigned at 0.000 s in restore, app/node.py:25: ")
+    assert row.endswith("self.shards = json.loads(text)")
+
+
+@pytest.mark.parametrize("body", ["self.entries[1]", "self.shards = {}\nself.shards[1]"])
+def test_an_assignment_in_init_or_in_the_failed_call_is_not_named(failed, body):
+    assert "assigned" not in failure_fields(failed(RESTORE + body, states=True))
+
+
 @on_both_hosts
 def test_an_exception_shows_its_callers_and_only_their_code(failed, host):
     verdict = failed("self.bystander()\nindex = 2\nself.entry(index)", host, states=True)

@@ -6,7 +6,7 @@ handling of the message that should have restarted it.
 Otherwise two are chosen, of which the first ran at the moment of the violation. A function is relevant if
 it ran recently, changed a field, had just reached a new statement (code that has worked many times is
 rarely the cause), uses the words of the failure's message, or is waiting in a run that is too slow. The
-excerpt is evidence, and blames no line.
+short helpers that the first one called come last. The excerpt is evidence, and blames no line.
 """
 
 from __future__ import annotations
@@ -16,37 +16,26 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from statistics import median_high
-from typing import NamedTuple
 
 from msgspec.structs import replace
 
 from autograder.cluster.states import States
 from autograder.failure import Failure, Frame, Kind, Traceback
-from autograder.report.code_text import bounded, without_comments
+from autograder.report.code_text import bounded, format_excerpt, without_comments
+from autograder.report.states.assignments import last_assignment
+from autograder.report.states.calls import Call
 from autograder.sanitize import MAX_EVIDENCE, line
 from autograder.verdict import Function, Line
 from labs.node.hosts.control import CodePath, FunctionSource, Visit
 
 _MAX_FUNCTIONS = 4
+_MAX_HELPER_LINES = 8  # of code
 _GETTER_VISITS = 2  # its `def` and its `return`
 _MAX_VALUES = 200  # characters
 _PLACE = re.compile(r"([\w/]+\.py):([0-9]{1,9})")
 _STRING = re.compile(r"(?<!\w)'[^']*'")
 _WORD = re.compile(r"[A-Z][a-z]{2,}|[a-z]{3,}|[A-Z]{3,}")
 _CONTINUATION = re.compile(r" *(else|finally|\).*):")
-
-
-class Call(NamedTuple):
-    """A call on a node or client, as it was after a step."""
-
-    step: int
-    owner: str
-    path: CodePath
-
-    def continues(self, other: Call) -> bool:
-        """Return whether this is a later record of the same call."""
-        is_same = self.owner == other.owner and self.path.call == other.path.call
-        return is_same and not other.path.is_over
 
 
 @dataclass(eq=False)
@@ -102,7 +91,8 @@ def stack_excerpt(states: States, calls: list[Call], traceback: Traceback) -> tu
             lines = tuple(
                 each for each in function.lines if each.number <= end or traceback.is_routine
             )
-            quoted[call.path.function] = replace(function, lines=lines)
+            origin = None if quoted else last_assignment(states, calls, call, frame.line)
+            quoted[call.path.function] = replace(function, lines=lines, assignment=origin)
     return _within_limits([*quoted.values()])
 
 
@@ -149,6 +139,7 @@ def code_excerpt(
         functions[key].add(call, subjects)
     chosen = _choose(states, [*functions.values()], message, failure) if functions else []
     quoted: list[Function] = []
+    shown: list[Call] = []
     for each in chosen:
         now = chosen[0].latest.step
         is_latest = each.latest.step == now and (each.matches or each.unusual.step < now)
@@ -156,7 +147,42 @@ def code_excerpt(
         is_earlier = bool(quoted) and call.step < now and call.path.is_over
         focus = _cited_line(each.source, message) or each.focus(call.path)
         quoted.append(_quote(states, call, focus, last_step, failure.moment, is_earlier))
-    return _within_limits(quoted)
+        shown.append(call)
+    excerpt = _within_limits(quoted)
+    for helper in _helpers(states, calls, shown, quoted[0].focus) if excerpt else ():
+        if len(excerpt) < _MAX_FUNCTIONS and len(format_excerpt([*excerpt, helper])) < MAX_EVIDENCE:
+            excerpt += (helper,)
+    return excerpt
+
+
+def _helpers(states: States, calls: list[Call], shown: list[Call], focus: int) -> list[Function]:
+    """Quote the short functions that the first shown call called, without their comments.
+
+    Those that changed a field come first, and then those that were called nearest to the focus. A
+    function that only returns a value and has no argument, such as a property, is left out.
+    """
+    first, latest = shown[0], {}
+    node, name = states.steps[first.step].node, states.functions[first.path.function].name
+    steps = enumerate(states.steps[: first.step + 1])
+    start = max((n for n, each in steps if each.node == node and each.is_start), default=0)
+    for each in calls:  # a node numbers its calls from its last start
+        is_near = start <= each.step <= first.step and states.steps[each.step].node == node
+        if is_near and each.path.caller and each.path.caller[0] == first.path.call:
+            latest[each.path.function] = each, each.path.caller[1]
+    ranked = []
+    for key, (call, number) in latest.items():
+        source, visits = states.functions[key], call.path.visits
+        code = [n for n, text in enumerate(without_comments(source.lines), source.first) if text]
+        is_getter = len(visits) <= _GETTER_VISITS and visits[-1].has_returned
+        is_shown = any(each.path.function == key for each in shown)
+        if is_shown or (is_getter and not visits[0].effects) or len(code) > _MAX_HELPER_LINES:
+            continue
+        lines = _lines(source, call.path, _position(states, call, first.step))
+        heading = f"for line {number} of {name}, {call.owner} ran {source.name} in {source.file}"
+        kept = tuple(each for each in lines if each.number in code)
+        rank = not any(each.has_changed for each in visits), abs(number - focus)
+        ranked.append((rank, Function(source.file, heading, kept, source.first, is_helper=True)))
+    return [each for _, each in sorted(ranked, key=lambda entry: entry[0]) if each.lines]
 
 
 def _quote(

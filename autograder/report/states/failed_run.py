@@ -12,12 +12,8 @@ from autograder.failure import Failure, Kind, Traceback
 from autograder.report.code_text import format_excerpt
 from autograder.report.failure_text import observed_text
 from autograder.report.states import text
-from autograder.report.states.code_excerpt import (
-    Call,
-    code_excerpt,
-    handling_excerpt,
-    stack_excerpt,
-)
+from autograder.report.states.calls import Call
+from autograder.report.states.code_excerpt import code_excerpt, handling_excerpt, stack_excerpt
 from autograder.verdict import Function, Verdict
 from labs.node.hosts.control import CodePath
 

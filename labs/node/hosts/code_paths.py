@@ -36,23 +36,31 @@ class CodePaths:
         self.loop, self._roots = loop, roots
         self.pending: dict[object, Call] = {}
         self.described: Counter[int] = Counter()  # by the ID of the statement
+        self.running: dict[int, int] = {}  # the numbers of the calls on the stack, by frame ID
         self._numbers = itertools.count(1)
         self._sources: list[FunctionSource] = []  # not reported yet
         # By the ID of the code, which the recorder keeps alive.
         self._functions: dict[int, tuple[FunctionSource, dict[int, Statement]] | None] = {}
 
-    def begin(self, code: CodeType) -> Call | None:
+    def begin(self, code: CodeType, caller: FrameType | None) -> Call | None:
         """Return the record for a new call, or None if the code is not that of a `def`."""
         if real_id(code) not in self._functions:
             self._functions[real_id(code)] = self._read(code)
         function = self._functions[real_id(code)]
-        return Call(self, next(self._numbers), *function) if function else None
+        return Call(self, next(self._numbers), *function, self._site(caller)) if function else None
+
+    def _site(self, frame: FrameType | None) -> tuple[int, int] | None:
+        """Return the number of a frame's call and its current line."""
+        if frame is None or real_id(frame) not in self.running:
+            return None
+        return self.running[real_id(frame)], frame.f_lineno
 
     def take(self) -> tuple[list[CodePath], list[FunctionSource]]:
         """Return the paths that have grown since the last call, and the source of new functions."""
         paths = [call.path() for call in [*self.pending.values()][-MAX_PATHS:]]
         sources, self._sources, self.pending = self._sources, [], {}
         self.described.clear()
+        self.running.clear()
         return paths, sources
 
     def _read(self, code: CodeType) -> tuple[FunctionSource, dict[int, Statement]] | None:
@@ -80,10 +88,15 @@ class Call:
     """
 
     def __init__(
-        self, paths: CodePaths, number: int, source: FunctionSource, lines: dict[int, Statement]
+        self,
+        paths: CodePaths,
+        number: int,
+        source: FunctionSource,
+        lines: dict[int, Statement],
+        caller: tuple[int, int] | None,
     ) -> None:
         self._paths, self._number, self._source, self._lines = paths, number, source, lines
-        self._invocation = current_invocation.get()
+        self._invocation, self._caller = current_invocation.get(), caller
         self._visits: dict[int, Visit] = {}  # by first line, with the latest last
         self._statement, self._since = lines[source.first], paths.loop.now
         self._returning = 0  # the line of the latest `return`, which a `finally` may follow
@@ -94,6 +107,7 @@ class Call:
     def trace(self, frame: FrameType, event: str, arg: Any) -> None:
         """Record an event of `sys.settrace`."""
         self._paths.pending[self._number] = self
+        self._paths.running[real_id(frame)] = self._number
         if event == "line":
             self._is_unwinding = False
             self._reach(frame, self._lines.get(frame.f_lineno, self._statement))
@@ -101,6 +115,7 @@ class Call:
             if arg[0] is not StopIteration and arg[0] is not StopAsyncIteration:  # an await's end
                 self._raised, self._is_unwinding = form_of(arg[1]).name, True
         elif event == "return":
+            self._paths.running.pop(real_id(frame), None)
             instruction = dis.opname[frame.f_code.co_code[frame.f_lasti]]
             if self._is_unwinding or instruction not in ("YIELD_VALUE", "RESUME"):
                 self._end(frame, instruction.startswith("RETURN"), arg)
@@ -111,7 +126,14 @@ class Call:
         if not self._is_over:
             self._add_visit(visits)
         function = self._source.file, self._source.first
-        return CodePath(self._number, self._invocation, function, [*visits.values()], self._is_over)
+        return CodePath(
+            self._number,
+            self._invocation,
+            function,
+            [*visits.values()],
+            self._is_over,
+            self._caller,
+        )
 
     def _reach(self, frame: FrameType, following: Statement) -> None:
         is_exit = following.kind in _WITHS and self._statement.first in following.body

@@ -218,6 +218,7 @@ class CodePath(msgspec.Struct, array_like=True):
         function: The file and first line of a `FunctionSource`.
         visits: The statements, in the order in which they last ran.
         is_over: Whether the call has ended. Otherwise it is at its last statement.
+        caller: The number and line of the call that made this one, if that is recorded.
     """
 
     call: int
@@ -225,6 +226,7 @@ class CodePath(msgspec.Struct, array_like=True):
     function: tuple[str, int]
     visits: list[Visit]
     is_over: bool
+    caller: tuple[int, int] | None = None
 
 
 class StepState(msgspec.Struct, array_like=True):

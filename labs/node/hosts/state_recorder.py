@@ -136,7 +136,7 @@ class StateRecorder:
             self._note_entry(frame)
         if frame.f_trace is not None:  # a coroutine resumes
             return cast(Tracer, frame.f_trace(frame, event, arg))
-        call = self._paths.begin(code)
+        call = self._paths.begin(code, frame.f_back)
         return self._line_tracer(call, writes)(frame, event, arg) if call or writes else None
 
     def _classify(self, file: str) -> bool | None:
