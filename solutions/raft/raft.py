@@ -40,8 +40,8 @@ class Raft(Part):
     """One server of a Raft group. The other servers are the peers of its node."""
 
     def __init__(self, node: Node, machine: Machine) -> None:
-        """Start as a follower with the state on disk. Restore any snapshot before returning."""
-        # BEGIN SOLUTION: Set up the state of Figure 2. Which parts must survive a crash?
+        """Start as a follower. From part 3C on, recover the saved state before returning."""
+        # BEGIN SOLUTION: Step 3A.1, all in memory. From step 3D.1 on, restore any snapshot too.
         self._machine = machine
         self._peers = [peer for peer in node.peers if peer != node.id]
         self._log = Log(node.disk)
@@ -61,21 +61,21 @@ class Raft(Part):
     @property
     def term(self) -> int:
         """The latest term that this server has seen (`currentTerm`)."""
-        # BEGIN SOLUTION
+        # BEGIN SOLUTION: Step 3A.1.
         return self._log.current_term
         # END SOLUTION
 
     @property
     def leads(self) -> bool:
         """Whether this server believes that it is the leader."""
-        # BEGIN SOLUTION
+        # BEGIN SOLUTION: Step 3A.1.
         return self._role is Role.LEADER
         # END SOLUTION
 
     @property
     def log_size(self) -> int:
         """The size of the log on disk in bytes, not counting the snapshot."""
-        # BEGIN SOLUTION
+        # BEGIN SOLUTION: Step 3D.4.
         return self._log.size
         # END SOLUTION
 
@@ -86,7 +86,7 @@ class Raft(Part):
         state machine receives it with this place and with the value that it has now, even if the
         caller modifies it afterwards (for example, by clearing and refilling a list).
         """
-        # BEGIN SOLUTION: Only the leader appends new entries (§5.3).
+        # BEGIN SOLUTION: Step 3B.3. The entry is sent from step 3B.4 on, and committed from 3B.5.
         if not self.leads:
             return None
         self._log.append(Entry(self.term, copy.deepcopy(command)))
@@ -98,7 +98,7 @@ class Raft(Part):
 
     def compact(self, index: int, snapshot: str) -> None:
         """Replace the entries up to and including `index` with a snapshot of the state (§7)."""
-        # BEGIN SOLUTION
+        # BEGIN SOLUTION: Step 3D.1.
         if self._log.snapshot_index < index <= self._last_applied:
             self._log.compact(index, snapshot)
         # END SOLUTION
@@ -135,8 +135,8 @@ class Raft(Part):
 
     @handler
     async def request_vote(self, request: RequestVote) -> Vote:
-        """Vote for the first candidate of a term whose log is at least as up-to-date as ours."""
-        # BEGIN SOLUTION: Check the term and the vote. From part 3B on, compare logs too (§5.4.1).
+        """Grant or refuse a candidate this server's vote (Figure 2, RequestVote RPC)."""
+        # BEGIN SOLUTION: Step 3A.2. From step 3B.2 on, the logs matter too (§5.4.1).
         self._observe_term(request.term)
         own_last = self._log.last_term, self._log.last_index
         up_to_date = (request.last_log_term, request.last_log_index) >= own_last  # §5.4.1
@@ -295,8 +295,8 @@ class Raft(Part):
 
     @handler
     async def append_entries(self, request: AppendEntries) -> Appended:
-        """Handle the leader's heartbeat or entries; reject them if the consistency check fails."""
-        # BEGIN SOLUTION: Part 3A needs only the term and the timer; 3B, all of Figure 2.
+        """Accept or reject a leader's heartbeat or entries (Figure 2, AppendEntries RPC)."""
+        # BEGIN SOLUTION: Step 3A.3 handles only heartbeats. Steps 3B.1 and 3B.3 add the log.
         if request.term < self.term:
             return Appended(self.term, False)
         self._accept_leader(request.term)
@@ -311,7 +311,7 @@ class Raft(Part):
     @handler
     async def install_snapshot(self, request: InstallSnapshot) -> Installed:
         """Install the leader's snapshot, unless this server has already committed that index."""
-        # BEGIN SOLUTION: Follow Figure 13, but the snapshot arrives in one piece.
+        # BEGIN SOLUTION: Step 3D.2. Follow Figure 13, but the snapshot arrives in one piece.
         if request.term < self.term:
             return Installed(self.term)
         self._accept_leader(request.term)
