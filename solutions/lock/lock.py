@@ -54,7 +54,7 @@ class Lock:
 
     async def acquire(self) -> None:
         """Wait until the lock is free, then acquire it."""
-        # BEGIN SOLUTION: Whatever the outcome of a put, the store records who holds the lock.
+        # BEGIN SOLUTION: From step 2 on, any put may raise `Maybe`.
         while True:
             holder, version = await self._read()
             # Only this object writes its ID, so finding it proves that one of our puts succeeded.
@@ -70,7 +70,7 @@ class Lock:
 
     async def release(self) -> None:
         """Release the lock. Do nothing if this object does not hold it."""
-        # BEGIN SOLUTION: Can any other client write the key while you hold the lock?
+        # BEGIN SOLUTION: Until step 3, only the holder calls this method.
         version = self._held
         if version:
             # The next holder has a later version, so no retry of this put can free its lock.

@@ -32,6 +32,7 @@ INDEPENDENT_NAMES = Requirement(
     MUTUAL_EXCLUSION,
     Kind.PROGRESS,
     "Locks with different names never block each other.",
+    clause="Different names",
 )
 ACQUIRES = Requirement(
     PROGRESS,
@@ -86,12 +87,14 @@ RELEASE_COMPLETES = Requirement(
     "A release returns only after its put has reached the store, so that the put cannot free a "
     "later acquisition.",
     "mutual exclusion",
+    clause="Finished release",
 )
 CANCELS_SAFELY = Requirement(
     RELEASE,
     Kind.SAFETY,
     "A canceled acquire never frees or overwrites a lock that another acquire has obtained.",
     "mutual exclusion",
+    clause="Canceled acquire",
 )
 CANCEL_ENDS = Requirement(RELEASE, Kind.PROGRESS, "A canceled acquire stops waiting for the lock.")
 RELEASE_FREES = Requirement(
@@ -99,6 +102,7 @@ RELEASE_FREES = Requirement(
     Kind.PROGRESS,
     "When the holder's release returns, the lock is free in the store or has passed to another "
     "client.",
+    clause="Finished release",
 )
 IDLE_RELEASE = Requirement(
     RELEASE, Kind.PROGRESS, "A release does nothing if this object doesn't hold the lock."
