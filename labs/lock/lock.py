@@ -46,12 +46,12 @@ class Lock:
 
     async def acquire(self) -> None:
         """Wait until the lock is free, then acquire it."""
-        # Whatever the outcome of a put, the store records who holds the lock.
+        # From step 2 on, any put may raise `Maybe`.
         raise NotImplementedError("Lock.acquire is not implemented")
 
     async def release(self) -> None:
         """Release the lock. Do nothing if this object does not hold it."""
-        # Can any other client write the key while you hold the lock?
+        # Until step 3, only the holder calls this method.
         raise NotImplementedError("Lock.release is not implemented")
 
     # Your code here.
