@@ -41,7 +41,7 @@ class Clerk:
         Raises:
             KeyDoesNotExist, PreconditionFailed: The put was rejected and changed nothing.
         """
-        # BEGIN SOLUTION: How does a group recognize a put that another group has applied?
+        # BEGIN SOLUTION: From step 8 on, a retry may reach another group than the first attempt.
         self._number += 1
         await self._route(key, Put(key, value, version, self._name, self._number))
         # END SOLUTION

@@ -61,7 +61,7 @@ class ShardStore:
 
     def do(self, command: Any) -> Any:
         """Execute a command. A get or put raises `WrongGroup` unless its shard is served here."""
-        # BEGIN SOLUTION: Does a freeze take effect when it arrives, or when it is applied?
+        # BEGIN SOLUTION: You choose the format of the commands. Any JSON value will do.
         match command:
             case ["get", key]:
                 return self._get(key)
@@ -158,7 +158,7 @@ class ShardServer(Node):
     @handler
     async def put(self, request: Put) -> PutOk:
         """Set a key, exactly once. Raises `KeyDoesNotExist`, `PreconditionFailed`, `WrongGroup`."""
-        # BEGIN SOLUTION: A duplicate of this put may arrive, even after the shard has moved.
+        # BEGIN SOLUTION: From step 5 on, a duplicate may arrive, even after the shard has moved.
         change = [request.key, request.value, request.version]
         await self._log.submit(["put", *change, request.client, request.number])
         return PutOk()
@@ -174,7 +174,7 @@ class ShardServer(Node):
     @handler
     async def install(self, request: Install) -> InstallOk:
         """Load a shard's state and start serving it."""
-        # BEGIN SOLUTION: This may be a duplicate, and clients may have written since.
+        # BEGIN SOLUTION: From step 6 on, this may be a duplicate, and clients may have written.
         command = ["install", request.shard, request.config, request.state]
         await self._log.submit(command)
         return InstallOk()
@@ -183,7 +183,7 @@ class ShardServer(Node):
     @handler
     async def delete(self, request: Delete) -> DeleteOk:
         """Delete the contents of a shard that has moved to another group."""
-        # BEGIN SOLUTION: This request may be late. Has the shard come back in the meantime?
+        # BEGIN SOLUTION: From step 6 on, this may arrive late, after the shard has come back.
         await self._log.submit(["delete", request.shard, request.config])
         return DeleteOk()
         # END SOLUTION

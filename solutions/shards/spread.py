@@ -15,7 +15,7 @@ def spread(owners: Sequence[str], groups: Collection[str]) -> tuple[str, ...]:
             string if the shard has never had an owner.
         groups: The names of the groups in the new configuration.
     """
-    # BEGIN SOLUTION: Which groups should keep one shard more than the others?
+    # BEGIN SOLUTION: Step 1 needs only the balance. From step 2 on, the current owners matter too.
     base, extra = divmod(len(owners), len(groups))
     # The groups that own the most shards get the larger quotas, so that the fewest shards move.
     ranked = sorted(groups, key=lambda group: (-owners.count(group), group))

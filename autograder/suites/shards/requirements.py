@@ -33,7 +33,10 @@ BALANCED = Requirement(
     "Each of the twelve shards belongs to a current group, and the groups' counts differ by at most one.",
 )
 FEW_MOVES = Requirement(
-    BALANCE, Kind.COST, "A shard moves only if its group has left or has more than its share."
+    BALANCE,
+    Kind.COST,
+    "A shard moves only if its group has left or has more than its share.",
+    clause="Few moves",
 )
 
 # Servers
@@ -59,11 +62,13 @@ RESULT_FROM_LOG = Requirement(
     Kind.SAFETY,
     "A server replies with a result only after the request's log entry has been applied.",
     "linearizability",
+    clause="The log decides",
 )
 ERROR_FROM_LOG = Requirement(
     OWNERSHIP,
     Kind.DEVIATION,
     "Only the log decides on WrongGroup, so a follower or a deposed leader passes on the log's error.",
+    clause="The log decides",
 )
 ACKNOWLEDGES = Requirement(
     MOVE,
@@ -150,21 +155,27 @@ KEEPS_TRYING = Requirement(
     Kind.PROGRESS,
     "A clerk waits until a group serves the shard, and raises only that group's KeyDoesNotExist or "
     "PreconditionFailed.",
+    clause="Waiting",
 )
 ONE_REQUEST = Requirement(
     CLERK,
     Kind.COST,
     "Once a clerk has found a shard, an operation takes one request to that group and none to the "
     "configuration store.",
+    clause="Known shard",
 )
 CLERK_RATE = Requirement(
-    CLERK, Kind.COST, "A clerk sends at most 100 requests per second for one operation."
+    CLERK,
+    Kind.COST,
+    "A clerk sends at most 100 requests per second for one operation.",
+    clause="Moving shard",
 )
 NEW_NUMBER = Requirement(
     CLERK,
     Kind.SAFETY,
     "Each clerk has a unique name, even after a restart, and gives each new put a higher number.",
     "exactly-once execution",
+    clause="Client name",
 )
 SAME_NUMBER = Requirement(
     CONTENTS,
@@ -232,6 +243,7 @@ CONTROLLER_RATE = Requirement(
     CONTROLLER,
     Kind.COST,
     "A controller sends at most 100 requests per second while a group is down.",
+    clause="Outage of a group",
 )
 FINISHES = Requirement(
     CRASHES,
@@ -282,4 +294,5 @@ UNAFFECTED = Requirement(
     CONTROLLER,
     Kind.PROGRESS,
     "A reconfiguration does not delay operations on shards that do not move.",
+    clause="Other shards",
 )
