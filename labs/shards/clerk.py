@@ -25,7 +25,7 @@ class Clerk:
         Raises:
             KeyDoesNotExist, PreconditionFailed: The put was rejected and changed nothing.
         """
-        # How does a group recognize a put that another group has applied?
+        # From step 8 on, a retry may reach another group than the first attempt.
         raise NotImplementedError("Clerk.put is not implemented")
 
     # Your code here.

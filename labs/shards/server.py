@@ -33,7 +33,7 @@ class ShardStore:
 
     def do(self, command: Any) -> Any:
         """Execute a command. A get or put raises `WrongGroup` unless its shard is served here."""
-        # Does a freeze take effect when it arrives, or when it is applied?
+        # You choose the format of the commands. Any JSON value will do.
         raise NotImplementedError("ShardStore.do is not implemented")
 
     # Your code here.
@@ -61,7 +61,7 @@ class ShardServer(Node):
     @handler
     async def put(self, request: Put) -> PutOk:
         """Set a key, exactly once. Raises `KeyDoesNotExist`, `PreconditionFailed`, `WrongGroup`."""
-        # A duplicate of this put may arrive, even after the shard has moved.
+        # From step 5 on, a duplicate may arrive, even after the shard has moved.
         raise NotImplementedError("ShardServer.put is not implemented")
 
     @handler
@@ -72,11 +72,11 @@ class ShardServer(Node):
     @handler
     async def install(self, request: Install) -> InstallOk:
         """Load a shard's state and start serving it."""
-        # This may be a duplicate, and clients may have written since.
+        # From step 6 on, this may be a duplicate, and clients may have written.
         raise NotImplementedError("ShardServer.install is not implemented")
 
     @handler
     async def delete(self, request: Delete) -> DeleteOk:
         """Delete the contents of a shard that has moved to another group."""
-        # This request may be late. Has the shard come back in the meantime?
+        # From step 6 on, this may arrive late, after the shard has come back.
         raise NotImplementedError("ShardServer.delete is not implemented")

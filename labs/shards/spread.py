@@ -15,5 +15,5 @@ def spread(owners: Sequence[str], groups: Collection[str]) -> tuple[str, ...]:
             string if the shard has never had an owner.
         groups: The names of the groups in the new configuration.
     """
-    # Which groups should keep one shard more than the others?
+    # Step 1 needs only the balance. From step 2 on, the current owners matter too.
     raise NotImplementedError("spread is not implemented")
