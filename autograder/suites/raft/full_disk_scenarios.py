@@ -261,6 +261,7 @@ async def timeout_on_a_full_disk(harness: Harness) -> None:
     await harness.next(
         RequestVote,
         what="n1 heard from no leader once its disk had space again, but did not start an election",
+        unmet=req.TIMER_OUTLASTS,
     )
 
 

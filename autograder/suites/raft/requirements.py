@@ -241,6 +241,13 @@ RESUMES = Requirement(
     "A failed write has no effect, and the server resumes normal operation once its disk has space.",
     clause="Failed write",
 )
+TIMER_OUTLASTS = Requirement(
+    PERSISTENCE,
+    Kind.PROGRESS,
+    "A failed write does not stop the election timer, so the server starts an election once its disk "
+    "has space.",
+    clause="Timers and tasks",
+)
 RESTARTS_AS_FOLLOWER = Requirement(
     PERSISTENCE,
     Kind.DEVIATION,
