@@ -58,6 +58,8 @@ sphinx:
   config:
     book_labs: [] # the labs of your edition, such as [kv, lock, raft]; empty means all
     book_outlines: true # false leaves out the most detailed hint of each step
+    book_approaches: true # false leaves out each step's approach, and the outlines with it
+    book_mode: guided # or design, which folds each approach as a hint; readers can switch
     # The API reference pages are generated from Google-style docstrings.
     default_role: literal # `name` in a docstring is code
     add_module_names: false

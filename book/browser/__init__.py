@@ -12,6 +12,7 @@ In the page:
 main.js        entry point; adds the buttons of cells and questions
 records.js     reads the records from the page
 labs.js        links a lab's pages to its workspace
+folds.js       opens the fold that a link leads to
 diagram.js     shows the diagram of a run in a sandboxed frame
 progress.js    shows which tests of each lab have passed; terminal.js names those that cannot run
 passes.js      saves the passed tests; stamps.js ties each to the code that passed it

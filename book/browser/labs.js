@@ -12,7 +12,7 @@ export function setUpLabs() {
   const workspace = workspaces.find(({ pages }) => pages.includes(page));
   if (!workspace) return;
   const top = element("p", "live-progress");
-  document.querySelector("article h1").after(top);
+  (document.querySelector(".mode-switch") ?? document.querySelector("article h1")).after(top); // so that the switch stays in place
   keepRendered(top, () => {
     const address = workspace.pages.length > 1 ? stepAddress(workspace, [...checks.keys()][0]) : workspace.address;
     return [buttonLink("Open the workspace", address, "live-button live-primary"), ...(isStarted(workspace) ? meter(workspace) : [])];

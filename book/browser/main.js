@@ -3,6 +3,7 @@ import { editCell, editCopy, showVariant } from "./cells.js";
 import { element, link, note } from "./dom.js";
 import { offerDownloads } from "./download.js";
 import { setUpExplorations } from "./explore.js";
+import { openLinkedFolds } from "./folds.js";
 import { setUpLabs } from "./labs.js";
 import { offerToContinue, showCourseProgress } from "./progress.js";
 import { runButton } from "./python.js";
@@ -75,6 +76,7 @@ function setUpQuestion(question) {
 
 setUpSidebar();
 setUpLabs();
+openLinkedFolds();
 setUpExplorations();
 if (document.querySelector("article")) offerDownloads(); // the search page has none
 visibleCells.forEach(setUpCell);

@@ -268,6 +268,7 @@ class _Reporter:
             "code": fields.get("code", ""),
             "functions": [_marks(f) for f in functions if any(each.ran for each in f.lines)],
             "rule": rule and {"lab": rule.lab, "key": rule.key},
+            "clause": line(failure.clause, MAX_SENTENCE),
             "isInvariant": rule is not None and rule.section == INVARIANTS,
             "blamesLowerLab": verdict.optional and bool(lower_lab(failure, self._lab)),
             "hasCitation": bool(verdict.citation),

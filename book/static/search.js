@@ -6,7 +6,7 @@
   // Sphinx gives a definition in the glossary another 100, which puts it just behind the chapter that introduces the term.
   const POINTS = { title: 1000, term: 400, name: 300, heading: 200, words: 60, qualifiedName: 2000, definition: 280, apiName: 300, section: 280, method: 250 };
   const EXCERPT = 240, LEAD = 80; // characters in all, and before the first match
-  const NOT_PROSE = ".text_html, .headerlink, .admonition-title, .extra-note, .cell-source > summary, script, style";
+  const NOT_PROSE = ".text_html, .headerlink, .admonition-title, .extra-note, .when-design, .approach-label, .cell-source > summary, script, style";
   const PAGES = JSON.parse(document.getElementById("search-subjects").textContent);
   const stemmer = new Stemmer();
 

@@ -5,6 +5,8 @@ the edition becomes plain text, whereas a link to a missing page is still a warn
 If `book_outlines` is false, the site omits the most detailed hint of each step. It is the dropdown
 "Hint: an outline", and is also removed from the page's copy in `_sources` and from the labs' notebooks.
 A dropdown "Answer: an outline" and each lab's "After you pass" are omitted with it.
+If `book_approaches` is false, the site omits each `{approach}` as well. `book_mode` is the mode in which
+a reader starts; see `modes.py`.
 
 The table of contents and the links are filtered during the build, so chapters need no conditional text.
 """
@@ -25,7 +27,7 @@ from sphinx.config import Config
 from sphinx.errors import ConfigError
 
 from autograder.catalog import LABS
-from autograder.course.stubs.guidance import remove_outlines_in
+from autograder.course.stubs.guidance import DESIGN_TITLE, MODES, Guidance, rewrite_in
 from autograder.course.stubs.notebook import pages_in
 from autograder.main_path import WARM_UP_PAGE
 from book.tooling.contents import main_path_first, read_contents, without_pages
@@ -38,11 +40,15 @@ _MENUS = {"course-map", "ways-in"}  # the classes of the front page's lists of l
 _HTML_LINK = re.compile(
     r'<a\s[^>]*?\bhref="(?P<page>[\w-]+)\.html(?:[#?][^"]*)?"[^>]*>(?P<text>.*?)</a>', re.DOTALL
 )
-_OUTLINE = re.compile(
-    r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *\{dropdown\} +(?:Hint|Answer): an outline *\n"
-    r".*?^ *(?P=fence)(?P=mark)* *$",
-    re.MULTILINE | re.DOTALL,
+_DIRECTIVE = (  # the placeholder takes a pattern for the text after the opening fence
+    r"^ *(?P<fence>(?P<mark>[:`~])(?P=mark){2,}) *%s *\n(?s:.*?)^ *(?P=fence)(?P=mark)* *$"
 )
+_OUTLINE = re.compile(_DIRECTIVE % r"\{dropdown\} +(?:Hint|Answer): an outline", re.MULTILINE)
+_NOTES = re.compile(
+    rf"(?:^#+ {DESIGN_TITLE}\n(?:(?!#|\+\+\+).*\n)*?)?" + _DIRECTIVE % r"\{after-you-pass\}.*",
+    re.MULTILINE,
+)
+_APPROACH = re.compile(_DIRECTIVE % r"\{approach\}", re.MULTILINE)
 
 
 def setup(app: Sphinx) -> dict[str, bool]:
@@ -50,14 +56,16 @@ def setup(app: Sphinx) -> dict[str, bool]:
     app.add_config_value("book_labs", [], "env", list)
     # With `bool` as the only type, Sphinx would convert a string such as "false" to True.
     app.add_config_value("book_outlines", True, "env", (bool, str))
+    app.add_config_value("book_approaches", True, "env", (bool, str))
+    app.add_config_value("book_mode", Guidance().mode, "env", str)
     app.add_config_value("omitted_titles", {}, "env", dict)
-    app.connect("config-inited", _validate_outlines)
+    app.connect("config-inited", _validate_guidance)
     app.connect("config-inited", _configure)
     app.connect("source-read", _set_front_page_title)
-    app.connect("source-read", _omit_outlines_from_page)
+    app.connect("source-read", _omit_from_page)
     app.connect("doctree-read", _unlink_omitted_pages)
     app.connect("html-page-context", _unlink_in_html)
-    app.connect("build-finished", _omit_outlines_from_copies)
+    app.connect("build-finished", _edit_copies)
     return {"parallel_read_safe": True, "parallel_write_safe": True}
 
 
@@ -81,29 +89,48 @@ def select_labs(contents: Mapping[str, Any], labs: Collection[str]) -> dict[str,
 
 
 def remove_outlines(source: str) -> str:
-    """Replace a page's outline hints with blank lines, so that warnings keep their line numbers."""
-    return _OUTLINE.sub(lambda outline: "\n" * outline[0].count("\n"), source)
+    """Remove a page's outline hints, and its design notes with their heading."""
+    return _blank_out(_NOTES, _blank_out(_OUTLINE, source))
 
 
-def _validate_outlines(app: Sphinx, config: Config) -> None:
-    if not isinstance(config.book_outlines, bool):
+def _blank_out(pattern: re.Pattern[str], source: str) -> str:
+    """Replace each match with blank lines, so that warnings keep their line numbers."""
+    return pattern.sub(lambda match: "\n" * match[0].count("\n"), source)
+
+
+def _validate_guidance(app: Sphinx, config: Config) -> None:
+    for name in ("book_outlines", "book_approaches"):
+        if not isinstance(config[name], bool):
+            raise ConfigError(
+                f"{name} in _config.yml is {config[name]!r}, but must be true or false, "
+                "without quotes."
+            )
+    if config.book_mode not in MODES:
         raise ConfigError(
-            f"book_outlines in _config.yml is {config.book_outlines!r}, but must be true or false, "
-            "without quotes."
+            f"book_mode in _config.yml is {config.book_mode!r}, but must be {' or '.join(MODES)}."
         )
 
 
-def _omit_outlines_from_page(app: Sphinx, name: str, source: list[str]) -> None:
-    if not app.config.book_outlines:
-        source[0] = remove_outlines(source[0])
+def _published(source: str, config: Config) -> str:
+    """Return a page without the help that the edition omits. An outline gives away the approach too."""
+    if not config.book_approaches:
+        return remove_outlines(_blank_out(_APPROACH, source))
+    return source if config.book_outlines else remove_outlines(source)
 
 
-def _omit_outlines_from_copies(app: Sphinx, error: Exception | None) -> None:
+def _omit_from_page(app: Sphinx, name: str, source: list[str]) -> None:
+    source[0] = _published(source[0], app.config)
+
+
+def _edit_copies(app: Sphinx, error: Exception | None) -> None:
     """Edit the downloadable page sources and notebooks, which Sphinx copies directly from the disk."""
-    if not app.config.book_outlines:
-        remove_outlines_in(Path(app.outdir, "_downloads"))
-        for copy in Path(app.outdir, "_sources").rglob("*.md"):
-            copy.write_text(remove_outlines(copy.read_text(encoding="utf-8")), encoding="utf-8")
+    config = app.config
+    guidance = Guidance(config.book_outlines, config.book_approaches, config.book_mode)
+    if guidance == Guidance():
+        return
+    rewrite_in(Path(app.outdir, "_downloads"), guidance.apply)
+    for copy in Path(app.outdir, "_sources").rglob("*.md"):
+        copy.write_text(_published(copy.read_text(encoding="utf-8"), config), encoding="utf-8")
 
 
 def _configure(app: Sphinx, config: Config) -> None:

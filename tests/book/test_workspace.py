@@ -120,7 +120,7 @@ def _stub_fails_with_links(tab):
     page.locator("#details .observed button").first.click()
     assert "KVServer.__init__" in tab.selection()
     tab.click("Rule 2: Conditional puts")
-    assert "A rejected put changes nothing" in tab.text("#step .rule[open]")
+    assert "A rejected put changes nothing" in tab.text("#step .revealed[open]")
     tab.show("tests")
     page.locator("#details").get_by_role("button", name="Hint").click()
     assert page.locator("#step .hint[open] summary").all_inner_texts() == ["A question"]

@@ -3,7 +3,7 @@
 During the build:
 
 steps.py       cuts the built lab pages into steps and an ending
-handout.py     renders a handout, with an anchor for each rule
+handout.py     renders a handout, with an anchor for each rule and clause
 pages.py       writes one page per workspace, from page.html
 
 In the page:
@@ -11,6 +11,7 @@ In the page:
 main.js        entry point; connects the panes and follows the address
 lab.js         reads the lab's description from the page
 steps.js       the Step tab: the checklist, and the current step with its hints and rules
+rules.js       quotes the handout's rules, and finds the clause that a failure cites
 demos.js       runs a step's demo cells on the reader's code
 files.js       an editor for each file, with the lines that ran before the selected failure
 tests.js       the Tests tab: runs tests and lists them
@@ -31,14 +32,16 @@ course reaches the others months later. The steps are those of `autograder/steps
 
 - A step begins with the page's paragraph marked `{.lessons}`, if any, which links to the chapters to read.
 - Its hints are the dropdowns "Hint: a question", "Hint: the idea" and "Hint: an outline".
-- Its rules are the parts of the handout that its tests cite with `@enforces`.
+- Its approach is shown in place or as its first hint. The switch is that of `book/tooling/modes.py`.
+- Its rules are those that the page quotes, followed by the others that its tests cite with `@enforces`.
 - It opens the first of its files.
 - It selects the first unfinished method that its text names. In a newly opened file, failing that, it
   selects the first unfinished one. After a reload, the cursor returns to its place instead.
 - Its cells with the tag `demo` get a button, and one with the tag `play` becomes a button that opens
   the Play tab, as `?play` in the address does. Other cells are left out.
 
-The section "Finish the lab" is the ending. It follows the steps in the checklist, and has all their tests.
+The sections "Finish the lab", "After you pass" and "What comes next" are the ending. It follows the steps
+in the checklist, and has all their tests.
 
 A result has a stamp: hashes of the lab's tests and of the workspace's files, with the files that they
 import. A test on the reader's own layers also covers those. A pass whose stamp no longer matches

@@ -6,8 +6,9 @@ import { terminalNote } from "../terminal.js";
 import { goToLine, resolveFile } from "./files.js";
 import { byId, count, lab } from "./lab.js";
 import { showLog } from "./log.js";
+import { ruleLabel } from "./rules.js";
 import { showSource } from "./source.js";
-import { revealHint, revealRule, ruleLabel, stepForRule } from "./steps.js";
+import { revealHint, revealRule, stepForRule } from "./steps.js";
 
 // Matches `kv/server.py:12`, and `kv/server.py", line 12` in a traceback.
 const LOCATION = /(?<![\w/])([\w/]+\.py)(?::|"?, line )(\d+)/g;
@@ -65,13 +66,13 @@ function diagram({ name, diagram: html, minimized, observed }) {
   return box;
 }
 
-// Return the links to the rule that the failed check cites, or else to the test's rules, and to the hints.
+// Return the links to the rule or clause that the failed check cites, or else to the test's rules, and to the hints.
 function helpLinks(name, failure, step) {
-  const { rule, isInvariant, blamesLowerLab, hasCitation = true } = failure?.problem ?? {};
+  const { rule, clause, isInvariant, blamesLowerLab, hasCitation = true } = failure?.problem ?? {};
   const isOfLowerLab = rule ? rule.lab !== lab.lab : blamesLowerLab;
   if (isOfLowerLab) return [note(`See ${failure.rule}.`)]; // such as Raft's handout, which this page lacks
   const cited = rule && lab.rules[rule.key], ids = cited ? [cited] : hasCitation ? lab.tests[name].rules : [];
-  const links = ids.map((id) => actionLink(ruleLabel(id), () => revealRule(id)));
+  const links = ids.map((id) => actionLink(ruleLabel(id, clause), () => revealRule(id, clause)));
   const home = isInvariant ? step : stepForRule(cited, step); // steps cite the invariants only as a whole
   if (home !== step) links.push(link(`Hints in ${home.title}`, `#${home.id}`));
   else if (failure && step.hints) links.push(actionLink("Hint", revealHint));

@@ -1,4 +1,4 @@
-"""A lab's handout as HTML, with an anchor for each section and rule that a test can cite."""
+"""A lab's handout as HTML, with an anchor for each section, rule and clause that a test can cite."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def anchors(citation: Citation) -> list[str]:
 
 
 def render_handout(labs: Path, lab: str) -> str:
-    """Render a lab's handout, followed by the limits. Each anchor's element has a `data-label`."""
+    """Render a lab's handout, followed by the limits. Sections and rules have a `data-label`."""
     text = (labs / lab / "README.md").read_text("utf-8")
     handout, limits = (
         _render_marked(with_budgets(text)),
@@ -82,3 +82,11 @@ def _mark_section(handout: BeautifulSoup, heading: Tag) -> None:
             name = bold if rule.get_text().lstrip().startswith(bold) else ""
             label = rule_label(title, number, name)
             rule.attrs |= {"id": f"{_anchor(title)}-{number}", "data-label": label}
+            _mark_clauses(rule)
+
+
+def _mark_clauses(rule: Tag) -> None:
+    for clause in rule.select(":scope > ul > li"):
+        bold = clause.strong.get_text() if clause.strong else ""
+        if bold.endswith(".") and clause.get_text().lstrip().startswith(bold):
+            clause["id"] = make_id(f"{rule['id']} {bold}")

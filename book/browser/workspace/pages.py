@@ -24,7 +24,7 @@ from autograder.play.screen import STYLE, Frame, lay_out
 from autograder.sanitize import script_json
 from book.browser.pack import SITE_DIRECTORY
 from book.browser.workspace.handout import anchors, render_handout, render_warm_up_handout
-from book.browser.workspace.steps import Step, ending_of, steps_of
+from book.browser.workspace.steps import Step, ending_of, mode_switch_of, steps_of
 
 HERE = Path(__file__).parent
 SCRIPTS = tuple(sorted(path for path in HERE.iterdir() if path.suffix in (".js", ".css")))
@@ -42,6 +42,7 @@ class Workspace:
     steps: list[Step] = field(default_factory=list)
     ending: Step | None = None
     next: dict[str, str] | None = None  # the title and address of the page after the lab
+    mode_switch: str = ""  # HTML
 
     @property
     def title(self) -> str:
@@ -117,6 +118,7 @@ def find_workspaces(pages: Mapping[str, str]) -> list[Workspace]:
             workspace = workspaces.setdefault(name, Workspace(name, lab))
             workspace.steps.append(step)
             workspace.next, workspace.ending = following, ending
+            workspace.mode_switch = workspace.mode_switch or mode_switch_of(soup)
     return list(workspaces.values())
 
 
@@ -174,6 +176,7 @@ def write_workspaces(workspaces: list[Workspace], labs: Path, html: Path, book_t
                 if (html / page).exists()  # an edition may omit it
             ),
             play_tab="" if workspace.lab in playable_labs() else "hidden",
+            mode_switch=workspace.mode_switch,
             handout=render(labs, workspace.lab),
             data=script_json(_describe(workspace, labs)),
         )

@@ -6,13 +6,12 @@ import { onChange } from "../storage.js";
 import { terminalNote } from "../terminal.js";
 import { setUpDemo } from "./demos.js";
 import { primaryButton } from "./dialog.js";
-import { byId, handout, lab, scored, stepsAndEnding } from "./lab.js";
+import { byId, lab, scored, stepsAndEnding } from "./lab.js";
 import { showPane } from "./layout.js";
 import { inState, tallyOf } from "./results.js";
+import { clauseIn, foldedRule, otherRules } from "./rules.js";
 
 const pane = byId("step"), rows = new Map();
-
-export const ruleLabel = (id) => handout.getElementById(id).dataset.label;
 
 // Parse HTML from the book's build. A reader's text never goes through this function.
 const parse = (html) => Object.assign(element("div"), { innerHTML: html });
@@ -56,35 +55,17 @@ const citedBy = (step) => new Set(step.tests.flatMap((name) => lab.tests[name].r
 // Return the step whose hints cover a rule: this step, or else an earlier one whose tests enforce the rule.
 export const stepForRule = (id, step) => [step, ...lab.steps.slice(0, stepsAndEnding.indexOf(step))].find((each) => each.hints && citedBy(each).has(id)) ?? step;
 
-function foldedRule(rule) {
-  const folded = element("details", "rule", element("summary", "", rule.dataset.label), parse(rule.innerHTML));
-  for (const nested of folded.querySelectorAll("[id]")) nested.removeAttribute("id");
-  for (const anchor of folded.querySelectorAll("a[href^='#']")) anchor.replaceWith(...anchor.childNodes);
-  folded.dataset.rule = rule.id;
-  return folded;
-}
-
-// Return the rules that the step's tests enforce, folded, in the handout's order. Those that its text quotes stay there.
-function rulesOf(step, text) {
-  const cited = citedBy(step), quoted = [...text.querySelectorAll("summary")];
-  return [...handout.querySelectorAll("[data-label]")].flatMap((rule) => {
-    const quote = quoted.find(({ textContent }) => textContent.replaceAll("’", "'") === rule.dataset.label);
-    quote?.parentElement.replaceWith(foldedRule(rule));
-    return !quote && cited.has(rule.id) ? [foldedRule(rule)] : [];
-  });
-}
-
 // Show a step. `run` runs the tests with the given names.
 export function showStep(step, run) {
   for (const [each, row] of rows) row.setAttribute("aria-current", each === step ? "step" : "false");
-  const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : rulesOf(step, text);
+  const text = parse(step.text), hints = [...parse(step.hints).children], rules = step === lab.ending ? [] : otherRules(citedBy(step), text);
   text.querySelectorAll(".check").forEach((box, index) => fillCheck(box, step.checks[index], run));
   text.querySelectorAll(".demo").forEach(setUpDemo);
   text.querySelector(".play-offer")?.append(primaryButton("Play on my code", () => showPane("play")));
   const chapter = Object.assign(link(step.chapter, `${step.page}#${step.id}`), { target: "_blank" });
   const titled = (title, parts) => (parts.length ? [element("h3", "", title), ...parts] : []);
   pane.replaceChildren(
-    element("h2", "", step.title), element("p", "source", "From ", chapter), text, ...titled("Hints", hints), ...titled(`${text.querySelector(".rule") ? "Other rules" : "Rules"} that these tests check`, rules),
+    element("h2", "", step.title), element("p", "source", "From ", chapter), text, ...titled("Hints", hints), ...titled(`${text.querySelector("[data-rule]") ? "Other rules" : "Rules"} that these tests check`, rules),
   );
   for (const block of pane.querySelectorAll("pre, table")) block.tabIndex = 0; // so that the keyboard can scroll it
   pane.scrollTop = 0;
@@ -92,19 +73,25 @@ export function showStep(step, run) {
   showScores();
 }
 
-function reveal(details) {
+// Open a fold and highlight it, or only `part` of it, which may be in a further fold.
+function reveal(details, part = details) {
   showPane("step");
-  details.open = true;
-  details.firstElementChild.focus({ preventScroll: true });
+  for (let fold = part.closest("details"); fold; fold = fold.parentElement.closest("details")) fold.open = true;
+  details.querySelector("summary")?.focus({ preventScroll: true });
   details.scrollIntoView({ block: "start" });
-  for (const each of pane.querySelectorAll("details")) each.classList.toggle("revealed", each === details);
+  if (part !== details) part.scrollIntoView({ block: "nearest" });
+  for (const each of pane.querySelectorAll(".revealed")) each.classList.remove("revealed");
+  part.classList.add("revealed");
 }
 
-// A failed check may cite a rule that none of the step's tests names.
-export const revealRule = (id) => reveal(pane.querySelector(`[data-rule="${id}"]`) ?? pane.appendChild(foldedRule(handout.getElementById(id))));
+// Show a rule, or its clause with this title. A failed check may cite a rule that none of the step's tests names.
+export function revealRule(id, clause) {
+  const rule = pane.querySelector(`[data-rule="${id}"]`) ?? pane.appendChild(foldedRule(id));
+  reveal(rule, clauseIn(rule, clause));
+}
 
-// Open the first hint only. The reader decides whether to see more.
-export const revealHint = () => reveal(pane.querySelector(".hint"));
+// Open the first hint only, which depends on the mode. The reader decides whether to see more.
+export const revealHint = () => reveal([...pane.querySelectorAll(".hint")].find((hint) => getComputedStyle(hint).display !== "none") ?? pane.querySelector(".approach"));
 
 // Return the names in the step's code spans, such as "server.py" and "put", in order.
 export const namesInStep = () => [...pane.querySelectorAll("code:not(details *)")].map((code) => code.textContent);

@@ -13,7 +13,9 @@ from autograder import steps
 from autograder.catalog import LABS, LabError
 
 _HEADINGS = ("h1", "h2", "h3", "h4")
-_ENDING = "finish-the-lab"  # the anchor of a lab's last section
+_ENDING = "finish-the-lab"  # the anchor of the section after a lab's steps
+_AFTER_ENDING = ("after-you-pass", "what-comes-next")  # the sections that the workspace adds to it
+_KEPT_CLASSES = ("when-design", "step-rule")  # of a dropdown
 _HINT = "Hint: "  # the start of a dropdown's title
 
 
@@ -100,17 +102,25 @@ def _checks(section: Tag) -> list[Check]:
 
 
 def ending_of(name: str, page: BeautifulSoup) -> Step | None:
-    """Return the lab's ending, with its subsections, as a step without checks, if this page has it."""
+    """Return the lab's ending, up to its handout, as a step without checks, if this page has it."""
     [article] = page.select("article.bd-article")
     if (found := article.select_one(f"section#{_ENDING}")) is None:
         return None
     section = copy.copy(found)
+    section.extend([copy.copy(s) for s in found.find_next_siblings("section", id=_AFTER_ENDING)])
+    for heading in section.select(":scope > section > h2"):
+        heading.name = "h3"
     for subsection in section.select("section"):
         subsection.name = "div"
     for anchor in section.select(".headerlink"):
         anchor.extract()
     text = _text(name, [], [section]).decode_contents()
     return Step(_ENDING, _title(section), "", name, _title(article), text, "")
+
+
+def mode_switch_of(page: BeautifulSoup) -> str:
+    """Return the HTML of the page's choice of mode, or "" if nothing on the page depends on it."""
+    return str(page.select_one(".mode-switch") or "")
 
 
 def _own(section: Tag, selector: str) -> list[Tag]:
@@ -165,6 +175,11 @@ def _replace_runnable_cells(text: Tag, soup: BeautifulSoup) -> None:
 def _simplify_dropdown(dropdown: Tag) -> None:
     [summary] = dropdown.find_all("summary", recursive=False)
     title = summary.get_text().strip()
-    dropdown.attrs = {"class": "hint"} if title.startswith(_HINT) else {}
+    classes = [each for each in _KEPT_CLASSES if each in dropdown["class"]]
+    classes += ["hint"] if title.startswith(_HINT) else []
+    is_open = dropdown.has_attr("open") and "step-rule" in classes
+    dropdown.attrs = {"class": " ".join(classes)} if classes else {}
+    if is_open:
+        dropdown["open"] = ""
     title = title.removeprefix(_HINT)
     summary.attrs, summary.string = {}, title[0].upper() + title[1:]

@@ -1,0 +1,114 @@
+"""A Sphinx extension for the reader's choice between the modes "Guided" and "Design it yourself".
+
+A page contains both forms of whatever depends on the mode, with the classes `when-guided` and
+`when-design`: each `{approach}`, the design notes, and the link to the notebook. A pair of radio buttons
+below the title decides which form `page.css` displays. So switching needs no script, and
+`mode_switch.js` only stores the choice. The workspace copies all of this from the built page.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from pathlib import Path
+from string import Template
+from typing import Any
+
+from docutils import nodes
+from sphinx.application import Sphinx
+from sphinx.util.docutils import SphinxDirective
+
+from autograder.course.stubs.guidance import APPROACH_TITLES, MODES, Mode, with_mode
+from book.tooling.dropdowns import dropdown, dropdown_title
+
+SWITCH, SCRIPT = (Path(__file__).with_name(f"mode_switch.{kind}") for kind in ("html", "js"))
+_HINT = "Hint: "  # the start of a dropdown's title
+_NOTEBOOK_LINK = re.compile(
+    r'<a class="(?P<classes>reference download[^"]*)"(?P<address>[^>]* href="[^"]*_downloads/\w+)/'
+    r'(?P<rest>[^"/]+\.ipynb".*?</a>)',
+    re.DOTALL,
+)
+
+
+def setup(app: Sphinx) -> dict[str, bool]:
+    """Register the extension."""
+    app.add_directive("approach", Approach)
+    app.connect("doctree-read", _move_approaches_to_hints)
+    app.connect("doctree-read", _add_switch)
+    app.connect("html-page-context", _link_to_both_notebooks)
+    app.connect("build-finished", _write_notebooks, priority=600)  # after `edition` has edited them
+    return {"parallel_read_safe": True, "parallel_write_safe": True}
+
+
+def in_both_modes(content: Sequence[nodes.Node], title: str, css_class: str) -> list[nodes.Element]:
+    """Return content as it is for the guided mode, and a copy folded under `title` for the other."""
+    folded = dropdown(title, [each.deepcopy() for each in content], f"{css_class} when-design")
+    return [nodes.container("", *content, classes=[css_class, "when-guided"], is_div=True), folded]
+
+
+class Approach(SphinxDirective):
+    """`{approach}`: a step's recipe, which is either shown in place or folded as its first hint."""
+
+    has_content = True
+
+    def run(self) -> list[nodes.Node]:
+        self.assert_has_content()
+        body = nodes.Element()
+        self.state.nested_parse(self.content, self.content_offset, body)
+        shown, folded = in_both_modes(body.children, APPROACH_TITLES["design"], "approach")
+        shown.insert(0, nodes.paragraph("", APPROACH_TITLES["guided"], classes=["approach-label"]))
+        return [shown, folded]
+
+
+def _move_approaches_to_hints(app: Sphinx, tree: nodes.document) -> None:
+    """Put each folded approach above its step's first hint, or else at the end of the step's own text."""
+    for folded in list(tree.findall(nodes.container)):
+        if dropdown_title(folded) != APPROACH_TITLES["design"]:
+            continue
+        step = folded.parent
+        step.remove(folded)
+        places = (
+            index
+            for index, each in enumerate(step.children)
+            if dropdown_title(each).startswith(_HINT) or isinstance(each, nodes.section)
+        )
+        step.insert(next(places, len(step)), folded)
+
+
+def _add_switch(app: Sphinx, tree: nodes.document) -> None:
+    title = tree.next_node(nodes.title)
+    if not title or not any("when-guided" in n["classes"] for n in tree.findall(nodes.container)):
+        return
+    for file in (SWITCH, SCRIPT):
+        app.env.note_dependency(str(file))
+    checked = {str(mode): "checked" if mode == app.config.book_mode else "" for mode in MODES}
+    html = Template(SWITCH.read_text("utf-8")).substitute(checked, script=SCRIPT.read_text("utf-8"))
+    title.parent.insert(title.parent.index(title) + 1, nodes.raw("", html, format="html"))
+
+
+def _link_to_both_notebooks(
+    app: Sphinx, name: str, template: str, context: dict[str, Any], tree: nodes.document | None
+) -> None:
+    def link_for(mode: Mode, link: re.Match[str]) -> str:
+        directory = "" if mode == app.config.book_mode else f"{mode}/"
+        return (
+            f'<a class="{link["classes"]} when-{mode}"{link["address"]}/{directory}{link["rest"]}'
+        )
+
+    if 'class="mode-switch"' in context.get("body", ""):
+        context["body"] = _NOTEBOOK_LINK.sub(
+            lambda link: "".join(link_for(mode, link) for mode in MODES), context["body"]
+        )
+
+
+def _write_notebooks(app: Sphinx, error: Exception | None) -> None:
+    """Copy each notebook, which is in the edition's mode, into a subdirectory for the other mode."""
+    for stale in Path(app.outdir).glob("_downloads/*/*/*.ipynb"):  # of a build with other settings
+        stale.unlink()
+    if not app.config.book_approaches:
+        return
+    [other] = (mode for mode in MODES if mode != app.config.book_mode)
+    notebooks = Path(app.outdir).glob("_downloads/*/*.ipynb")
+    for path, data in with_mode({path: path.read_bytes() for path in notebooks}, other).items():
+        (path.parent / other).mkdir(exist_ok=True)
+        (path.parent / other / path.name).write_bytes(data)
