@@ -5,7 +5,7 @@ from labs.node import CallTimeout, KeyDoesNotExist, Node, PreconditionFailed, RP
 from kv.messages import Get, Maybe, Put
 
 FIRST_TIMEOUT = 0.1  # seconds to wait for the reply to the first attempt
-LONGEST_TIMEOUT = 1.6  # seconds; the timeout doubles after each attempt, up to this limit
+LONGEST_TIMEOUT = 1.6  # seconds; from step 3 on, the longest wait for the reply to a retry
 
 # Your code here.
 
@@ -18,7 +18,7 @@ class Clerk:
 
     async def get(self, key: str) -> tuple[str, int]:
         """Return the key's value and version, or raise `KeyDoesNotExist`."""
-        # A get changes nothing, so it is always safe to retry.
+        # In step 1, send the request once. From step 2 on, retry it.
         raise NotImplementedError("Clerk.get is not implemented")
 
     async def put(self, key: str, value: str, version: int) -> None:
@@ -32,5 +32,5 @@ class Clerk:
             PreconditionFailed: The key has a different version. Nothing changed.
             Maybe: A retry was rejected, but an earlier attempt may have been applied.
         """
-        # Which replies mean the same for a retry as for the first attempt?
+        # In step 1, send the request once. Retries and `Maybe` come in step 2.
         raise NotImplementedError("Clerk.put is not implemented")

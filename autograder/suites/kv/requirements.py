@@ -126,6 +126,7 @@ OWN_REQUEST = Requirement(
     Kind.SAFETY,
     "If several tasks use one clerk concurrently, each operation sends and retries its own request.",
     "linearizability",
+    clause="Shared clerk",
 )
 REQUEST_RATE = Requirement(
     RETRIES, Kind.COST, "The clerk sends at most 50 requests per second for one operation."
@@ -134,6 +135,7 @@ ONE_REQUEST = Requirement(
     RETRIES,
     Kind.COST,
     "If no message is lost and replies arrive within 10 ms, an operation takes one request.",
+    clause="No losses",
 )
 ONLY_PUT = Requirement(
     RETRIES,
@@ -144,12 +146,14 @@ PACE = Requirement(
     RETRIES,
     Kind.COST,
     "If no message is lost, a clerk completes at least 200 operations per second.",
+    clause="No losses",
 )
 LOSSY_PACE = Requirement(
     RETRIES,
     Kind.COST,
     "If every tenth message is lost, a clerk completes 3 operations every 2 s, so each "
     "operation's first retries come within 1 s.",
+    clause="Frequent losses",
 )
 MAYBE_AFTER_RETRY = Requirement(
     MAYBE,
@@ -164,15 +168,22 @@ OPEN_AFTER_UNAVAILABLE = Requirement(
     "A put never raises Unavailable after an attempt that had no reply, because that attempt may "
     "have been applied.",
     _ACCURACY,
+    clause="Busy server",
 )
-NO_MAYBE_FOR_GET = Requirement(MAYBE, Kind.DEVIATION, "A get never raises Maybe.")
+NO_MAYBE_FOR_GET = Requirement(
+    MAYBE, Kind.DEVIATION, "A get never raises Maybe.", clause="Known outcomes"
+)
 NO_MAYBE_AFTER_SUCCESS = Requirement(
-    MAYBE, Kind.DEVIATION, "A put that receives PutOk returns normally, even if it was retried."
+    MAYBE,
+    Kind.DEVIATION,
+    "A put that receives PutOk returns normally, even if it was retried.",
+    clause="Known outcomes",
 )
 NO_MAYBE_WITHOUT_RETRY = Requirement(
     MAYBE,
     Kind.DEVIATION,
     "A put that was sent once and rejected raises the server's error, and not Maybe.",
+    clause="Known outcomes",
 )
 RIGHT_ERROR = Requirement(
     MAYBE,
