@@ -1,19 +1,22 @@
 """The steps of a lab, as the terminal, the notebook and the workspace all know them.
 
 `autograder stubs` generates each lab's `steps.json` from its pages. Like the tests that it names, the
-list is read from the installed package, and not from the student's copy.
+list is read from the installed package, and not from the student's copy, which supplies only the mode.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from typing import Literal, get_args
 
 import msgspec
 
 from autograder.catalog import Lab, LabError
 
 STEPS_FILE = "steps.json"  # in each built-in lab's directory
+Mode = Literal["guided", "design"]
+MODES: tuple[Mode, ...] = get_args(Mode)
 _PART = re.compile(r"\d+(?:[A-Z](?=\.))?")
 
 
@@ -33,6 +36,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         uses: For a step without stubs, names such as "Maybe", of which its code should use one.
         approach: A recipe for the goal, in the same form. See `course/stubs/guidance.py`.
         clauses: The titles of the special cases in those rules that the step's page shows.
+        mode: The mode of the lab's files beside this list, or None if they omit the approach.
     """
 
     name: str
@@ -47,6 +51,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     uses: tuple[str, ...] = ()
     approach: str = ""
     clauses: tuple[str, ...] = ()
+    mode: Mode | None = "guided"
 
     @property
     def part(self) -> str:
@@ -71,7 +76,7 @@ def steps_of(lab: Lab) -> list[Step]:
         raise LabError(f"{file} cannot be read: {error}. Restore it from the handout.") from None
 
 
-def encode_steps(steps: Sequence[Step]) -> bytes:
+def encode_steps(steps: Sequence[Step | Mapping[str, object]]) -> bytes:
     """Return the contents of `STEPS_FILE`."""
     return msgspec.json.format(msgspec.json.encode(steps), indent=1) + b"\n"
 

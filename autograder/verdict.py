@@ -173,10 +173,14 @@ class TestVerdict(msgspec.Struct, frozen=True):
 
     @property
     def citation(self) -> str:
-        """The rule that the failed check cites. A check without a requirement cites the test's rules."""
+        """The rule and the clause that the failed check cites, or else the test's rules."""
         if self.failure is None or not self.failure.expected:
             return self.rule
-        return self.failure.rule.citation if self.failure.rule else ""
+        citation = self.failure.rule.citation if self.failure.rule else ""
+        if not (citation and self.failure.clause):
+            return citation
+        rule, _, handout = citation.rpartition(" in ")
+        return f'{rule}, "{self.failure.clause}", in {handout}'
 
     @property
     def counts(self) -> bool:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
 
@@ -13,9 +13,11 @@ from autograder.catalog import BUILT_IN, Lab
 from autograder.cli.options import FOLDER
 from autograder.cli.runtime import input_errors
 from autograder.course.distribution.export import write_handout, write_workspace
+from autograder.course.distribution.manifest import Manifest
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings, SettingsError, find_settings
 from autograder.shell import quote_path
+from autograder.steps import MODES, Mode
 
 folder_argument = click.argument("folder", type=FOLDER)
 lab_option = click.option(
@@ -33,6 +35,19 @@ course_option = click.option(
     help="The settings whose points, visible tests and hints students receive. "
     "Default: course.toml in the current directory.",
 )
+mode_option = click.option(
+    "--mode",
+    type=click.Choice(MODES),
+    help="`guided` shows each step's approach, a recipe for its goal. `design` folds it as the first "
+    "hint, so that you design the solution yourself. Later updates keep the choice.",
+)
+_OTHER_MODE: Mapping[Mode, str] = {
+    "guided": "Each step comes with a recipe. To design the solutions yourself: "
+    "`autograder update --mode design`",
+    "design": "Each step's recipe is folded as its first hint. To see it with the step: "
+    "`autograder update --mode guided`",
+}
+NO_APPROACHES = "Your course leaves out the steps' approaches, so the mode changes nothing."
 
 
 def settings_for_students(course: Path | None) -> CourseSettings | None:
@@ -58,16 +73,21 @@ def handout_command(folder: Path, names: tuple[str, ...], course: Path | None = 
 @click.command("start")
 @folder_argument
 @lab_option
+@mode_option
 @course_option
-def start_command(folder: Path, names: tuple[str, ...], course: Path | None = None) -> None:
+def start_command(
+    folder: Path, names: tuple[str, ...], course: Path | None = None, mode: Mode | None = None
+) -> None:
     """Create a directory in which to work on the labs.
 
     FOLDER must be new or empty. It receives the stubs, notebooks, handouts and hints, and a README
     that explains how to begin.
     """
-    _write_directory(
-        folder, names, partial(write_workspace, settings=settings_for_students(course))
-    )
+    settings = settings_for_students(course)
+    _write_directory(folder, names, partial(write_workspace, settings=settings, mode=mode))
+    guidance = Manifest().for_course(settings, mode).guidance
+    if guidance.approaches or mode:
+        click.echo(_OTHER_MODE[guidance.mode] if guidance.approaches else NO_APPROACHES)
     click.echo(f"To begin: cd {quote_path(folder)}, and run `autograder next`.")
 
 

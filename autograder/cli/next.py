@@ -45,6 +45,8 @@ def next_command(name: str | None, task: bool) -> None:
     It runs a lab's steps in order, and stops at the first unfinished one. The following run resumes
     there. Before it calls a lab finished, it runs the earlier steps again.
 
+    It shows the step's goal and, unless you chose `--mode design` in `start` or `update`, its approach.
+
     LAB is a lab, LAB-MILESTONE, warm-up, or a lab's directory. The default is the current directory's
     lab, or else the first one that you have not finished. An instructor's own lab needs its directory,
     and its tests run without a sandbox.

@@ -13,9 +13,10 @@ from rich.text import Text
 from autograder.catalog import Lab
 from autograder.checkers.labels import counted
 from autograder.cluster.runner.decorators import ON_OWN_LAYERS
-from autograder.course.stubs.excerpts import rule_body
+from autograder.course.stubs.excerpts import split_rule
+from autograder.course.stubs.guidance import Guidance, guidance_in
 from autograder.grading.course_points import for_practice, milestone_tests, with_cap
-from autograder.grading.handout_rules import HINTS_FILE, rules_in
+from autograder.grading.handout_rules import HINTS_FILE, Rule, rules_in
 from autograder.grading.notebook.file_sync import read_text, sync_warnings
 from autograder.grading.progress.checklist import Checklist
 from autograder.grading.progress.walk import Walk
@@ -43,6 +44,7 @@ from autograder.steps import Step
 _MAX_WIDTH = 100  # of a task's text
 _BESIDE_FAILURE = 9  # rows of a task that shares the screen with a failure
 _MAX_NOTICES, _MAX_FRAMES = 2, 4
+_BLOCK = re.compile(r"- |\d+\. |\||```")  # the start of a list, a table or code
 _HANDOUT = "README.md"
 _SUBMIT = "Nothing has been submitted. Unless your course asks for something else, upload a zip:"
 
@@ -79,10 +81,11 @@ class Screens:
             head.append(f"Next: {step.label}")
             tail = ["", self._task_fields(checklist, progress), *notices]
             room = ROWS - 1 - count_rows("\n".join([*head, *tail]), self._width)
-            self._print("\n".join([*head, "", *self._task(step, room), *tail]))
+            self._print("\n".join([*head, "", *self._task(checklist.lab, step, room), *tail]))
             return
         if progress.stage is Stage.UNKNOWN:
-            head += [f"Next: {step.label}", *self._task(step, _BESIDE_FAILURE), "", IF_WRITTEN]
+            task = self._task(checklist.lab, step, _BESIDE_FAILURE)
+            head += [f"Next: {step.label}", *task, "", IF_WRITTEN]
         else:
             head.append(f"Failing: {step.label}")
         fields = ("hints", self._hints(checklist.lab, step)), ("reread", f"{self.command} --task")
@@ -95,7 +98,8 @@ class Screens:
         """Print a step's task without cutting it, followed by its rules."""
         handout = read_text(checklist.lab.given_dir / _HANDOUT) or ""
         rules = (rule for rule in rules_in(handout) if rule.label in step.rules)
-        texts = [step.text, *(f"{rule.label}\n\n{rule_body(rule)}" for rule in rules)]
+        texts = [self._task_text(checklist.lab, step)]
+        texts += (self._rule_text(checklist.lab, step, rule) for rule in rules)
         rows = markdown_rows("\n\n".join(texts), self._width)
         fields = ("files", self._files(step)), ("hints", self._hints(checklist.lab, step))
         heading = f"{checklist.title}\n\nNext: {step.label}\n"
@@ -163,8 +167,26 @@ class Screens:
         titles = ", ".join(step.label for step in steps)
         return titles if len(f"Finished earlier: {titles}") <= self._width else name_steps(steps)
 
-    def _task(self, step: Step, room: int) -> list[str]:
-        rows = markdown_rows(step.text, self._width)
+    def _guidance(self, lab: Lab) -> Guidance:
+        return guidance_in([self.root / lab.name, lab.given_dir])
+
+    def _task_text(self, lab: Lab, step: Step) -> str:
+        """Return a step's goal, followed by its approach if the student is guided."""
+        guidance = self._guidance(lab)
+        if not (step.approach and guidance.approaches and guidance.mode == "guided"):
+            return step.text
+        separator = "\n\n" if _BLOCK.match(step.approach) else " "
+        return f"{step.text}\n\nApproach:{separator}{step.approach}"
+
+    def _rule_text(self, lab: Lab, step: Step, rule: Rule) -> str:
+        """Return a rule's opening and the step's clauses, followed by the other clauses' titles."""
+        paragraphs = [rule.label, split_rule(rule, step.clauses)[0]]
+        if others := [title for title in rule.clauses if title not in step.clauses]:
+            paragraphs.append(f"Also in {self._path(lab.name, _HANDOUT)}: {'; '.join(others)}.")
+        return "\n\n".join(paragraphs)
+
+    def _task(self, lab: Lab, step: Step, room: int) -> list[str]:
+        rows = markdown_rows(self._task_text(lab, step), self._width)
         if len(rows) <= room:
             return rows
         if len(filled := [row for row in rows if row]) <= room:
@@ -203,7 +225,9 @@ class Screens:
             return ""
         heading = re.search(rf"(?m)^## {re.escape(step.title)}$", hints)
         number = f":{hints.count(chr(10), 0, heading.start()) + 1}" if heading else ""
-        return self._path(lab.name, HINTS_FILE) + number
+        is_folded = step.approach and self._guidance(lab).mode == "design"
+        remark = " (the first is the approach)" if is_folded else ""
+        return self._path(lab.name, HINTS_FILE) + number + remark
 
     def _notices(self, lab: Lab) -> list[str]:
         differences = sync_warnings(self.root / lab.name, lab, cells_count=True)

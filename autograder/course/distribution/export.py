@@ -23,12 +23,11 @@ from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
 from autograder.course.stubs import StubsError, check
 from autograder.course.stubs.generate import missing_for_notebooks
-from autograder.course.stubs.guidance import without_outlines
 from autograder.course.submissions.students import lab_dependencies
 from autograder.grading.handout_rules import HINTS_FILE
 from autograder.main_path import WARM_UP_LAB, in_path_order, lab_label
 from autograder.project import ENTRY_MODULE, METADATA_DIR, METADATA_FILES, metadata_path
-from autograder.steps import steps_of
+from autograder.steps import Mode, steps_of
 from autograder.version import STAMP_FILE, version_stamp
 
 _EXPORTED_DIRS = ("autograder", "labs")
@@ -119,10 +118,13 @@ def write_handout(folder: Path, labs: Sequence[Lab], settings: CourseSettings | 
 
 
 def write_workspace(
-    folder: Path, labs: Sequence[Lab], settings: CourseSettings | None = None
+    folder: Path,
+    labs: Sequence[Lab],
+    settings: CourseSettings | None = None,
+    mode: Mode | None = None,
 ) -> int:
     """Write the same files as `write_handout` except the autograder, which the student has installed."""
-    return _copy_files(folder, _workspace_files(labs), _START_README, labs, settings)
+    return _copy_files(folder, _workspace_files(labs), _START_README, labs, settings, mode)
 
 
 def handout_contents(labs: Sequence[Lab]) -> dict[Path, bytes]:
@@ -179,6 +181,7 @@ def _copy_files(
     readme: Path,
     labs: Sequence[Lab],
     settings: CourseSettings | None = None,
+    mode: Mode | None = None,
 ) -> int:
     """Write files and their manifest into a new or empty directory, and return the file count."""
     if directory.exists() and (not directory.is_dir() or any(directory.iterdir())):
@@ -187,9 +190,8 @@ def _copy_files(
             "refresh the labs in this one."
         )
     contents = with_course_points(_contents(files, readme, labs), labs, settings)
-    manifest = Manifest().for_course(settings)
-    if not manifest.outlines:
-        contents = without_outlines(contents)
+    manifest = Manifest().for_course(settings, mode)
+    contents = manifest.guidance.apply(contents)
     contents[MANIFEST_FILE] = manifest.after_delivery(contents).encode()
     for path, data in contents.items():
         target = directory / path

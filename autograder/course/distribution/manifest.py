@@ -16,6 +16,8 @@ import msgspec
 from autograder.catalog import REPOSITORY
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
+from autograder.course.stubs.guidance import Guidance, installed_guidance, with_mode
+from autograder.steps import Mode
 from autograder.version import current_version
 
 MANIFEST_FILE = Path("labs", "manifest.json")
@@ -28,19 +30,38 @@ class Manifest(msgspec.Struct, frozen=True):
 
     Attributes:
         version: The version of the course that last wrote the directory.
-        files: By path, the digest of each version of the file that was delivered, oldest first.
+        files: By path, the digest of each version of the file that was delivered, oldest first. It is
+            the digest in the mode "guided", so that a change of mode does not look like an edit.
         outlines: False if a course's settings left the outlines out of the hints.
+        approaches: False if they left out the approaches.
+        default_mode: The mode in those settings, if they have one.
+        mode: The mode that the student chose, which overrides the default.
     """
 
     version: str = ""
     files: dict[str, list[str]] = {}
     format: int = _FORMAT
     outlines: bool = True
+    approaches: bool = True
+    default_mode: Mode | None = None
+    mode: Mode | None = None
 
-    def for_course(self, settings: CourseSettings | None) -> Manifest:
-        """Return a copy whose `outlines` follows `settings` or else the running handout, if any."""
+    @property
+    def guidance(self) -> Guidance:
+        """The help that the directory's files should have."""
+        mode = self.mode or self.default_mode
+        return installed_guidance().for_course(self.outlines, self.approaches, mode)
+
+    def for_course(self, settings: CourseSettings | None, mode: Mode | None = None) -> Manifest:
+        """Return a copy that follows `settings` or else the running handout, and the student's `mode`."""
         source = settings or read_manifest(REPOSITORY) or self
-        return msgspec.structs.replace(self, outlines=source.outlines)
+        return msgspec.structs.replace(
+            self,
+            outlines=source.outlines,
+            approaches=source.approaches,
+            default_mode=source.default_mode if isinstance(source, Manifest) else source.mode,
+            mode=mode or self.mode,
+        )
 
     def digests(self, path: Path) -> list[str]:
         return self.files.get(path.as_posix(), [])
@@ -51,11 +72,13 @@ class Manifest(msgspec.Struct, frozen=True):
         # digests of the unedited files.
         source = read_manifest(REPOSITORY) or Manifest()
         recorded = dict(self.files)
-        for path, data in files.items():
+        for path, data in with_mode(files, "guided").items():
             originals = source.digests(path) if path.parts[0] == "labs" else []
             latest = originals[-1] if originals else digest(data)
             recorded[path.as_posix()] = [*(d for d in self.digests(path) if d != latest), latest]
-        return Manifest(current_version(), recorded, outlines=self.outlines)
+        return msgspec.structs.replace(
+            self, version=current_version(), files=recorded, format=_FORMAT
+        )
 
     def encode(self) -> bytes:
         return msgspec.json.encode(self, order="sorted") + b"\n"

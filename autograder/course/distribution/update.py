@@ -7,7 +7,7 @@ import itertools
 import os
 import shutil
 from collections.abc import Collection, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 
 from autograder.catalog import BUILT_IN, LABS, REPOSITORY, Lab, own_files
@@ -26,14 +26,20 @@ from autograder.course.distribution.manifest import (
 )
 from autograder.course.distribution.ruff_settings import RUFF_FILE
 from autograder.course.distribution.student_points import is_student_file, student_files
+from autograder.course.distribution.switch import files_of_labs, switched
 from autograder.course.errors import CourseError
 from autograder.course.settings.course_toml import CourseSettings
-from autograder.course.stubs.guidance import without_outlines
+from autograder.course.stubs.guidance import with_mode
 from autograder.grading.fingerprints import is_handout_version
 from autograder.own_labs import released_files
+from autograder.steps import Mode
 from autograder.text_files import replace_file
 
 LAB_MANIFEST = Path(".manifest.json")  # in a lab's directory in an nbgrader course
+_ONE_NOTEBOOK = (
+    " To change the mode here, name a lab's notebook instead. Or create a directory with "
+    "`autograder start my-labs --mode MODE`."
+)
 
 
 class Action(enum.Enum):
@@ -62,7 +68,11 @@ class Change:
 
 @dataclass(frozen=True)
 class Update:
-    """A planned update. Nothing is written before `apply` is called."""
+    """A planned update. Nothing is written before `apply` is called.
+
+    Attributes:
+        switches: The files to rewrite in the manifest's mode, by absolute path, with their new contents.
+    """
 
     directory: Path
     manifest: Manifest
@@ -70,10 +80,13 @@ class Update:
     new_labs: list[Lab]
     changes: list[Change]
     manifest_file: Path = MANIFEST_FILE
+    switches: Mapping[Path, bytes] = field(default_factory=dict)
 
     def apply(self) -> None:
         """Write the changes. If this is interrupted, a new update completes the work."""
         manifest = self.manifest.after_delivery(self.contents)
+        for path, data in self.switches.items():
+            replace_file(path, data)
         for change in self.changes:
             if change.action is Action.REMOVE:
                 _remove(self.directory, change.path)
@@ -84,18 +97,25 @@ class Update:
 
 
 def plan_update(
-    start: Path, wanted: Collection[Lab], settings: CourseSettings | None = None
+    start: Path,
+    wanted: Collection[Lab],
+    settings: CourseSettings | None = None,
+    mode: Mode | None = None,
 ) -> Update:
     """Plan the update of the student's directory that contains `start`.
 
     The update covers the labs that the directory already has, and adds those in `wanted`. The course's
     points and visible tests come from `settings` or from the running handout, and otherwise stay.
+    `mode` is the student's new choice. A handout's own autograder can change only that.
 
     Raises:
         CourseError: If there is no such directory, or the running version cannot update it.
     """
-    directory = _find_directory(start)
-    manifest = (read_manifest(directory) or released_manifest()).for_course(settings)
+    directory = _find_directory(start, _ONE_NOTEBOOK if mode else "")
+    before = read_manifest(directory) or released_manifest()
+    if directory == REPOSITORY:
+        return _plan_switch(directory, before, mode)
+    manifest = before.for_course(settings, mode)
     present = [lab for lab in BUILT_IN.values() if _has_lab(directory, lab)]
     labs = [lab for lab in BUILT_IN.values() if lab in present or lab in wanted]
     if missing := [lab.name for lab in labs if not lab.has_suite]:
@@ -105,9 +125,8 @@ def plan_update(
         )
     is_handout = (directory / "autograder" / "__init__.py").is_file()
     contents = handout_contents(labs) if is_handout else workspace_contents(labs)
-    contents = with_course_points(contents, labs, settings)
-    if not manifest.outlines:
-        contents = without_outlines(contents)
+    guidance = manifest.guidance
+    contents = guidance.apply(with_course_points(contents, labs, settings))
     if _would_hide_ruff_settings(directory, manifest):
         contents[Path(f"{RUFF_FILE}.new")] = contents.pop(RUFF_FILE)
     knows_points = settings is not None or any(map(is_student_file, contents))
@@ -118,9 +137,23 @@ def plan_update(
         *(each for each in removals if knows_points or not is_student_file(each.path)),
         *filter(None, (_change(directory, manifest, *item) for item in contents.items())),
     ]
-    return Update(
-        directory, manifest, contents, [lab for lab in labs if lab not in present], changes
-    )
+    is_switch = mode is not None or guidance.mode != before.guidance.mode
+    replaced = {directory / each.path for each in changes if each.action is not Action.KEEP}
+    files = (file for file in files_of_labs(directory / "labs") if file not in replaced)
+    switches = switched(files, guidance.mode) if is_switch else {}
+    new_labs = [lab for lab in labs if lab not in present]
+    return Update(directory, manifest, contents, new_labs, changes, switches=switches)
+
+
+def _plan_switch(handout: Path, manifest: Manifest, mode: Mode | None) -> Update:
+    """Plan the only update that a handout can apply to itself, which is a change of mode."""
+    if mode is None:
+        raise CourseError(
+            f"This autograder runs from {handout}, so it has no newer files. Get the new "
+            "handout, and run `python -m autograder update` inside it, followed by this path."
+        )
+    switches = switched(files_of_labs(handout / "labs"), mode)
+    return Update(handout, manifest.for_course(None, mode), {}, [], [], switches=switches)
 
 
 def plan_lab_update(directory: Path, lab: Lab, settings: CourseSettings | None = None) -> Update:
@@ -144,24 +177,24 @@ def plan_lab_update(directory: Path, lab: Lab, settings: CourseSettings | None =
     return Update(directory, manifest, contents, [], changes, LAB_MANIFEST)
 
 
-def _find_directory(start: Path) -> Path:
-    """Return the closest directory, from `start` upward, that `start` or `handout` created."""
+def _find_directory(start: Path, advice: str = "") -> Path:
+    """Return the closest directory, from `start` upward, that `start` or `handout` created.
+
+    `advice` ends the error's message if there is none.
+    """
     if not start.is_dir():
         raise CourseError(f"{start} is not a directory.")
     for directory in (start.resolve(), *start.resolve().parents):
         if not (directory / MANIFEST_FILE).is_file() and not (directory / "labs/node").is_dir():
             continue
         if (directory / "solutions").is_dir() and (directory / "autograder").is_dir():
-            raise CourseError(f"{directory} is a clone of the course. Update it with `git pull`.")
-        if directory == REPOSITORY:
             raise CourseError(
-                f"This autograder runs from {directory}, so it has no newer files. Get the new "
-                "handout, and run `python -m autograder update` inside it, followed by this path."
+                f"{directory} is a clone of the course. Update it with `git pull`.{advice}"
             )
         return directory
     raise CourseError(
         f"{start.resolve()} was not created by `autograder start` or `autograder handout`. "
-        "Name the directory that contains your labs/."
+        f"Name the directory that contains your labs/.{advice}"
     )
 
 
@@ -194,7 +227,7 @@ def _change(directory: Path, manifest: Manifest, path: Path, data: bytes) -> Cha
         return None
     if _is_unedited(target, path, manifest):
         return Change(path, Action.REPLACE, carried=carried)
-    if manifest.digests(path)[-1:] == [digest(data)]:  # the course has not changed the file
+    if manifest.digests(path)[-1:] == [_digest(path, data)]:  # the course has not changed the file
         return Change(path, Action.KEEP)
     suffixes = itertools.chain([".new"], (f".new{number}" for number in itertools.count(2)))
     names = (f"{path.stem}{end}.ipynb" if lab else path.name + end for end in suffixes)
@@ -209,7 +242,12 @@ def _change(directory: Path, manifest: Manifest, path: Path, data: bytes) -> Cha
 
 
 def _contains(file: Path, data: bytes) -> bool:
-    return file.is_file() and digest(file.read_bytes()) == digest(data)
+    return file.is_file() and _digest(file, file.read_bytes()) == _digest(file, data)
+
+
+def _digest(path: Path, data: bytes) -> str:
+    """Return the digest that the manifest records for a file, which is the same in both modes."""
+    return digest(with_mode({path: data}, "guided")[path])
 
 
 def _removals(directory: Path, manifest: Manifest, contents: Collection[Path]) -> Iterator[Change]:
@@ -231,7 +269,7 @@ def _is_unedited(file: Path, path: Path, manifest: Manifest) -> bool:
     data, name = file.read_bytes(), path.as_posix().removeprefix("labs/")
     if is_handout_version(data.decode(errors="replace").replace("\r\n", "\n"), name):
         return True
-    return name not in own_files() and digest(data) in manifest.digests(path)
+    return name not in own_files() and _digest(path, data) in manifest.digests(path)
 
 
 def _remove(directory: Path, path: Path) -> None:

@@ -28,7 +28,8 @@ from autograder.course.nbgrader.paths import step_directory
 from autograder.course.nbgrader.sharing import group_access, take_ownership
 from autograder.course.settings.course_toml import CourseSettings, SettingsError
 from autograder.course.stubs import StubsError
-from autograder.course.stubs.guidance import read_edition, remove_outlines_in
+from autograder.course.stubs.guidance import Guidance, installed_guidance, read_edition, rewrite_in
+from autograder.grading.locations import is_clone
 from autograder.own_labs import ADDED_DIR, LAB_FILE
 
 # nbgrader logs these for every student or file, which would bury the warnings.
@@ -56,7 +57,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
     input_step: ClassVar[str]
     settings = CourseSettings()
     lab: Lab
-    _has_outlines = True
+    _guidance = Guidance()
 
     def start(self) -> None:
         """Convert the assignments, and then raise `NbGraderException` if any of them failed."""
@@ -91,12 +92,12 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         converter.start()
 
     def set_permissions(self, assignment_id: str, student_id: str) -> None:
-        """Remove the outlines from a finished directory, if the course leaves them out."""
+        """Give a finished directory the course's mode, outlines and approaches."""
         directory = Path(self._format_dest(assignment_id, student_id))
         for path in list(directory.rglob("*")) if self.coursedir.groupshared else ():
             take_ownership(path)
-        if not self._has_outlines:
-            remove_outlines_in(directory)
+        if self.settings.mode or self._guidance != Guidance():
+            rewrite_in(directory, self._guidance.apply)
         super().set_permissions(assignment_id, student_id)
 
     def find_lab(self) -> Lab:
@@ -148,7 +149,7 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
         if is_lab(self.coursedir, name):
             self.settings = course_settings(self.coursedir)
             self.lab = self.find_lab()
-            self._has_outlines = self.settings.outlines and read_edition(REPOSITORY).outlines
+            self._guidance = _guidance_for(self.settings)
             with group_access(self.coursedir), self.hiding_messages(*_ROUTINE_MESSAGES):
                 self.start_lab()
             return
@@ -182,6 +183,12 @@ class LabConverter(BaseConverter):  # type: ignore[misc]  # nbgrader has no type
             if fnmatchcase(name, pattern)
             and (is_lab(course, name) or source_notebooks(course, name))
         ) or [pattern]
+
+
+def _guidance_for(settings: CourseSettings) -> Guidance:
+    """Return the course's guidance. A clone's `_config.yml` applies even before `autograder stubs`."""
+    edition = read_edition(REPOSITORY) if is_clone(REPOSITORY) else installed_guidance()
+    return edition.for_course(settings.outlines, settings.approaches, settings.mode)
 
 
 def is_kind(preprocessor: Any, kinds: type | tuple[type, ...]) -> bool:

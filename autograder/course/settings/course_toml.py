@@ -52,6 +52,7 @@ from autograder.course.settings.suites import check_name as _check_name
 from autograder.grading.tests import all_tests, list_tests, listing_command, score
 from autograder.grading.tests import with_weight as with_weight
 from autograder.shell import display_path
+from autograder.steps import MODES, Mode
 from autograder.text_files import NotText, floats_to_ints, parse_toml
 from autograder.verdict import Grade, LabVerdict
 
@@ -116,6 +117,8 @@ class CourseSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     hidden_tests: Text | None = None
     exceptions: Text | None = None  # after parsing, this file's entries are in `labs`
     outlines: bool = True  # whether students receive each step's most detailed hint
+    approaches: bool = True
+    mode: Mode | None = None  # the students' default; None leaves it to the edition
     safety_cap: float = NO_CAP  # after parsing, each lab and milestone has its own
 
     @property
@@ -226,6 +229,8 @@ def parse_settings(
         raise SettingsError(
             f"gradescope_visibility: expected one of {', '.join(get_args(Visibility))}."
         )
+    if data.get("mode", "guided") not in MODES:
+        raise SettingsError(f"mode: expected one of {', '.join(MODES)}.")
     check_penalty(data, "")
     check_cap(data, "")
     course: CourseSettings = _convert({**data, "folder": folder}, CourseSettings, "")

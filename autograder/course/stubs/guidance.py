@@ -15,23 +15,22 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from pathlib import Path
-from typing import Any, Literal, get_args
+from typing import Any
 
 import msgspec
 
+from autograder.catalog import BUILT_IN
 from autograder.course.stubs.markers import StubsError
 from autograder.grading.handout_rules import HINTS_FILE
-from autograder.steps import STEPS_FILE, Step, encode_steps
+from autograder.steps import MODES, STEPS_FILE, Mode, Step, encode_steps
 
-Mode = Literal["guided", "design"]
-MODES: tuple[Mode, ...] = get_args(Mode)
 APPROACH_TITLES: Mapping[Mode, str] = {"guided": "Approach", "design": "Hint: the approach"}
 OUTLINE_TITLE = "Hint: an outline"
 DESIGN_TITLE = "After you pass"  # the heading above the design notes, and once their fold's title
 NOTES_TITLE = "Notes on our design"
-MODES_TITLE = "Guided, or design it yourself"  # of the fold in `setup.md`
+MODES_TITLE = "Guided, or design it yourself"  # of a fold in a notebook, and a section in a README
 
 
 def _head(*titles: str) -> str:
@@ -45,6 +44,7 @@ def _fold(*titles: str) -> str:
 _APPROACH = _fold(*APPROACH_TITLES.values())
 _PLACE = re.compile(rf"<!-- approach (?P<step>\S+): (?P<mode>\w+) -->(?P<fold>\n{_APPROACH})?")
 _APPROACHES = re.compile(rf"\s*(?:{_PLACE.pattern}|{_APPROACH}|{_fold(MODES_TITLE)})")
+_MODES_SECTION = re.compile(rf"(?ms)^## {MODES_TITLE}$.*?(?=^## )".encode())
 _OUTLINES = re.compile(
     rf"\s*(?:#+ {DESIGN_TITLE}\s*)?{_fold(OUTLINE_TITLE, DESIGN_TITLE, NOTES_TITLE)}"
 )
@@ -63,6 +63,12 @@ class Guidance(msgspec.Struct, frozen=True):
     outlines: bool = True
     approaches: bool = True
     mode: Mode = "guided"
+
+    def for_course(self, outlines: bool, approaches: bool, mode: Mode | None) -> Guidance:
+        """Apply a course's settings to an edition's. A course cannot restore what its edition omits."""
+        return Guidance(
+            self.outlines and outlines, self.approaches and approaches, mode or self.mode
+        )
 
     def apply(self, files: Mapping[Path, bytes]) -> dict[Path, bytes]:
         """Return the same files, with this guidance in the notebooks, hints and steps among them."""
@@ -88,19 +94,51 @@ def read_edition(project: Path) -> Guidance:
     return Guidance(**values)
 
 
+def guidance_in(directories: Iterable[Path]) -> Guidance:
+    """Return the mode of the first of these lab directories that has one, and whether it has approaches.
+
+    The default applies if their lists of steps are missing, damaged or older than the modes.
+    """
+    for directory in directories:
+        try:
+            steps = msgspec.json.decode((directory / STEPS_FILE).read_bytes(), type=list[Step])
+        except (OSError, ValueError):
+            continue
+        for step in steps:
+            if step.mode is None:
+                return Guidance(approaches=False)
+            if step.approach:
+                return Guidance(mode=step.mode)
+    return Guidance()
+
+
+def installed_guidance() -> Guidance:
+    """Return the mode of the installed edition, and whether it has approaches."""
+    return guidance_in(lab.given_dir for lab in BUILT_IN.values())
+
+
+def has_approaches(notebook: bytes) -> bool:
+    """Return whether a notebook has a step with an approach, in either mode."""
+    return _PLACE.search(notebook.decode(errors="replace")) is not None
+
+
 def place_for_approach(step: str, mode: Mode) -> str:
     """Return the comment that a step's approach follows in a notebook with this mode."""
     return f"<!-- approach {step}: {mode} -->"
 
 
 def with_mode(files: Mapping[Path, bytes], mode: Mode) -> dict[Path, bytes]:
-    """Return the same files, with the notebooks and hints files among them in a mode.
+    """Return the same files, with the notebooks, hints and steps among them in a mode.
 
     This is reversible, and keeps everything that a student has added to a notebook.
     """
-    return {
-        path: _edit(path, data, lambda texts: _switch(texts, mode)) for path, data in files.items()
-    }
+
+    def switch(path: Path, data: bytes) -> bytes:
+        if path.name == STEPS_FILE:
+            return _steps_in_mode(data, mode)
+        return _edit(path, data, lambda texts: _switch(texts, mode))
+
+    return {path: switch(path, data) for path, data in files.items()}
 
 
 def without_outlines(files: Mapping[Path, bytes]) -> dict[Path, bytes]:
@@ -109,17 +147,23 @@ def without_outlines(files: Mapping[Path, bytes]) -> dict[Path, bytes]:
 
 
 def without_approaches(files: Mapping[Path, bytes]) -> dict[Path, bytes]:
-    """Return the same files, with neither approaches nor outlines in the notebooks, hints and steps."""
-    return {
-        path: _goals_only(data) if path.name == STEPS_FILE else _remove(_APPROACHES, path, data)
-        for path, data in without_outlines(files).items()
-    }
+    """Return the same files, without approaches, outlines or an explanation of the modes."""
+
+    def strip(path: Path, data: bytes) -> bytes:
+        if path.name == STEPS_FILE:
+            return _steps_in_mode(data, None)
+        if path.name == "README.md":
+            return _MODES_SECTION.sub(b"", data)
+        return _remove(_APPROACHES, path, data)
+
+    return {path: strip(path, data) for path, data in without_outlines(files).items()}
 
 
 def rewrite_in(directory: Path, change: Callable[[dict[Path, bytes]], dict[Path, bytes]]) -> None:
     """Apply a function such as `Guidance.apply` to the notebooks, hints and steps under a directory."""
     names = ("*.ipynb", HINTS_FILE, STEPS_FILE)
-    files = {path: path.read_bytes() for name in names for path in directory.rglob(name)}
+    paths = (path for name in names for path in directory.rglob(name))
+    files = {path: path.read_bytes() for path in paths if path.is_file() and not path.is_symlink()}
     for path, data in change(files).items():
         if data != files.get(path):
             path.write_bytes(data)
@@ -164,9 +208,20 @@ def _remove(pattern: re.Pattern[str], path: Path, data: bytes) -> bytes:
     return _edit(path, data, lambda texts: [pattern.sub("", text) for text in texts])
 
 
-def _goals_only(steps: bytes) -> bytes:
-    listed = msgspec.json.decode(steps, type=list[Step])
-    return encode_steps([msgspec.structs.replace(step, approach="") for step in listed])
+def _steps_in_mode(data: bytes, mode: Mode | None) -> bytes:
+    """Set `Step.mode` in a list of steps, which may have the fields of another version."""
+    try:
+        steps = msgspec.json.decode(data, type=list[dict[str, Any]])
+    except (ValueError, RecursionError):
+        return data
+    changed = [step for step in steps if "approach" in step and step.get("mode", "guided") != mode]
+    for step in changed:
+        step["mode"] = mode
+        if mode is None:
+            del step["approach"]
+        elif mode == "guided":  # the generated list omits defaults
+            del step["mode"]
+    return encode_steps(steps) if changed else data
 
 
 def _edit(path: Path, data: bytes, change: Callable[[list[str]], list[str]]) -> bytes:
@@ -188,5 +243,10 @@ def _edit(path: Path, data: bytes, change: Callable[[list[str]], list[str]]) -> 
                 if not after.strip():
                     notebook["cells"].remove(cell)
         return encode_notebook(notebook)
-    except (ValueError, LookupError, TypeError):  # a student's notebook may be damaged
+    except (
+        ValueError,
+        LookupError,
+        TypeError,
+        RecursionError,
+    ):  # a student's notebook may be damaged
         return data

@@ -67,7 +67,7 @@ _INCLUDED = re.compile(  # a page may fold the file
 )
 _AFTER_YOU_PASS = re.compile(r"```\{after-you-pass\} \w+\n```")
 _FILE_NAME = re.compile(r"(?<!\[)`(\w+\.(?:py|md))`")
-_SETUP_TEXT = Path(__file__).with_name("setup.md")
+_SETUP_TEXT, _MODES_TEXT = (Path(__file__).with_name(name) for name in ("setup.md", "modes.md"))
 Cell = dict[str, Any]
 KERNEL = {"display_name": "Python 3", "language": "python", "name": "python3"}
 
@@ -230,8 +230,7 @@ def _build_cells(
         elif BOOK_ONLY_TAG in cell.tags:
             parts = []
         elif cell.is_code and "open_lab(" in cell.source:
-            text = _SETUP_TEXT.read_text(encoding="utf-8").replace("@LAB@", lab.name).strip()
-            parts = [_new_cell("markdown", text), _new_cell("code", cell.source)]
+            parts = [_new_cell("markdown", _setup_text(lab, steps)), _new_cell("code", cell.source)]
         elif cell.is_code:
             parts = [_code_cell(lab, cell.source)]
         else:
@@ -242,6 +241,12 @@ def _build_cells(
                 part["id"] = f"{part['cell_type']}-{number}"
             yield part
         yield from help_cells.get(position, ())
+
+
+def _setup_text(lab: Lab, steps: Sequence[Section]) -> str:
+    files = [_SETUP_TEXT, _MODES_TEXT] if any(step.approach for step in steps) else [_SETUP_TEXT]
+    text = "\n".join(file.read_text(encoding="utf-8") for file in files)
+    return text.replace("@LAB@", lab.name).strip()
 
 
 def _help_cells(lab: Lab, step: Section, number: int) -> Iterator[Cell]:

@@ -12,17 +12,21 @@ from autograder.grading.notebook.events import Help
 from autograder.steps import steps_of
 
 
-def find_help(lab: str, test: str, rule: Rule | None) -> Help | None:
-    """Return the help for a test's failure, or None without a rule or its handout."""
+def find_help(lab: str, test: str, rule: Rule | None, clause: str = "") -> Help | None:
+    """Return the help for a test's failure, or None without a rule or its handout.
+
+    If the broken `clause` is known, the rule's other clauses are left out.
+    """
     if rule is None:
         return None
     for part in rules_in(_read(rule.lab, "README.md")):
         if (part.section, part.number or 0) == (rule.section, rule.number):
+            text = part.split([clause])[0] if clause in part.clauses else part.text
             if rule.lab != lab:
-                return Help(f"{part.label} (lab {rule.lab})", part.text)
+                return Help(f"{part.label} (lab {rule.lab})", text)
             if rule.section == INVARIANTS:  # steps cite this section only as a whole
-                return Help(part.label, part.text)
-            return Help(part.label, part.text, _find_step(lab, test, part.label))
+                return Help(part.label, text)
+            return Help(part.label, text, _find_step(lab, test, part.label))
     return None
 
 

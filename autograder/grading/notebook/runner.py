@@ -163,7 +163,8 @@ def run(checks: Checks, out: Writer, plugins: Sequence[object] = ()) -> None:
         fields = {} if verdict.verdict is Verdict.PASS else split_fields(verdict, lab.name)[0]
         fields |= {"code": fit_excerpt(excerpt_of(verdict), *_CODE_SIZE)}
         message, place = format_fields(*fields.items()), fields.get("test", "")
-        help = find_help(lab.name, name, cited_rule(verdict))
+        clause = verdict.failure.clause if verdict.failure else ""
+        help = find_help(lab.name, name, cited_rule(verdict), clause)
         output, advice = details.outputs.get(name, ""), details.advice.get(name, [])
         send(Decided(weighted(lab, verdict), message, output, help, place, advice))
 
