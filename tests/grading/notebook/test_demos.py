@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import sys
 
 import pytest
 
@@ -10,6 +11,8 @@ from autograder.catalog import GIVEN, REPOSITORY
 from autograder.cluster.hosts import watchdog
 from autograder.grading.notebook import demos
 from autograder.main_path import MAIN_LABS
+from autograder.suites.shards.harness import Caller
+from autograder.suites.support.versioned_clerk import Clerk
 from tests.helpers import write_root
 
 SOLUTIONS = REPOSITORY / "solutions"
@@ -53,12 +56,39 @@ def run_lock(run, tmp_path):
     return run_with
 
 
+@pytest.fixture
+def wrapper_calls(monkeypatch):
+    """The harness methods that a cell calls, which return an outcome where a student's would raise."""
+    calls = []
+
+    def watched(method):
+        def call(*args, **keywords):
+            if sys._getframe(1).f_code.co_filename == "<string>":
+                calls.append(method.__qualname__)
+            return method(*args, **keywords)
+
+        return call
+
+    for cls in (Clerk, Caller):
+        for name in ("get", "put", "must_get", "must_put"):
+            monkeypatch.setattr(cls, name, watched(getattr(cls, name)))
+    return calls
+
+
+@pytest.mark.parametrize("lab", MAIN_LABS)
+def test_demos_call_methods_as_an_application_would(lab):
+    assert [source for source in demos_of(lab) if ".invoke(" in source] == []
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("lab", MAIN_LABS)
-def test_demos_finish_on_the_reference_and_name_the_missing_code_on_the_stubs(run, lab):
+def test_demos_finish_on_the_reference_and_name_the_missing_code_on_the_stubs(
+    run, lab, wrapper_calls
+):
     assert len(demos_of(lab)) >= 4
     for source in demos_of(lab):
         lines = run(source, SOLUTIONS)
+        assert wrapper_calls == [], f"use proxy in this demo:\n{source}"
         assert 0 < len(lines) <= 20
         assert all(line[6:10] == " s  " for line in lines), lines
         assert "is not written yet" in run(source, GIVEN)[-1]
