@@ -45,6 +45,7 @@ _MAX_WIDTH = 100  # of a task's text
 _BESIDE_FAILURE = 9  # rows of a task that shares the screen with a failure
 _MAX_NOTICES, _MAX_FRAMES = 2, 4
 _BLOCK = re.compile(r"- |\d+\. |\||```")  # the start of a list, a table or code
+_APPROACH = "Approach:"
 _HANDOUT = "README.md"
 _SUBMIT = "Nothing has been submitted. Unless your course asks for something else, upload a zip:"
 
@@ -176,13 +177,14 @@ class Screens:
         if not (step.approach and guidance.approaches and guidance.mode == "guided"):
             return step.text
         separator = "\n\n" if _BLOCK.match(step.approach) else " "
-        return f"{step.text}\n\nApproach:{separator}{step.approach}"
+        return f"{step.text}\n\n{_APPROACH}{separator}{step.approach}"
 
     def _rule_text(self, lab: Lab, step: Step, rule: Rule) -> str:
         """Return a rule's opening and the step's clauses, followed by the other clauses' titles."""
         paragraphs = [rule.label, split_rule(rule, step.clauses)[0]]
         if others := [title for title in rule.clauses if title not in step.clauses]:
-            paragraphs.append(f"Also in {self._path(lab.name, _HANDOUT)}: {'; '.join(others)}.")
+            handout = self._path(lab.name, _HANDOUT)
+            paragraphs.append(f"Other special cases, in {handout}: {'; '.join(others)}.")
         return "\n\n".join(paragraphs)
 
     def _task(self, lab: Lab, step: Step, room: int) -> list[str]:
@@ -194,7 +196,9 @@ class Screens:
         # End at a paragraph if one fits, so that no table or list is left half shown.
         ends = [sum(map(bool, rows[:number])) for number, row in enumerate(rows) if not row]
         end = max((each for each in ends if each < room), default=max(room - 1, 1))
-        return [*filled[:end], f"… `{self.command} --task` prints the rest."]
+        hides_approach = any(row.startswith(_APPROACH) for row in filled[end:])
+        rest = "the rest, with the approach" if hides_approach else "the rest"
+        return [*filled[:end], f"… `{self.command} --task` prints {rest}."]
 
     def _task_fields(self, checklist: Checklist, progress: Progress) -> str:
         lab, step = checklist.lab, progress.step
@@ -241,6 +245,7 @@ class Screens:
     def _print(self, screen: str) -> None:
         text = highlight_report(Text(screen))
         text.highlight_regex(r"(?m)^.* \(\d+ of \d+ steps?( finished)?\)$", "bold")
+        text.highlight_regex(f"(?m)^{_APPROACH}", "bold")
         text.highlight_regex(r"`[^`\n]+`", "cyan")
         self.console.print(text, soft_wrap=True)
 

@@ -6,6 +6,7 @@ import shutil
 import nbformat
 import pytest
 
+from autograder.course.stubs.guidance import Guidance, guidance_in
 from tests.course.classes import SOLVED
 from tests.course.clone import EXCHANGE, Clone, added
 from tests.course.nbgrader.courses import (
@@ -223,3 +224,19 @@ def test_configure_keeps_a_courses_settings(tmp_path):
         print({name: c[name] for name in own} == own)
         """
     assert Clone(tmp_path).run("-c", program) == "True\n"
+
+
+@pytest.mark.slow
+def test_release_has_the_courses_mode_or_no_approaches(tmp_path):
+    course, release = join(tmp_path, ""), tmp_path / "release/lock"
+    for setting, guidance in [
+        ('mode = "design"', Guidance(mode="design")),
+        ("approaches = false", Guidance(approaches=False)),
+    ]:
+        (tmp_path / "course.toml").write_text(f"{setting}\n{QUICK}")
+        course.steps(["generate_assignment", "lock", "--force"])
+        assert guidance_in([release]) == guidance
+        for name in ("lock.ipynb", "HINTS.md"):
+            text = (release / name).read_text("utf-8")
+            assert (">Hint: the approach<" in text) == guidance.approaches
+            assert ">Approach<" not in text

@@ -53,6 +53,8 @@ def letters(element: Tag) -> str:
 def test_notebook_and_hints_file_have_every_hint_of_the_book(lab: str) -> None:
     pages = "".join(page.read_text("utf-8") for page in pages_of(lab, BOOK))
     file = parse(MARKDOWN.render((GIVEN / lab / "HINTS.md").read_text("utf-8")))
+    approaches = [each.parent.extract() for each in file("summary", string="Approach")]
+    assert len(approaches) == pages.count("{approach}")
     assert [each.get_text() for each in file("summary")] == re.findall(r"} (Hint: .*)", pages)
     folded = [
         each

@@ -2,15 +2,20 @@
 
 from __future__ import annotations
 
+import re
+
 import pytest
 
 from autograder.catalog import LABS, REPOSITORY
-from autograder.failure import INVARIANTS, Rule
+from autograder.failure import INVARIANTS, Failure, Kind, Rule
 from autograder.grading.notebook.check_run import CheckRun
 from autograder.grading.notebook.display import TextScreen
 from autograder.grading.notebook.events import Checks
 from autograder.grading.notebook.rule_help import find_help
 from autograder.grading.tests import tests_of as listed_in
+from autograder.report.failure_text import failure_fields
+from autograder.verdict import TestVerdict as Result
+from autograder.verdict import Verdict
 
 
 @pytest.mark.parametrize("lab", LABS)
@@ -31,6 +36,18 @@ def test_every_rule_has_its_text(lab):
 def test_hints_follow_the_cited_rule(module, rule, step):
     test = listed_in(LABS["mapreduce"], module.removesuffix(".py"))[-1].name
     assert find_help("mapreduce", test, rule).step.partition(":")[0] == step
+
+
+def test_failure_with_a_clause_cites_and_shows_only_that_clause():
+    rule = Rule("raft", "Persistence", 6)
+    failure = Failure(Kind.ERROR, rule=rule, expected="It is saved.", clause="Full disk")
+    verdict = Result("test_a", 0, 1, Verdict.FAIL, "", "", 1, "", 0, 0, failure=failure)
+    cited = 'rule 6 (Persistence), "Full disk", in labs/raft/README.md'
+    assert failure_fields(verdict)["handout"] == cited
+    whole, text = (find_help("raft", "", rule, clause).text for clause in ("", "Full disk"))
+    assert text.startswith(whole.partition("\n")[0])
+    assert re.findall(r"(?m)^- \*\*(.*?)\.\*\*", text) == ["Full disk"]
+    assert whole.count("\n- **") > 1
 
 
 def test_a_missing_handout_gives_no_help():
