@@ -192,7 +192,7 @@ def grade_command(
         progress = {
             lab.name: found
             for lab, verdicts in zip(labs, result.labs, strict=True)
-            if by_step and (found := progress_of_run(lab, own, verdicts.tests, files))
+            if by_step and (found := progress_of_run(lab, own, verdicts.reported, files))
         }
     notes = [Text(note) for practice in practices for note in practice.notes]
     if quiet := describe_quiet_seed(seed, seeds):

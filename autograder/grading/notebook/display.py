@@ -187,7 +187,11 @@ class ResultsTable:
         return kernel.HIDE_DEAD_CONTROLS + _styled(warnings + score + notes)
 
     def _html_result(self) -> str:
-        found = {test.verdict for test in self.decided if test.counts}
+        has_points = len(self.optional) < len(self.tests)
+        judged = (
+            test for test in self.decided if (test.counts if has_points else test.is_attempted)
+        )
+        found = {test.verdict for test in judged}
         if Verdict.FAIL in found:
             return _colored(Verdict.FAIL, "FAIL")
         is_complete = self.state == "done" and len(self.decided) == len(self.tests)

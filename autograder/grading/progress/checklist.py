@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import pairwise
 
 import msgspec
 
@@ -20,7 +21,7 @@ class Checklist:
     Attributes:
         name: The argument of `autograder next`, such as "raft", "raft-elections" or "warm-up".
         lab: The lab, with the course's tests and points.
-        required: The names of the tests that count.
+        required: The names of the tests that count, and of those that decide a step without points.
     """
 
     name: str
@@ -34,12 +35,21 @@ def checklist_of(lab: Lab) -> Checklist:
     """Return the checklist of a lab or a milestone. It omits steps that add no required test."""
     title = lab.title if lab.directory else f"{lab_label(lab)}: {lab.title}"
     title += f", milestone {lab.milestone}" if lab.milestone else ""
-    required = frozenset(test.name for test in list_tests(lab))
+    counted, assigned = frozenset(test.name for test in list_tests(lab)), assigned_steps(lab)
+    required = counted.union(*(step.tests for step in _preparations(lab, assigned, counted)))
     steps, untested = [], set(required)
-    for step in assigned_steps(lab):
+    for step in assigned:
         steps += [step] if untested.intersection(step.tests) else []
         untested -= {*step.tests}
     return Checklist(lab.assignment, title, lab, steps, required)
+
+
+def _preparations(lab: Lab, assigned: Sequence[Step], counted: frozenset[str]) -> Iterator[Step]:
+    """Yield the steps without points on which the next step builds, as reduce tasks do on map tasks."""
+    for step, following in pairwise(steps_of(lab)):
+        is_free = counted.isdisjoint(step.tests)
+        if is_free and step in assigned and not counted.isdisjoint(following.tests):
+            yield step
 
 
 def warm_up_checklist() -> Checklist:

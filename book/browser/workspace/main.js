@@ -6,10 +6,10 @@ import { hasUnsavedFiles, loadFile, loadRecord, onChange, saveRecord } from "../
 import { setUpBackup } from "./backup.js";
 import { openDialog } from "./dialog.js";
 import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, showFilesOf } from "./files.js";
-import { byId, handout, lab, required, stepsAndEnding } from "./lab.js";
+import { byId, handout, lab, stepsAndEnding } from "./lab.js";
 import { setUpLayout, showPane } from "./layout.js";
 import { isPlaying, pause, replay, setUpPlay } from "./play.js";
-import { unsolved } from "./results.js";
+import { isOpen } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
 import { chooseUploads, exportWork, importWork } from "./transfer.js";
@@ -34,7 +34,7 @@ function open(next) {
 
 function initialStep() {
   const progress = progressOf(lab);
-  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => unsolved(required(each.tests), progress).length) ?? stepsAndEnding.at(-1);
+  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => isOpen(each, progress)) ?? stepsAndEnding.at(-1);
 }
 
 function showSaved() {

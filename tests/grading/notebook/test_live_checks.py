@@ -255,6 +255,13 @@ def test_the_table_shows_progress() -> None:
     assert "Careful." in board._repr_html_()
 
 
+@pytest.mark.parametrize("found", [Verdict.PASS, Verdict.FAIL])
+def test_a_check_of_only_optional_tests_shows_its_result(found: Verdict) -> None:
+    test = TestVerdict("test_a", 0, 0, found, "A promise.", "seen", 1, "", 0.0, 0.0, optional=True)
+    board = ResultsTable("lock", [], {"test_a": 0}, {"test_a": test}, "done", optional=["test_a"])
+    assert f">{found.name}<" in board._repr_html_().partition("<table")[0]
+
+
 def test_html_output_is_escaped() -> None:
     evil = "<script>alert(1)</script>"
     board = ResultsTable(evil, [evil], {evil: 1}, {evil: verdict(evil, Verdict.FAIL)})
