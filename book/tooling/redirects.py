@@ -22,6 +22,7 @@ MOVED = {
 }
 # For each page with renumbered sections: the number in a section's heading, and its released anchor.
 RENUMBERED = {
+    "mapreduce_lab": {"Step 2a": "step-2-map-tasks-and-reduce-tasks"},
     "raft_lab": {
         "Part 3A": "step-1-elections",
         "Step 3A.1": "a-start-elections",

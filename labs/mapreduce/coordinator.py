@@ -17,16 +17,17 @@ from mapreduce.messages import (
     Wait,
 )
 
-TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned
+TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from step 3 on
 
-# Which state does the coordinator keep for each task? See section 3.2.
+# From step 2a on: what must the coordinator remember? See section 3.2.
 # Your code here.
 
 
 class Coordinator(Node):
-    """A scheduler that assigns tasks to workers and reassigns those unfinished after ten seconds.
+    """A scheduler that assigns the tasks of one job to workers.
 
-    No reduce task is assigned until every map task has completed.
+    From step 2b on, no reduce task is assigned until every map task has completed. From step 3 on,
+    a task that is unfinished after ten seconds is reassigned.
 
     Args:
         files: The input files, one per map task. The list may be empty.
@@ -37,24 +38,24 @@ class Coordinator(Node):
         raise NotImplementedError("Coordinator.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Return once the job is complete and every worker is notified or unreachable."""
+        """Keep running while the job is unfinished. From step 5 on, return soon after its end."""
         raise NotImplementedError("Coordinator.main is not implemented")
 
     @handler
     async def get_task(self, request: GetTask) -> Assignment:
-        """Reply with a task for the worker, or with `Wait` or `Exit`."""
-        # You can check for timed-out tasks whenever a worker requests one.
+        """Reply with a task for the worker or, in later steps, with `Wait` or `Exit`."""
         raise NotImplementedError("Coordinator.get_task is not implemented")
 
     @handler
     async def map_done(self, request: MapDone) -> Noted:
-        """Mark a map task as completed, even if the report is late or from an earlier worker."""
-        # Can a completion report become false while it is in transit?
+        """Handle a worker's report that it has completed a map task."""
+        # From step 3 on, a report can arrive after its task was reassigned.
         raise NotImplementedError("Coordinator.map_done is not implemented")
 
     @handler
     async def reduce_done(self, request: ReduceDone) -> Noted:
-        """Mark a reduce task as completed. The job is complete when all reduce tasks are."""
+        """Handle the report of a reduce task. The job is complete when all reduce tasks are."""
+        # You need this from step 2b on.
         raise NotImplementedError("Coordinator.reduce_done is not implemented")
 
     # Your code here.

@@ -15,15 +15,15 @@ POLL = 0.1  # seconds that an idle worker waits before it requests a task again
 CALL_TIMEOUT = 0.3  # seconds to wait for a reply before retrying
 TRIES = 50  # consecutive failed attempts before a worker gives up (15 s in total)
 
-# All workers must agree on which reduce task a key belongs to.
+# From step 2a on, all workers must agree on the reduce task of a key.
 # Your code here.
 
 
 class Worker(Node):
     """A node that requests tasks from the coordinator and executes them until the job is complete.
 
-    Intermediate and output files appear atomically. The worker gives up if the coordinator stops
-    replying.
+    From step 3 on, intermediate and output files appear atomically. From step 5 on, the worker gives
+    up if the coordinator stops replying.
 
     Args:
         coordinator: The coordinator's node ID.
@@ -35,9 +35,9 @@ class Worker(Node):
         raise NotImplementedError("Worker.__init__ is not implemented")
 
     async def main(self) -> None:
-        """Execute tasks until the job is complete or the coordinator stops replying."""
-        # Request a task, execute it, report it. Retry after a CallTimeout.
+        """Execute tasks until the job is complete or, from step 5 on, the coordinator is gone."""
+        # Request a task, execute it, report it. From step 4 on, calls can time out.
         raise NotImplementedError("Worker.main is not implemented")
 
-    # Add helpers that run a map task, run a reduce task and write a file atomically.
+    # Add any methods that you need.
     # Your code here.

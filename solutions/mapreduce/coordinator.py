@@ -22,9 +22,9 @@ from mapreduce.messages import (
     Wait,
 )
 
-TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned
+TASK_TIMEOUT = 10.0  # seconds until an unfinished task may be reassigned, from step 3 on
 
-# BEGIN SOLUTION: Which state does the coordinator keep for each task? See section 3.2.
+# BEGIN SOLUTION: From step 2a on: what must the coordinator remember? See section 3.2.
 
 
 class _State(Enum):
@@ -72,9 +72,10 @@ def _now() -> float:
 
 
 class Coordinator(Node):
-    """A scheduler that assigns tasks to workers and reassigns those unfinished after ten seconds.
+    """A scheduler that assigns the tasks of one job to workers.
 
-    No reduce task is assigned until every map task has completed.
+    From step 2b on, no reduce task is assigned until every map task has completed. From step 3 on,
+    a task that is unfinished after ten seconds is reassigned.
 
     Args:
         files: The input files, one per map task. The list may be empty.
@@ -90,7 +91,7 @@ class Coordinator(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Return once the job is complete and every worker is notified or unreachable."""
+        """Keep running while the job is unfinished. From step 5 on, return soon after its end."""
         # BEGIN SOLUTION
         await self._job_is_over.wait()
         while self._has_live_workers():  # noqa: ASYNC110 - waits for a timeout, not an event
@@ -99,8 +100,8 @@ class Coordinator(Node):
 
     @handler
     async def get_task(self, request: GetTask) -> Assignment:
-        """Reply with a task for the worker, or with `Wait` or `Exit`."""
-        # BEGIN SOLUTION: You can check for timed-out tasks whenever a worker requests one.
+        """Reply with a task for the worker or, in later steps, with `Wait` or `Exit`."""
+        # BEGIN SOLUTION
         if self._job_is_over.is_set():
             self._last_seen.pop(request.worker, None)
             return Exit()
@@ -111,8 +112,8 @@ class Coordinator(Node):
 
     @handler
     async def map_done(self, request: MapDone) -> Noted:
-        """Mark a map task as completed, even if the report is late or from an earlier worker."""
-        # BEGIN SOLUTION: Can a completion report become false while it is in transit?
+        """Handle a worker's report that it has completed a map task."""
+        # BEGIN SOLUTION: From step 3 on, a report can arrive after its task was reassigned.
         # A worker reports only after committing its files, and every execution produces the same
         # files, so a late or duplicated report is still true (section 3.3).
         self._record_contact(request.worker)
@@ -122,8 +123,8 @@ class Coordinator(Node):
 
     @handler
     async def reduce_done(self, request: ReduceDone) -> Noted:
-        """Mark a reduce task as completed. The job is complete when all reduce tasks are."""
-        # BEGIN SOLUTION
+        """Handle the report of a reduce task. The job is complete when all reduce tasks are."""
+        # BEGIN SOLUTION: You need this from step 2b on.
         self._record_contact(request.worker)
         self._reduces[request.number].state = _State.COMPLETED
         if _all_completed(self._reduces):

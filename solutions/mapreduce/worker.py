@@ -25,7 +25,7 @@ POLL = 0.1  # seconds that an idle worker waits before it requests a task again
 CALL_TIMEOUT = 0.3  # seconds to wait for a reply before retrying
 TRIES = 50  # consecutive failed attempts before a worker gives up (15 s in total)
 
-# BEGIN SOLUTION: All workers must agree on which reduce task a key belongs to.
+# BEGIN SOLUTION: From step 2a on, all workers must agree on the reduce task of a key.
 _ReplyT = TypeVar("_ReplyT")
 
 # Intermediate files hold one JSON array per line, because keys and values can contain any
@@ -45,8 +45,8 @@ def _partition(key: str, n_reduce: int) -> int:
 class Worker(Node):
     """A node that requests tasks from the coordinator and executes them until the job is complete.
 
-    Intermediate and output files appear atomically. The worker gives up if the coordinator stops
-    replying.
+    From step 3 on, intermediate and output files appear atomically. From step 5 on, the worker gives
+    up if the coordinator stops replying.
 
     Args:
         coordinator: The coordinator's node ID.
@@ -64,8 +64,8 @@ class Worker(Node):
         # END SOLUTION
 
     async def main(self) -> None:
-        """Execute tasks until the job is complete or the coordinator stops replying."""
-        # BEGIN SOLUTION: Request a task, execute it, report it. Retry after a CallTimeout.
+        """Execute tasks until the job is complete or, from step 5 on, the coordinator is gone."""
+        # BEGIN SOLUTION: Request a task, execute it, report it. From step 4 on, calls can time out.
         try:
             while not isinstance(task := await self._call_with_retries(GetTask(self._name)), Exit):
                 await self._execute(task)
@@ -73,7 +73,7 @@ class Worker(Node):
             pass  # the coordinator is gone, most likely because the job is complete
         # END SOLUTION
 
-    # BEGIN SOLUTION: Add helpers that run a map task, run a reduce task and write a file atomically.
+    # BEGIN SOLUTION: Add any methods that you need.
     async def _execute(self, task: MapTask | ReduceTask | Wait) -> None:
         """Execute an assignment, and report completion only after all its files are committed."""
         match task:

@@ -1,5 +1,6 @@
 """A failing step counts as written, unwritten or unknown only on the evidence of stubs and earlier runs."""
 
+from dataclasses import replace
 from itertools import pairwise
 
 import msgspec
@@ -135,12 +136,24 @@ def test_steps_have_every_test_and_stub(lab):
     [
         ("raft", "3c", "3C.1 3C.2 3C.3 3C.4"),
         ("raft", "3", ""),
+        ("mapreduce", "2", "2a 2b"),
         ("replicated", "2", "2a 2b 2c"),
         ("shards", "1", "1"),
     ],
 )
 def test_name_selects_a_step_or_a_part(lab, name, expected):
     assert [step.name for step in steps_named(steps_of(LABS[lab]), name)] == expected.split()
+
+
+def test_step_without_points_is_required_only_before_a_step_that_builds_on_it():
+    def names(lab, **changes):
+        return [step.name for step in checklist_of(replace(LABS[lab], **changes)).steps]
+
+    assert names("mapreduce") == ["1", "2a", "2b", "3", "4", "5"]
+    assert names("mapreduce", selected=("test_word_count",)) == ["2a", "2b"]
+    assert names("mapreduce", selected=("test_one_input",)) == ["1"]
+    assert names("mapreduce", selected=("test_inverted_index",)) == ["3"]
+    assert "own_layers" not in names("replicated", own_layers=True)
 
 
 def test_own_layers_are_reported_only_if_their_tests_ran():

@@ -12,10 +12,10 @@ import pytest
 
 from autograder.catalog import LABS
 from autograder.cluster.runner.decorators import WITHOUT_FALLBACK
+from autograder.grading.progress.checklist import checklist_of
 from autograder.grading.tests import OWN_LAYERS
 from autograder.main_path import MAIN_LABS
 from autograder.steps import Step, steps_named, steps_of
-from autograder.testing import suite_of
 from tests.mutants.runner import HybridRunner
 from tests.steps.programs import failures, mistakes_of, program, step_files, survival, write_program
 from tests.suites.alternatives import DESIGNS
@@ -74,11 +74,12 @@ def test_the_expensive_cases_exist() -> None:
 def test_every_step_has_a_program_and_mistakes_for_its_own_check(lab: str) -> None:
     written = [f"{lab}/{step}" for step in step_files(lab)]
     assert written == [case for case in STEPS if case.startswith(f"{lab}/")]
+    required = checklist_of(LABS[lab]).required
     for case, file in zip(written, step_files(lab).values(), strict=True):
         assert file.mistakes, case
         for name, mistake in file.mistakes.items():
             assert mistake.caught_by in STEPS[case].tests, f"{case}/{name}"
-            assert mistake.caught_by in suite_of(lab), f"{case}/{name} fails only an optional test"
+            assert mistake.caught_by in required, f"{case}/{name} fails only an optional test"
 
 
 @pytest.mark.slow

@@ -40,6 +40,7 @@ LONG = (
     "test_long_silence",
     "test_many_inputs",
     "test_many_losses",
+    "test_map_phase",
     "test_maps_run_in_parallel",
     "test_more_reduces_than_keys",
     "test_nobody_exits_early",

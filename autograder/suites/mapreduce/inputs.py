@@ -1,10 +1,13 @@
-"""Random job inputs, and the outputs expected for them."""
+"""Job inputs, most of them random, and the outputs expected for them."""
 
 from __future__ import annotations
 
 import json
+import re
+import tomllib
 from collections import Counter
 from collections.abc import Iterable, Mapping
+from pathlib import Path
 from random import Random
 
 from autograder.testing import Cluster
@@ -43,6 +46,15 @@ def texts(cluster: Cluster, number: int = 4, words: int = 60) -> dict[str, str]:
     """Generate small inputs of common words."""
     choose = cluster.random.choice
     return {f"book-{n}.txt": " ".join(choose(WORDS) for _ in range(words)) for n in range(number)}
+
+
+def alice_chapters() -> dict[str, str]:
+    """Return three chapters of *Alice's Adventures in Wonderland*, in lowercase without punctuation."""
+    chapters = tomllib.loads(Path(__file__).with_name("alice.toml").read_text("utf-8"))["chapters"]
+    return {
+        f"chapter-{n}.txt": " ".join(re.findall(r"[a-z]+(?:'[a-z]+)*", text.lower()))
+        for n, text in enumerate(chapters, start=1)
+    }
 
 
 def count_words(files: Mapping[str, str | bytes]) -> dict[str, str]:

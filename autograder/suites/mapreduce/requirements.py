@@ -40,6 +40,7 @@ MAP_ARGUMENTS = Requirement(
     TASKS,
     Kind.DEVIATION,
     "`map` receives the file name exactly as in `files`, and the unchanged result of `read_input`.",
+    clause="Reading an input",
 )
 RIGHT_VALUES = Requirement(
     TASKS,
@@ -48,7 +49,10 @@ RIGHT_VALUES = Requirement(
     _CORRECTNESS,
 )
 ORDERED_VALUES = Requirement(
-    TASKS, Kind.DEVIATION, "`reduce` receives the values of a key in the order of the inputs."
+    TASKS,
+    Kind.DEVIATION,
+    "`reduce` receives the values of a key in the order of the inputs.",
+    clause="Order of values",
 )
 
 OUTPUT_FORMAT = Requirement(
@@ -76,8 +80,14 @@ FILE_NAMES = Requirement(
     Kind.DEVIATION,
     "Map task X writes mr-X-Y, reduce task Y writes mr-out-Y, and no other name begins with mr-.",
 )
+MAP_FILES = Requirement(
+    FILES, Kind.DEVIATION, "Map task X writes its pairs for reduce task Y to mr-X-Y in `folder`."
+)
 EMPTY_OUTPUTS = Requirement(
-    FILES, Kind.DEVIATION, "A reduce task with no output still creates an empty file."
+    FILES,
+    Kind.DEVIATION,
+    "A reduce task with no output still creates an empty file.",
+    clause="Empty output",
 )
 FILES_REMAIN = Requirement(
     FILES,
@@ -104,6 +114,7 @@ TEMPORARY_NAMES = Requirement(
     ATOMIC_OUTPUT,
     Kind.DEVIATION,
     "A killed worker leaves no temporary file whose name begins with mr-.",
+    clause="Leftover files",
 )
 
 MAPS_FIRST = Requirement(
@@ -125,6 +136,7 @@ REASSIGNS = Requirement(
     TASK_TIMEOUT,
     Kind.PROGRESS,
     "If a task is not reported complete within ten seconds, an idle worker receives it within five more.",
+    clause="Idle workers",
 )
 RUNS_ONCE = Requirement(
     TASK_TIMEOUT,

@@ -1,13 +1,15 @@
-"""Complete jobs, all but one without faults."""
+"""Complete jobs, all but one without faults, and the map phase alone."""
 
 from __future__ import annotations
 
+from autograder.cluster.runner.decorators import fails_pytest
+from autograder.suites.mapreduce import map_phase
 from autograder.suites.mapreduce import requirements as req
 from autograder.suites.mapreduce.inputs import WORDS, texts, word_pairs
 from autograder.suites.mapreduce.job import Job
 from autograder.suites.mapreduce.output import check_sorted
 from autograder.suites.support.marks import needs_crash_points
-from autograder.testing import Cluster, enforces, points
+from autograder.testing import Cluster, enforces, optional, points
 
 
 @points(4)
@@ -84,6 +86,21 @@ async def test_workers_share_nothing(cluster: Cluster) -> None:
         await cluster.crash(worker)
     await job.add_replacement()
     await job.finish()
+
+
+@optional
+@fails_pytest
+@enforces(1, 2, 4)
+@enforces(section="What must always hold")
+async def test_map_phase(cluster: Cluster) -> None:
+    """Four workers share seven map tasks, and all of them write a key to the same partition.
+
+    The test ends while the last map tasks are running, so it needs no reduce task.
+    """
+    job = await map_phase.start_job(cluster)
+    await map_phase.wait_for_all_maps(job)
+    await map_phase.check_partitions(job)
+    job.invariants.check_nobody_left()
 
 
 def texts_of(job: Job) -> dict[str, str]:

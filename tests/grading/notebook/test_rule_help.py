@@ -28,7 +28,7 @@ def test_every_rule_has_its_text(lab):
     ("module", "rule", "step"),
     [
         ("test_killed.py", Rule("mapreduce", "Order", 4), "Step 4"),
-        ("test_end.py", Rule("mapreduce", "Order", 4), "Step 2"),
+        ("test_end.py", Rule("mapreduce", "Order", 4), "Step 2a"),
         ("test_end.py", Rule("mapreduce", "Any", section=INVARIANTS), ""),
         ("test_end.py", Rule("kv", "Maybe", 4), ""),
     ],

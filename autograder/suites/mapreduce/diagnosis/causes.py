@@ -57,6 +57,7 @@ _CAUSES: dict[Requirement, tuple[_Search, ...]] = {
     req.RUNS_ONCE: (*_FALSE_MESSAGES, liveness.repeated_call, *_REPEATS, liveness.overtaken_report),
     req.MAPS_FIRST: _LOST_DATA,
     req.FILE_NAMES: _LOST_DATA,
+    req.MAP_FILES: _FALSE_MESSAGES,
     req.RIGHT_VALUES: (*_BAD_DATA, files.unwritten_file, *_MAP_SIDE, data.wrong_reduce),
     req.MAP_ARGUMENTS: (scheduling.invalid_task,),
     req.MAPS_EVERY_INPUT: _LOST_DATA,

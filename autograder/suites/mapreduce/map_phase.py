@@ -1,0 +1,100 @@
+"""A job that stays in its map phase, for testing a program that cannot reduce yet.
+
+Each worker completes one map task, and its second one outlasts the test. The program's behavior after
+the last map task therefore plays no part.
+
+Students choose the format of intermediate files, so a key can only be found by its size. Every input
+has the same long, random word, which makes the file that holds it large even if it is compressed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from contextlib import suppress
+from string import ascii_lowercase
+
+from autograder.checkers.labels import join_names
+from autograder.suites.mapreduce import requirements as req
+from autograder.suites.mapreduce.call_log import check_no_repeats
+from autograder.suites.mapreduce.diagnosis.data import wrong_name
+from autograder.suites.mapreduce.inputs import WORDS
+from autograder.suites.mapreduce.job import Job
+from autograder.suites.mapreduce.workers import BEFORE_TIMEOUT, HANDOVER
+from autograder.testing import Cluster
+
+_WORKERS, _INPUTS, _REDUCES = 4, 7, 8  # one worker gets no second task
+_LETTERS = 40_000  # of the long word, which compress to no fewer than 23,500 bytes
+_LARGE = 20_000  # bytes
+_TIME_LIMIT = 4 * HANDOVER  # seconds for two tasks: a worker may rest before and after each
+_ENDLESS = 90.0  # seconds
+_WORD = f"the word of {_LETTERS:,} letters"
+
+
+async def start_job(cluster: Cluster) -> Job:
+    """Start the job. The long word has another position in each input."""
+    word = "".join(cluster.random.choices(ascii_lowercase, k=_LETTERS))
+    files = {f"book-{x}.txt": " ".join([*WORDS[:x], word, WORDS[-1]]) for x in range(_INPUTS)}
+    job = Job(cluster, files, _REDUCES, folder="job", lenient=True)
+    await job.start(_WORKERS, **{"map #2": _ENDLESS})
+    return job
+
+
+async def wait_for_all_maps(job: Job) -> None:
+    """Wait until the map of every input has begun, and check that none was repeated too early."""
+
+    def unmapped() -> list[str]:
+        begun = {call.name for call in job.runs("map")}
+        return [name for name in job.inputs if name not in begun]
+
+    await job.wait_until(lambda: not unmapped(), _TIME_LIMIT)
+    calls = job.runs("map")
+    for call in calls:
+        sentence = wrong_name(call.node, call.name, job.inputs)
+        req.MAP_ARGUMENTS.check(call.name in job.inputs, sentence, involved=(call.node,))
+    early = (call for call in calls if call.begin < calls[0].begin + BEFORE_TIMEOUT)
+    check_no_repeats(early, although="nothing failed and ten seconds had not passed")
+    if names := unmapped():
+        raise req.PARALLEL.broken(
+            f"no worker began the map of {join_names(names)} within {_TIME_LIMIT:g} s; "
+            f"expected the {_WORKERS} workers to share all {_INPUTS} inputs",
+            involved=(job.coordinator.id,),
+        )
+
+
+async def check_partitions(job: Job) -> None:
+    """Check that each finished map task has written the long word to one file, for one reduce task."""
+    await asyncio.sleep(HANDOVER)  # the idle worker asks for a task, and the last files appear
+    finished = {call.name: call for call in job.runs("map") if call.end < math.inf}
+    homes: dict[int, str] = {}  # the description of a file with the word, by reduce task
+    for name, call in finished.items():
+        x = job.inputs.index(name)
+        large = {y: file for y in range(_REDUCES) if _size(job, file := f"mr-{x}-{y}") >= _LARGE}
+        if len(large) != 1:
+            found = (
+                join_names([*large.values()])
+                if large
+                else f"none of mr-{x}-0 to mr-{x}-{_REDUCES - 1}"
+            )
+            raise (req.OWN_PARTITION if large else req.MAP_FILES).broken(
+                f"{call.node} mapped {name}, and {found} in `folder` "
+                f"{'are' if large else 'is'} large enough to hold {_WORD} in that input; "
+                "expected it in exactly one of that task's files",
+                involved=(call.node,),
+                moment=round(call.end * 1e6),
+            )
+        [(y, file)] = large.items()
+        homes.setdefault(y, f"{call.node} wrote it to {file}")
+        req.ONE_PARTITION.check(
+            len(homes) == 1,
+            f"{_WORD} is in every input, but {' and '.join(homes.values())}; "
+            "expected the same reduce task for both",
+            involved=(call.node,),
+            moment=round(call.end * 1e6),
+        )
+
+
+def _size(job: Job, name: str) -> int:
+    with suppress(OSError):
+        return (job.folder / name).stat().st_size
+    return 0
