@@ -147,6 +147,7 @@ MODULES: dict[str, str] = {
     "course.settings": "course.settings.course_toml",
     "course.spinning": "course.runner.infinite_loops",
     "course.store": "course.runner.result_store",
+    "course.stubs.outlines": "course.stubs.guidance",
     "course.student_points": "course.distribution.student_points",
     "course.submission_files.file_names": "grading.file_names",
     "course.submission_files.source_text": "grading.source_text",
@@ -680,6 +681,10 @@ NAMES: dict[str, str] = {
         Kept=StoredStudent Named=RecordOwner Store=ResultStore UNFINISHED=TEMP_PREFIX
         Version=_FormatHeader key_of=cache_key read_record=decode_record read_version=decode_format
         writing=autograder.course.files:atomic_write""",
+    "course.stubs.outlines": """
+        edition_has_outlines=autograder.course._released:edition_has_outlines
+        remove_outlines_in=autograder.course._released:remove_outlines_in
+        strip_outlines=autograder.course._released:strip_outlines""",
     "course.submission_times": """
         Times=autograder.course.submissions.receipts:Times
         read_times=autograder.course._released:read_times""",

@@ -12,12 +12,14 @@ from autograder.course.runner.grade_one import GradingResult
 from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import CourseSettings, find_settings
 from autograder.course.settings.grading_config import GradingConfig
+from autograder.course.stubs.guidance import read_edition, rewrite_in, without_outlines
 from autograder.course.submission_files import collect
 from autograder.course.submission_files.contents import Contents
 from autograder.course.submission_files.directory import PathParts, ReadError
 from autograder.course.submissions.receipts import Times
 from autograder.course.submissions.students import Student, is_real_directory
 from autograder.course.submissions.timestamps import read_time
+from autograder.grading.handout_rules import HINTS_FILE
 from autograder.grading.notebook import cells
 
 
@@ -62,3 +64,19 @@ def read_cells(folder: Contents, path: PathParts) -> Collection[cells.Cell]:
 def settings_near(results: Path, course: Path | None) -> CourseSettings:
     """Read the file `course`, or else the `course.toml` beside `results` or in this directory."""
     return find_settings(course, [results.absolute().parent, Path()]).settings
+
+
+def edition_has_outlines(project: Path) -> bool:
+    """Return a clone's setting `book_outlines`, or raise `StubsError` if it is invalid."""
+    return read_edition(project).outlines
+
+
+def strip_outlines(markdown: str) -> str:
+    """Return the text of a cell or of a hints file without its outlines."""
+    [stripped] = without_outlines({Path(HINTS_FILE): markdown.encode()}).values()
+    return stripped.decode()
+
+
+def remove_outlines_in(directory: Path) -> None:
+    """Rewrite the notebooks and hints files under a directory without their outlines."""
+    rewrite_in(directory, without_outlines)

@@ -169,11 +169,6 @@ def rewrite_in(directory: Path, change: Callable[[dict[Path, bytes]], dict[Path,
             path.write_bytes(data)
 
 
-def remove_outlines_in(directory: Path) -> None:
-    """Rewrite the notebooks and hints files under a directory without their outlines."""
-    rewrite_in(directory, without_outlines)
-
-
 def encode_notebook(notebook: Mapping[str, Any]) -> bytes:
     """Serialize a notebook as Jupyter does, so that saving it changes nothing."""
     return (json.dumps(notebook, indent=1, sort_keys=True, ensure_ascii=False) + "\n").encode()
