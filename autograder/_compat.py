@@ -681,6 +681,7 @@ NAMES: dict[str, str] = {
         Kept=StoredStudent Named=RecordOwner Store=ResultStore UNFINISHED=TEMP_PREFIX
         Version=_FormatHeader key_of=cache_key read_record=decode_record read_version=decode_format
         writing=autograder.course.files:atomic_write""",
+    "course.stubs.excerpts": "rule_body=autograder.course._released:rule_body",
     "course.stubs.outlines": """
         edition_has_outlines=autograder.course._released:edition_has_outlines
         remove_outlines_in=autograder.course._released:remove_outlines_in

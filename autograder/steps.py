@@ -35,7 +35,8 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
         is_review: Whether the step adds no feature, and only tests earlier steps more thoroughly.
         uses: For a step without stubs, names such as "Maybe", of which its code should use one.
         approach: A recipe for the goal, in the same form. See `course/stubs/guidance.py`.
-        clauses: The titles of the special cases in those rules that the step's page shows.
+        included: The labels of the rules that the step's page shows, whether or not a test cites them.
+        clauses: The titles of the special cases that it shows with them.
         mode: The mode of the lab's files beside this list, or None if they omit the approach.
     """
 
@@ -50,6 +51,7 @@ class Step(msgspec.Struct, frozen=True, omit_defaults=True):
     is_review: bool = False
     uses: tuple[str, ...] = ()
     approach: str = ""
+    included: tuple[str, ...] = ()
     clauses: tuple[str, ...] = ()
     mode: Mode | None = "guided"
 

@@ -98,7 +98,7 @@ class Screens:
     def show_whole_task(self, checklist: Checklist, step: Step) -> None:
         """Print a step's task without cutting it, followed by its rules."""
         handout = read_text(checklist.lab.given_dir / _HANDOUT) or ""
-        rules = (rule for rule in rules_in(handout) if rule.label in step.rules)
+        rules = (rule for rule in rules_in(handout) if rule.label in (*step.rules, *step.included))
         texts = [self._task_text(checklist.lab, step)]
         texts += (self._rule_text(checklist.lab, step, rule) for rule in rules)
         rows = markdown_rows("\n\n".join(texts), self._width)

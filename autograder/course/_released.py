@@ -12,6 +12,7 @@ from autograder.course.runner.grade_one import GradingResult
 from autograder.course.runner.result_store import Record, ResultStore
 from autograder.course.settings.course_toml import CourseSettings, find_settings
 from autograder.course.settings.grading_config import GradingConfig
+from autograder.course.stubs.excerpts import split_rule
 from autograder.course.stubs.guidance import read_edition, rewrite_in, without_outlines
 from autograder.course.submission_files import collect
 from autograder.course.submission_files.contents import Contents
@@ -19,7 +20,7 @@ from autograder.course.submission_files.directory import PathParts, ReadError
 from autograder.course.submissions.receipts import Times
 from autograder.course.submissions.students import Student, is_real_directory
 from autograder.course.submissions.timestamps import read_time
-from autograder.grading.handout_rules import HINTS_FILE
+from autograder.grading.handout_rules import HINTS_FILE, Rule
 from autograder.grading.notebook import cells
 
 
@@ -64,6 +65,11 @@ def read_cells(folder: Contents, path: PathParts) -> Collection[cells.Cell]:
 def settings_near(results: Path, course: Path | None) -> CourseSettings:
     """Read the file `course`, or else the `course.toml` beside `results` or in this directory."""
     return find_settings(course, [results.absolute().parent, Path()]).settings
+
+
+def rule_body(rule: Rule) -> str:
+    """Return a rule's text, without the bold title if its label repeats it."""
+    return split_rule(rule, rule.clauses)[0]
 
 
 def edition_has_outlines(project: Path) -> bool:

@@ -147,7 +147,10 @@ def test_task_has_only_the_steps_clauses_and_names_the_others() -> None:
     start()
     step, task = steps_of(LABS["lock"])[0], run("next", NOTEBOOK.parent, "--task")
     rules = rules_in(NOTEBOOK.with_name("README.md").read_text("utf-8"))
-    titles = [title for rule in rules if rule.label in step.rules for title in rule.clauses]
+    labels = {*step.rules, *step.included}
+    assert labels > {*step.rules}  # the page also shows a permission, which no test cites
+    assert all(label in task for label in labels)
+    titles = [title for rule in rules if rule.label in labels for title in rule.clauses]
     assert [title for title in titles if f"- {title}." in task] == [*step.clauses]
     others = "; ".join(re.findall(r"Other special cases, in \S+README.md: (.*?)\.", task)).split(
         "; "

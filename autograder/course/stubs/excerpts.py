@@ -10,6 +10,7 @@ from autograder.course.stubs.markers import StubsError
 from autograder.failure import RULES
 from autograder.grading.handout_rules import FENCE_OR_HEADING, Rule, rules_in
 
+_TITLE = re.compile(r"\A\*\*[^*]+\.\*\*\s*")
 _DETAILS = "\n## Details of the reference"  # the rest of the notes needs the reference's source
 
 
@@ -36,19 +37,10 @@ def select_clauses(rules: Sequence[Rule], titles: str) -> list[str]:
     return selected
 
 
-def rule_body(rule: Rule) -> str:
-    """Return a rule's text, without the bold title if its label repeats it."""
-    return _without_title(rule, rule.text)
-
-
 def split_rule(rule: Rule, clauses: Collection[str] = ()) -> tuple[str, str]:
     """Return the two texts of `Rule.split`, without the bold title if the rule's label repeats it."""
     shown, rest = rule.split(clauses)
-    return _without_title(rule, shown), rest
-
-
-def _without_title(rule: Rule, text: str) -> str:
-    return re.sub(r"\A\*\*[^*]+\.\*\*\s*", "", text) if rule.number else text
+    return _TITLE.sub("", shown) if rule.number else shown, rest
 
 
 def design_notes(file: Path) -> str:

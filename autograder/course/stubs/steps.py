@@ -217,6 +217,7 @@ def list_steps(lab: Lab, sections: Sequence[Section], stubs: Mapping[str, bytes]
                 section.is_review,
                 tuple(section.uses),
                 approach,
+                tuple(dict.fromkeys(rule.label for part in parts for rule in part.included)),
                 tuple(dict.fromkeys(title for part in parts for title in part.clauses)),
             )
         )
