@@ -3,7 +3,7 @@ import { element, link } from "../dom.js";
 import { runButton } from "../python.js";
 import { terminalNote } from "../terminal.js";
 import { count, lab, required, runnable, scored } from "./lab.js";
-import { inState, isOpen, unsolved } from "./results.js";
+import { inState, isUnfinished, unsolved } from "./results.js";
 
 /** @typedef {import("../passes.js").Progress} Progress */
 /** @typedef {{ id: string, title: string, tests: string[] }} Step */
@@ -53,7 +53,7 @@ function bannerOf(step, progress) {
     const text = `An earlier step failed ${count(failures(broken), "test")} when it last ran.`;
     return { text, next: [`Back to ${broken.title}`, `#${broken.id}`], isWarning: true };
   }
-  const next = [...steps.slice(index + 1), ...steps].find((each) => isOpen(each, progress));
+  const next = [...steps.slice(index + 1), ...steps].find((each) => isUnfinished(each, progress));
   if (!next) return labBanner(step, progress);
   const partly = here.length ? "You finished this step in the browser." : "This step's tests need a terminal.";
   return { text: here.length < tests.length ? partly : "You finished this step.", next: [`Next: ${next.title}`, `#${next.id}`] };

@@ -9,7 +9,7 @@ import { currentOwnFile, restoreCursor, revealFunction, saveCursor, setUpFiles, 
 import { byId, handout, lab, stepsAndEnding } from "./lab.js";
 import { setUpLayout, showPane } from "./layout.js";
 import { isPlaying, pause, replay, setUpPlay } from "./play.js";
-import { isOpen } from "./results.js";
+import { isUnfinished } from "./results.js";
 import { namesInStep, setUpChecklist, showStep } from "./steps.js";
 import { runTests, setUpTests, showTestsOf } from "./tests.js";
 import { chooseUploads, exportWork, importWork } from "./transfer.js";
@@ -34,7 +34,7 @@ function open(next) {
 
 function initialStep() {
   const progress = progressOf(lab);
-  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => isOpen(each, progress)) ?? stepsAndEnding.at(-1);
+  return stepWithId(location.hash.slice(1)) ?? stepWithId(loadRecord(LAST_STEP)) ?? lab.steps.find((each) => isUnfinished(each, progress)) ?? stepsAndEnding.at(-1);
 }
 
 function showSaved() {

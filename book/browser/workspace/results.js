@@ -49,7 +49,7 @@ export const inState = (names, progress, ...states) => names.filter((name) => st
 export const unsolved = (names, progress) => inState(names, progress, "failed", "undecided", "untried", "unattempted");
 
 // Return whether a step is still to be done. A step without points only prepares the next one, so passing that one ends it too.
-export function isOpen(step, progress) {
+export function isUnfinished(step, progress) {
   const following = lab.steps[lab.steps.indexOf(step) + 1]?.tests ?? [];
   const hasUnsolved = (names) => unsolved(names, progress).length > 0;
   return hasUnsolved(scored(step.tests)) && (!isOptional(step) || hasUnsolved(required(following)));

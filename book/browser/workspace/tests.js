@@ -12,7 +12,7 @@ import { addedFiles, markFunctions, remainingStubs, revealFunction } from "./fil
 import { byId, count, isOptional, lab, required, runnable } from "./lab.js";
 import { showPane } from "./layout.js";
 import { describeBroken, groupFailures, markProblem, showProblems } from "./problems.js";
-import { inState, isOpen, resultOf, saveResult, stampTests, stateOf, tallyOf, unsolved } from "./results.js";
+import { inState, isUnfinished, resultOf, saveResult, stampTests, stateOf, tallyOf, unsolved } from "./results.js";
 import { keepVersion } from "./versions.js";
 
 const MARKS = { passed: "✓", old: "↻", failed: "✗", undecided: "?", untried: "○", unattempted: "–", terminal: "–", waiting: "○", running: "…" };
@@ -75,7 +75,7 @@ function update() {
 function reachedTests(progress) {
   const stubs = step === lab.ending ? remainingStubs() : [];
   if (!stubs.length) return step.tests;
-  const first = lab.steps.find((each) => isOpen(each, progress));
+  const first = lab.steps.find((each) => isUnfinished(each, progress));
   return first?.stubs.some((stub) => !stubs.includes(stub)) ? first.tests : [];
 }
 
