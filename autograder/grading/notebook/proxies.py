@@ -8,11 +8,9 @@ from __future__ import annotations
 
 import traceback
 from collections.abc import Awaitable, Callable
-from itertools import pairwise
 from typing import Any
 
 from autograder.cluster.sessions import AsReturned
-from autograder.notebook import proxy
 
 
 class Proxy:
@@ -46,7 +44,7 @@ class Proxy:
 
 def calling_frame(error: BaseException) -> traceback.FrameSummary | None:
     """Return the frame whose use of a proxy raised an exception, or None if it has another origin."""
-    frames = pairwise(traceback.extract_tb(error.__traceback__))
-    ours = __file__, proxy.__code__.co_filename
-    callers = (caller for caller, callee in frames if callee.filename in ours)
-    return next(callers, None)
+    frames = traceback.extract_tb(error.__traceback__)
+    first = next((n for n, each in enumerate(frames) if each.filename == __file__), 0)
+    is_constructor = frames[first].name == Proxy.__init__.__name__  # which `proxy` has called
+    return frames[first - 1 - is_constructor] if first else None
