@@ -193,6 +193,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
         failed_tasks: The exceptions that had ended tasks or timers' callbacks, likeliest cause first.
         parts: The parts of the failure's text.
         clause: The title of the special case of `rule` that the program broke.
+        missing_file: A file of a lower lab, which the test needs and the student does not have.
     """
 
     kind: Kind
@@ -218,6 +219,7 @@ class Failure(msgspec.Struct, frozen=True, omit_defaults=True):
     failed_tasks: tuple[Traceback, ...] = ()
     parts: Parts | None = None
     clause: str = ""
+    missing_file: str = ""
 
 
 def case_prefix(cases: Sequence[str]) -> str:

@@ -266,6 +266,8 @@ def _build_verdict(
             RunStatus.NOT_ATTEMPTED,
         )
         failure = msgspec.structs.replace(failure, parts=Parts(evidence))
+    elif is_optional(item.obj) and failure and failure.missing_file:
+        status = RunStatus.NOT_ATTEMPTED
     lower = lower_lab(reported.failure, lab_name(item.path)) if is_optional(item.obj) else ""
     return TestVerdict(
         name=item.name,

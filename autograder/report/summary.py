@@ -177,17 +177,20 @@ def has_failure(test: TestVerdict) -> bool:
 def describe_optional(lab: LabVerdict) -> str:
     """Summarize the optional tests of a lab that did not pass, or return "" if there are none."""
     failed = sum(map(has_failure, lab.optional))
-    stubs = dict.fromkeys(
-        f" {test.failure.stub} is still a stub"
-        if test.failure
-        else test.evidence.partition("\n")[0].removeprefix(NOT_ATTEMPTED)  # an older verdict
-        for test in lab.optional
-        if not test.is_attempted
-    )
+    stubs = dict.fromkeys(_lacking(test) for test in lab.optional if not test.is_attempted)
     parts = [f"{failed} did not pass."] * bool(failed) + [
-        f"Not attempted:{each}." for each in stubs
+        f"Not attempted: {each}." for each in stubs
     ]
     return f"The optional tests of {lab.lab} cost no points. {' '.join(parts)}" if parts else ""
+
+
+def _lacking(test: TestVerdict) -> str:
+    """Name the code that a test needs and that is not written. An older verdict has only its text."""
+    if test.failure and test.failure.missing_file:
+        return f"{test.failure.missing_file} is missing"
+    if test.failure and test.failure.stub:
+        return f"{test.failure.stub} is still a stub"
+    return test.evidence.partition("\n")[0].removeprefix(NOT_ATTEMPTED).strip()
 
 
 def is_unavailable(test: TestVerdict) -> bool:

@@ -94,12 +94,13 @@ class Attribution:
         self._cluster.trace.diagnoses.append(partial(self._attribute, error))
 
     def _attribute(self, error: Exception, cause: Exception) -> Exception | None:
-        if isinstance(error, BrokenContract) or str(error).startswith(NOT_ATTEMPTED):
+        record = record_of(error)
+        if isinstance(error, BrokenContract) or (record and record.missing_file):
             return error
         source = _SOURCE.search(str(error).partition("\n")[0])
         if source and source[2] in self.labs:
             return BrokenContract(source[2], self._restate(error), source[1])
-        if (record := record_of(error)) and record.rule and record.rule.lab in self.labs:
+        if record and record.rule and record.rule.lab in self.labs:
             return BrokenContract(record.rule.lab, error)
         if isinstance(cause, NodeFault):
             return None
@@ -134,7 +135,8 @@ def use_labs(cluster: Cluster, *labs: str, monitored: bool = True) -> Attributio
     for lab in (lab for lab in labs if lab not in attribution.labs):
         for file in LAYERS[lab][1]:
             if not (cluster.root / file).is_file():
-                raise AssertionError(f"{NOT_ATTEMPTED} {file} is missing")
+                record = Failure(Kind.UNCLASSIFIED, missing_file=file)
+                raise Violation(f"{NOT_ATTEMPTED} {file} is missing").with_record(record)
         attribution.labs.append(lab)
         attribution.monitored += [lab] * monitored
     return attribution
