@@ -41,7 +41,6 @@ class Lock:
     """
 
     def __init__(self, clerk: Clerk, name: str) -> None:
-        # `uuid4()` returns an ID that is unique across objects and processes.
         raise NotImplementedError("Lock.__init__ is not implemented")
 
     async def acquire(self) -> None:

@@ -26,7 +26,7 @@ class Log:
         self.current_term = 0
         self.voted_for: str | None = None
         self.snapshot_index, self.snapshot_term, self.snapshot = 0, 0, ""
-        # Step 3A.1 needs nothing more. 3B.1 adds entries, and 3C.1 the disk.
+        # Step 3A.1 adds nothing here. 3B.1 adds entries, and 3C.1 the disk.
         raise NotImplementedError("Log.__init__ is not implemented")
 
     # ---- reading ---------------------------------------------------------------------------------

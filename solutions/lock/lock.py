@@ -45,7 +45,7 @@ class Lock:
     """
 
     def __init__(self, clerk: Clerk, name: str) -> None:
-        # BEGIN SOLUTION: `uuid4()` returns an ID that is unique across objects and processes.
+        # BEGIN SOLUTION
         self._clerk = clerk
         self._name = name
         self._holder_id = uuid4().hex

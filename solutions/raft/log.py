@@ -26,7 +26,7 @@ class Log:
         self.current_term = 0
         self.voted_for: str | None = None
         self.snapshot_index, self.snapshot_term, self.snapshot = 0, 0, ""
-        # BEGIN SOLUTION: Step 3A.1 needs nothing more. 3B.1 adds entries, and 3C.1 the disk.
+        # BEGIN SOLUTION: Step 3A.1 adds nothing here. 3B.1 adds entries, and 3C.1 the disk.
         self._entries: list[Entry] = []  # the entries after the snapshot
         self._snapshot_size = 0  # bytes on disk
         self._journal = Journal(disk)
