@@ -33,8 +33,8 @@ async def test_cost_of_commands(cluster: Cluster) -> None:
     if rejections > _MAX_REQUESTS:
         raise req.REPAIR_COST.broken(
             f"{lagging.id} was partitioned while sixty commands were submitted, and rejected {rejections} "
-            f"of {new.id}'s requests before it caught up; the budget is 10, and this test allows "
-            f"{_MAX_REQUESTS}",
+            f"of {new.id}'s requests before it caught up; expected at most {_MAX_REQUESTS}, which "
+            "is more lenient than the rule's budget",
             involved=[lagging.id, new.id],
         )
     await group.agree()
