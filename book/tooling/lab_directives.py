@@ -106,6 +106,8 @@ class Handout(_LabDirective):
         content += self.parse_excerpt(text[start:])
         link = f"{{download}}`README.md <../labs/{self.arguments[0]}/README.md>`"
         folded = dropdown("The whole handout", content, "handout")
+        if "handout" not in self.state.document.ids:  # the heading was once only this word
+            folded[0]["ids"].append("handout")
         return [*self.parse(f"The handout is the lab's {link}."), folded]
 
     def heading(self, title: str, level: int) -> nodes.Node:

@@ -6,9 +6,12 @@ from pathlib import Path
 
 import pytest
 from bs4 import BeautifulSoup
+from sphinx.application import Sphinx
 from sphinx.errors import ConfigError
+from sphinx.util.docutils import docutils_namespace
 
 from autograder.catalog import GIVEN, LABS
+from autograder.course.stubs.guidance import APPROACH_TITLES, MODES
 from autograder.course.stubs.notebook import pages_in, pages_of
 from book.tooling.contents import stages_in
 from book.tooling.edition import remove_outlines, select_labs
@@ -61,6 +64,10 @@ parts:
     "book/raft_log.md": "# The log\n\n(commit-rule)=\n## Commitment\n",
 }
 HINTS = """
+:::{approach}
+Tame a platypus.
+:::
+
 +++ {"tags": ["book"]}
 
 :::{dropdown} Hint: the idea
@@ -160,18 +167,26 @@ def _files_with(word: str, html: Path) -> set[str]:
     }
 
 
-@pytest.mark.parametrize("outlines", ["true", "false"])
-def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str) -> None:
+@pytest.mark.parametrize(
+    ("outlines", "approaches", "mode"),
+    [("true", "true", "guided"), ("false", "true", "design"), ("true", "false", "guided")],
+)
+def test_outlines_and_approaches_are_in_the_whole_site_or_nowhere(
+    tmp_path: Path, outlines: str, approaches: str, mode: str
+) -> None:
     files = {
         "book/_toc.yml": "format: jb-book\nroot: intro\n"
         "parts: [{caption: One, chapters: [{file: plain}]}]\n",
-        "book/plain.md": f"# Not a notebook\n{HINTS}\n{{download}}`../lock.ipynb`\n"
-        "```{after-you-pass} lock\n```\n:::{dropdown} Answer: an outline\nA quokka.\n:::\n",
+        "book/plain.md": f"# Not a notebook\n{HINTS}\n{{download}}`../lock.ipynb`\n\n"
+        ":::{dropdown} Answer: an outline\nA quokka.\n:::\n\n"
+        "## After you pass\n\n```{after-you-pass} lock\n```\n",
         "solutions/lock/DESIGN.md": "# Design\n\n## Why\n\nA numbat.\n",
         "lock.ipynb": (GIVEN / "lock" / "lock.ipynb").read_text("utf-8"),
     }
     settings = {
         "book_outlines: true": f"book_outlines: {outlines}",
+        "book_approaches: true": f"book_approaches: {approaches}",
+        "book_mode: guided": f"book_mode: {mode}",
         # With a launch button, the site also offers a chapter as a notebook.
         '  url: ""': '  url: "https://github.com/somebody/fork"',
         '  binderhub_url: ""': '  binderhub_url: "https://hub.example.org"',
@@ -179,15 +194,28 @@ def test_outlines_are_in_the_whole_site_or_nowhere(tmp_path: Path, outlines: str
     built = build_small_book(tmp_path, CHAPTER + HINTS, files, **settings)
     assert not built.failed, built.output
     html = built.directory / "html"
+    has_approaches = approaches == "true"
+    has_outlines = has_approaches and outlines == "true"
     sources = {f"_sources/{name}" for name in ("intro.md", "intro.ipynb", "plain.md")}
     everywhere = {"intro.html", "plain.html", "searchindex.js", *sources}
     assert _files_with("wombat", html) == _files_with("narwhal", html) == everywhere
-    assert _files_with("quokka", html) == (everywhere if outlines == "true" else set())
-    with_notes = {"plain.html", "searchindex.js"} if outlines == "true" else set()
+    assert _files_with("quokka", html) == (everywhere if has_outlines else set())
+    assert _files_with("platypu", html) == (everywhere if has_approaches else set())
+    with_notes = {"plain.html", "searchindex.js"} if has_outlines else set()
     assert _files_with("numbat", html) == with_notes
-    [download] = (path.read_text("utf-8") for path in html.glob("_downloads/*/lock.ipynb"))
-    assert "Hint: the idea" in download
-    assert ("Hint: an outline" in download) == (outlines == "true")
+    assert bool(_files_with("After you pass", html)) == has_outlines
+
+    page = BeautifulSoup((html / "plain.html").read_bytes(), "html.parser")
+    checked = [button["value"] for button in page.select(".mode-switch [checked]")]
+    assert checked == ([mode] if has_approaches else [])
+    links = page.select("article a.download")
+    notebooks = [(html / link["href"]).read_text("utf-8") for link in links]
+    assert all("Hint: the idea" in each for each in notebooks)
+    assert {"Hint: an outline" in each for each in notebooks} == {has_outlines}
+    titles = [[t for t in APPROACH_TITLES.values() if f">{t}<" in each] for each in notebooks]
+    assert titles == ([["Approach"], ["Hint: the approach"]] if has_approaches else [[]])
+    [released] = html.glob("_downloads/*/lock.ipynb")  # this address has the edition's mode
+    assert released == html / links[MODES.index(mode)]["href"]
 
 
 @pytest.mark.parametrize(
@@ -204,8 +232,17 @@ def test_outline_is_removed_up_to_its_own_closing_fence(outline: str) -> None:
     assert remove_outlines(2 * (outline + other)) == 2 * (blank + other)
 
 
-def test_outlines_setting_must_be_a_boolean(tmp_path: Path) -> None:
-    settings = {"book_outlines: true": 'book_outlines: "false"'}
-    built = build_small_book(tmp_path, "# A book\n", None, **settings)
-    assert built.failed
-    assert "book_outlines in _config.yml is 'false', but must be true or false" in built.output
+@pytest.mark.parametrize(
+    ("name", "value", "valid"),
+    [
+        ("book_outlines", "false", "true or false"),
+        ("book_approaches", "false", "true or false"),
+        ("book_mode", "expert", "guided or design"),
+        ("book_mode", ["design"], "guided or design"),
+    ],
+)
+def test_invalid_setting_is_an_error(tmp_path: Path, name: str, value: object, valid: str) -> None:
+    settings = {"extensions": ["book.tooling.edition"], name: value}  # as Jupyter Book passes them
+    with docutils_namespace(), pytest.raises(ConfigError) as raised:
+        Sphinx(tmp_path, None, tmp_path / "html", tmp_path / "trees", "html", settings, status=None)
+    assert f"{name} in _config.yml is {value!r}, but must be {valid}" in str(raised.value)

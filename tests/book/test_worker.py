@@ -115,8 +115,8 @@ class Worker:
         """Run a cell, and return the text of its value or error."""
         return self.call("run_cell", dedent(cell), {})[-1][1]
 
-    def run_tests(self, files: dict[str, str]) -> list[list[str]]:
-        request = json.dumps({"lab": "kv", "names": TESTS, "seed": "1"})
+    def run_tests(self, files: dict[str, str], names: list[str] = TESTS) -> list[list[str]]:
+        request = json.dumps({"lab": "kv", "names": names, "seed": "1"})
         return self.call("run_tests", request, FILES | files)
 
 
@@ -240,6 +240,14 @@ def test_the_clearest_failure_has_its_state_and_the_lines_that_ran(worker):
     clearest = min(failures, key=lambda each: each["problem"]["preference"])
     assert "entries = {" in clearest["state"]
     assert clearest["problem"]["functions"][0]["file"] == SERVER
+
+
+def test_a_failure_names_its_clause(worker):
+    call = "entry = await self._node.call(self._server, Get(key), timeout)"
+    twice = FILES[CLERK].replace(call, f"{call}; {call}")
+    messages = worker.run_tests({CLERK: twice}, ["test_one_request_is_enough"])
+    [problem] = (json.loads(text)["problem"] for kind, text in messages if kind == "result")
+    assert (problem["rule"]["key"], problem["clause"]) == ("3", "No losses")
 
 
 def test_an_exception_has_its_frames_and_a_hint(worker):

@@ -77,6 +77,12 @@ def test_lab_pages_lead_to_the_step(tab):
     assert tab.editor.inner_text() == before
 
 
+def test_raft_steps_have_their_names_and_their_released_anchors(tab):
+    tab.enter("raft.html#b-vote")
+    assert tab.text("#step h2").startswith("Step 3A.2")
+    assert tab.text("#checklist a >> nth=0").startswith("Step 3A.1")
+
+
 def test_a_reload_keeps_the_file_and_the_cursor(tab):
     tab.enter("kv.html")
     tab.click("clerk.py")
@@ -93,6 +99,8 @@ def test_main_labs_have_an_ending_with_a_demo_and_working_links(site):
     for name in MAIN_LABS:
         text = BeautifulSoup(described(site, name)["ending"]["text"], "html.parser")
         assert text.select(".demo pre"), name
+        headings = [heading.get_text() for heading in text.select("h3")]
+        assert headings[-2:] == ["After you pass", "What comes next"], name
         assert [link for link in links(text) if not resolves(site.html, anchors, "", link)] == []
 
 

@@ -8,6 +8,8 @@ from zipfile import ZipFile
 
 import pytest
 
+from autograder.catalog import GIVEN
+from autograder.grading.handout_rules import rules_in
 from book.browser.pack import SITE_DIRECTORY
 from tests.book.session import PHONE, WIDE
 from tests.book.test_workspace_pages import IS_IN_VIEW
@@ -113,6 +115,41 @@ def test_the_clearest_problem_is_shown_with_its_own_rule(tab):
     assert "1. c1 calls release" in tab.text("#details")
     tab.click("Rule 6")
     assert "Polling" in tab.text("#step .revealed")
+
+
+@pytest.mark.parametrize("step", ["Step 1", "Finish the lab"])  # the latter quotes no rule
+def test_a_failure_leads_to_the_clause_that_it_broke(tab, step):
+    rules = rules_in((GIVEN / "lock/README.md").read_text("utf-8"))
+    rule = next(each for each in rules if each.number == 2)
+    *_, clause = rule.clauses  # step 1 folds this one
+    tab.go_to(step)
+    name = tab.page.locator("#test-list code").all_text_contents()[1]
+    for cited, label, shown in (
+        (clause, f"{rule.label} ({clause})", f"{clause}."),
+        ("Of an older handout", rule.label, rule.label),
+    ):
+        problem = {"title": "Stall", "preference": [0], "clause": cited}
+        problem |= {"rule": {"lab": "lock", "key": "2"}}
+        failure = {"verdict": "FAIL", "problem": problem}
+        tab.page.evaluate("(each) => (records = each)", {name: failure})
+        tab.run()
+        tab.page.get_by_role("button", name=label, exact=True).click()
+        assert tab.text("#step .revealed").startswith(shown)
+        assert tab.page.locator("#step .revealed > :first-child").evaluate(IS_IN_VIEW)
+    tab.click("Handout")
+    assert tab.page.locator("dialog li[id^=handout-rules-2-]").count() == len(rule.clauses)
+
+
+def test_the_hint_link_opens_the_first_hint_of_the_mode(tab):
+    name = tab.page.locator("#test-list code").all_text_contents()[1]
+    tab.page.evaluate("(each) => (verdicts = each)", {name: "FAIL"})
+    tab.run()
+    for mode, title in (("Guided", "A question"), ("Design it yourself", "The approach")):
+        tab.show("step")
+        tab.page.get_by_label(mode).check()
+        tab.show("tests")
+        tab.page.locator("#details").get_by_role("button", name="Hint").click()
+        assert tab.text("#step .revealed[open] > summary") == title
 
 
 def test_a_failed_task_comes_first_and_its_frames_are_links(tab):

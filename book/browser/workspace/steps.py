@@ -120,7 +120,11 @@ def ending_of(name: str, page: BeautifulSoup) -> Step | None:
 
 def mode_switch_of(page: BeautifulSoup) -> str:
     """Return the HTML of the page's choice of mode, or "" if nothing on the page depends on it."""
-    return str(page.select_one(".mode-switch") or "")
+    if (found := page.select_one(".mode-switch")) is None:
+        return ""
+    switch = copy.copy(found)
+    switch.select("#mode-effect")[0].string = "Show or fold our approach."  # the pane is narrow
+    return str(switch)
 
 
 def _own(section: Tag, selector: str) -> list[Tag]:
