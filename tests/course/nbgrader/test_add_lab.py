@@ -67,6 +67,7 @@ def test_an_upgrade_replaces_only_unedited_files(monkeypatch):
         "README.md.new",
         "lock.py",
         "lock.ipynb",
+        "steps.json",
     }
 
 
