@@ -27,9 +27,10 @@ from sphinx.config import Config
 from sphinx.errors import ConfigError
 
 from autograder.catalog import LABS
-from autograder.course.stubs.guidance import DESIGN_TITLE, MODES, Guidance, rewrite_in
+from autograder.course.stubs.guidance import DESIGN_TITLE, Guidance, rewrite_in
 from autograder.course.stubs.notebook import pages_in
 from autograder.main_path import WARM_UP_PAGE
+from autograder.steps import MODES
 from book.tooling.contents import main_path_first, read_contents, without_pages
 from book.tooling.prerequisites import with_prerequisites
 

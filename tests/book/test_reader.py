@@ -191,7 +191,7 @@ def test_keyboard_navigation(tab: Session) -> None:
     assert diagram.locator(".here").count() == 1
     page.locator(NEXT).focus()
     page.keyboard.press("Enter")
-    page.wait_for_url("**/asyncio.html")
+    page.wait_for_url("**/linearizability.html")
 
 
 def test_sidebar_opens_on_a_phone(browser: Browser, address: str) -> None:
