@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 import sys
+from importlib import import_module
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,7 @@ import pytest
 from autograder import checkers, notebook, testing
 from autograder.course.distribution.suite_files import without_other_suites
 from autograder.testing import LABS, REPOSITORY, Cluster, Verdict, kv, run_test
+from labs.node import RPCError
 
 BOOK = REPOSITORY / "book"
 HARNESSES = sorted(path.parent.name for path in REPOSITORY.glob("autograder/suites/*/public.py"))
@@ -40,6 +42,8 @@ def _is_public(name: str) -> bool:
     module, _, member = name.rpartition(".")
     if module == "autograder.testing" and member in HARNESSES:
         return True
+    if re.fullmatch(r"labs\.\w+\.messages", module):  # a demo catches a lab's own errors
+        return issubclass(getattr(import_module(module), member), RPCError)
     return name in PUBLIC_MODULES or (
         module in PUBLIC_MODULES and member in sys.modules[module].__all__
     )
