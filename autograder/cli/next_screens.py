@@ -189,10 +189,10 @@ class Screens:
 
     def _task(self, lab: Lab, step: Step, room: int) -> list[str]:
         rows = markdown_rows(self._task_text(lab, step), self._width)
-        if len(rows) <= room:
-            return rows
         if len(filled := [row for row in rows if row]) <= room:
-            return filled
+            while len(rows) > room:  # the first blank rows go, so that the approach stays apart
+                rows.remove("")
+            return rows
         # End at a paragraph if one fits, so that no table or list is left half shown.
         ends = [sum(map(bool, rows[:number])) for number, row in enumerate(rows) if not row]
         end = max((each for each in ends if each < room), default=max(room - 1, 1))
