@@ -9,7 +9,7 @@ from tests.bench.commands import Cost, run_module
 from tests.bench.results import Row, at_most, ratio
 from tests.steps.programs import step_files, write_program
 
-STEPS = ("raft", "3A.4"), ("raft", "3B.5"), ("kv", "2")
+STEPS = ("raft", "3A.4"), ("raft", "3B.6"), ("kv", "2")
 
 
 def measure(quick: bool) -> list[Row]:
