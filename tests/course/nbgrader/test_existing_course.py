@@ -173,6 +173,7 @@ def test_regenerating_after_grading_never_removes_the_release(tmp_path):
             "README.md",
             "lock.ipynb",
             "lock.py",
+            "steps.json",
             "grading.json",
             "nbgrader_config.json",
         )
