@@ -71,8 +71,13 @@ class Rule(msgspec.Struct, frozen=True):
     @property
     def citation(self) -> str:
         """A reference such as "rule 3 (Retries) in labs/kv/README.md"."""
+        return self.cite()
+
+    def cite(self, clause: str = "") -> str:
+        """Return the rule's citation, with the title of one of its clauses if that is given."""
         section = "" if self.section == RULES else f'"{self.section}" '
         name = f"{section}rule {self.number} ({self.title})" if self.number else f'"{self.title}"'
+        name += f', "{clause}",' if clause else ""
         return f"{name} in labs/{self.lab}/README.md"
 
 

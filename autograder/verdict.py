@@ -176,11 +176,7 @@ class TestVerdict(msgspec.Struct, frozen=True):
         """The rule and the clause that the failed check cites, or else the test's rules."""
         if self.failure is None or not self.failure.expected:
             return self.rule
-        citation = self.failure.rule.citation if self.failure.rule else ""
-        if not (citation and self.failure.clause):
-            return citation
-        rule, _, handout = citation.rpartition(" in ")
-        return f'{rule}, "{self.failure.clause}", in {handout}'
+        return self.failure.rule.cite(self.failure.clause) if self.failure.rule else ""
 
     @property
     def counts(self) -> bool:
